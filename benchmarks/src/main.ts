@@ -1,5 +1,5 @@
-// `npm run bench -- NAME [--json] [--smoke]`; NAME is a bench or `all`.
-import { writeFileSync } from 'node:fs';
+// `npm run bench -- NAME [--json] [--smoke | --write]`; NAME is a bench or `all`.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { bench as balancing } from './balancing.ts';
@@ -36,12 +36,13 @@ const benches: readonly Bench[] = [
 
 const DOCUMENT = 'docs/reference/benchmarks.md';
 
-const usage = `npm run bench -- NAME [--json] [--smoke]
+const usage = `npm run bench -- NAME [--json] [--smoke | --write]
 
-NAME      ${benches.map(({ name }) => name).join(', ')}, or all, which also writes ${DOCUMENT}
+NAME      ${benches.map(({ name }) => name).join(', ')}, or all
 --json    one JSON object a line: a row for each subject and number of callers, what else was
           observed, then the ratios
 --smoke   a short run that shows that everything works; its figures mean nothing
+--write   replaces the chapter in ${DOCUMENT}
 
 With FLOTILLA_ENGINES=auto, it first installs the servers and packages of other systems that are missing.`;
 
@@ -50,7 +51,7 @@ interface Asked {
 	readonly json: boolean;
 	readonly smoke: boolean;
 	/** Whether to write the results into the document. */
-	readonly writes: boolean;
+	readonly write: boolean;
 }
 
 /** @throws {Error} The arguments do not match `usage`. */
@@ -58,14 +59,15 @@ function parse(): Asked | 'help' {
 	const flag = { type: 'boolean', default: false } as const;
 	const { values, positionals } = parseArgs({
 		allowPositionals: true,
-		options: { json: flag, smoke: flag, help: flag },
+		options: { json: flag, smoke: flag, write: flag, help: flag },
 	});
 	if (values.help) return 'help';
 	const [name, ...more] = positionals;
 	if (name === undefined || more.length > 0) throw new Error('Name one bench, or all.');
 	const chosen = benches.filter((bench) => name === 'all' || bench.name === name);
 	if (chosen.length === 0) throw new Error(`There is no bench '${name}'.`);
-	return { ...values, chosen, writes: name === 'all' && !values.smoke };
+	if (values.smoke && values.write) throw new Error('A smoke run has no figures to write.');
+	return { ...values, chosen };
 }
 
 function show(result: BenchResult, json: boolean): void {
@@ -98,7 +100,7 @@ function showVerified({ bench, measured, absent }: BenchResult): void {
 	}
 }
 
-async function main({ chosen, json, smoke, writes }: Asked): Promise<void> {
+async function main({ chosen, json, smoke, write }: Asked): Promise<void> {
 	// A smoke run starts no engines, because it must work on any machine.
 	const wanted = new Set(smoke ? [] : chosen.flatMap((bench) => bench.engines ?? []));
 	const status = runWithEngines([...wanted]);
@@ -106,16 +108,18 @@ async function main({ chosen, json, smoke, writes }: Asked): Promise<void> {
 		process.exitCode = status;
 		return;
 	}
-	const results: BenchResult[] = [];
 	for (const bench of chosen) {
 		const result = await runBench(bench, smoke ? smokePlan : { ...fullPlan, ...bench.plan });
 		showVerified(result);
 		show(result, json);
-		results.push(result);
+		if (write) writeChapter(result);
 	}
-	if (!writes) return;
+}
+
+function writeChapter(result: BenchResult): void {
 	const path = fileURLToPath(new URL(`../../${DOCUMENT}`, import.meta.url));
-	writeFileSync(path, documentText(results));
+	const names = benches.map(({ name }) => name);
+	writeFileSync(path, documentText(result, readFileSync(path, 'utf8'), names));
 	console.error(`wrote ${DOCUMENT}`);
 }
 

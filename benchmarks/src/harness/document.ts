@@ -10,23 +10,32 @@ import {
 	savings,
 } from './table.ts';
 
-/** Makes docs/reference/benchmarks.md from the results of one run. */
-export function documentText(results: readonly BenchResult[]): string {
-	return `${[...opening(results), ...results.flatMap(chapter)].join('\n\n')}\n`;
+/**
+ * Makes docs/reference/benchmarks.md with a new chapter for one result.
+ *
+ * @param page The page so far. Its chapters of other benchmarks stay.
+ * @param names The names of all benchmarks, in the order of the chapters.
+ */
+export function documentText(
+	result: BenchResult,
+	page = '',
+	names: readonly string[] = [result.bench.name],
+): string {
+	const kept = page.trimEnd().split(/\n\n(?=## )/);
+	const chapters = names.flatMap((name) =>
+		name === result.bench.name
+			? chapter(result)
+			: kept.filter((text) => text.startsWith(`## ${name}\n`)),
+	);
+	return `${[...opening(), ...chapters].join('\n\n')}\n`;
 }
 
-function opening(results: readonly BenchResult[]): string[] {
-	const { machine = '', date = '' } = results[0]?.comparison ?? {};
-	const versions = Object.assign({}, ...results.map(({ comparison }) => comparison.versions));
-	const versionText = Object.entries(versions)
-		.map(([name, version]) => `${name} ${version}`)
-		.join(', ');
+function opening(): string[] {
 	return [
 		'# Benchmarks',
-		'Flotilla beside its peers, measured in one run of one command, which also wrote this page:',
-		'```sh\nnpm run bench -- all\n```',
-		[`- Machine: ${machine}`, `- Versions: ${versionText}`, `- Started: ${date}`].join('\n'),
-		'Absolute figures belong to that machine in that minute. What carries over to another machine are the ratios, and those only roughly: run the command on yours.',
+		'Each chapter shows Flotilla beside its peers, measured in one run of one command, which also wrote the chapter:',
+		'```sh\nnpm run bench -- NAME --write   # or all\n```',
+		'Absolute figures belong to one machine in one minute, so do not compare them between chapters. Only the ratios carry over to another machine, and only roughly: run the command on yours.',
 		'## How it is measured',
 		[
 			`- Every subject runs in a process of its own, so that neither the just-in-time compiler nor the collector mixes them up. The processes stand ready together and work one at a time: ${planText({})}, interleaved, every other round in reverse order. Where a chapter wants another plan, it says so.`,
@@ -43,6 +52,7 @@ function chapter(result: BenchResult): string[] {
 	return [
 		`## ${bench.name}`,
 		`\`npm run bench -- ${bench.name}\``,
+		conditions(result),
 		...bench.about,
 		...(bench.plan === undefined ? [] : [`Here: ${planText(bench.plan)}.`]),
 		...(absent.length === 0 ? [] : [missing(absent)]),
@@ -59,6 +69,11 @@ function chapter(result: BenchResult): string[] {
 			.join('\n'),
 		...observed(result),
 	];
+}
+
+function conditions({ comparison: { machine, versions, date } }: BenchResult): string {
+	const versionText = Object.entries(versions).map(([name, version]) => `${name} ${version}`);
+	return `- Machine: ${machine}\n- Versions: ${versionText.join(', ')}\n- Started: ${date}`;
 }
 
 function observed({ bench, observations }: BenchResult): string[] {

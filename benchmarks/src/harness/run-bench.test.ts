@@ -44,7 +44,16 @@ test('honest subjects get a row each, and the document names who is faster', asy
 	const result = await runBench(benchOf({ honest, slower }), smokePlan);
 	const rows = result.measured.map(({ row }) => `${row.subject} ${row.concurrency}`);
 	assert.deepEqual(rows, ['honest 1', 'slower 1', 'honest 3', 'slower 3']);
-	assert.match(documentText([result]), /^- 3 callers: honest \(only one\) [\d.]+x$/m);
+	assert.match(documentText(result), /^- 3 callers: honest \(only one\) [\d.]+x$/m);
+});
+
+test('a new result replaces its chapter and keeps those of the other benchmarks', async () => {
+	const result = await runBench(benchOf({ slower }), smokePlan);
+	const page =
+		'# Old\n\n## increment\n\nstale\n\n## gone\n\nstale\n\n## other\n\n### Part\n\nkept\n';
+	const text = documentText(result, page, ['other', 'unmeasured', 'increment']);
+	assert.match(text, /\n\n## other\n\n### Part\n\nkept\n\n## increment\n/);
+	assert.doesNotMatch(text, /stale|unmeasured|# Old/);
 });
 
 test('a subject that cannot take part is listed with the reason, without its ratios', async () => {
@@ -68,7 +77,7 @@ test('a subject that cannot take part is listed with the reason, without its rat
 		result.measured.find((one) => one.id === id && one.row.concurrency === 1)?.row.cpuUsPerOp ?? 0;
 	const measured = result.comparison.ratios.CPU ?? 0;
 	assert.ok(Math.abs(measured - cpuOf('slower') / cpuOf('honest')) <= 0.005);
-	const text = documentText([result]);
+	const text = documentText(result);
 	assert.match(text, /^- elsewhere \(only one\): it is not installed$/m);
 	assert.match(text, /^\| against what is away \| {2}\| {2}\| not measured \|$/m);
 });
@@ -80,7 +89,7 @@ test('only subjects of one group are compared', async () => {
 		group: subject.id === 'apart' ? 'B' : 'A',
 	}));
 	const result = await runBench({ ...bench, subjects, own: ['slower', 'apart'] }, smokePlan);
-	const text = documentText([result]);
+	const text = documentText(result);
 	assert.match(text, /^- A, 1 caller: honest \(only one\) [\d.]+x$/m);
 	assert.match(text, /^- B, 3 callers: nobody$/m);
 	assert.match(text, /^- B, CPU per operation: nobody$/m);
@@ -94,7 +103,7 @@ test('what it takes to have a subject stands in its row and in the table', async
 	const result = await runBench({ ...bench, own: ['small'] }, smokePlan);
 	const { processes, linesOfCode, coldStartMs } = result.measured[0]?.row ?? {};
 	assert.deepEqual([processes, linesOfCode, coldStartMs], [3, 1234, 56.7]);
-	assert.match(documentText([result]), /\| 3 \| 1,234 \| 57 \|$/m);
+	assert.match(documentText(result), /\| 3 \| 1,234 \| 57 \|$/m);
 });
 
 test('what subjects observe stands in a table of its own, with their names', async () => {
@@ -105,7 +114,7 @@ test('what subjects observe stands in a table of its own, with their names', asy
 	});
 	const observed = { title: 'After all', about: ['They looked.'] };
 	const result = await runBench({ ...bench, own: ['blind'], observed }, smokePlan);
-	const text = documentText([result]);
+	const text = documentText(result);
 	assert.match(
 		text,
 		/^### After all\n\nThey looked\.\n\n\| subject \| variant \| kills \| left \|$/m,

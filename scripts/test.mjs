@@ -3,6 +3,7 @@
 //   npm test                       everything that needs only this checkout
 //   npm test -- command retry      only files whose path holds one of these words, files named so first
 //   npm test -- --test-name-pattern=backoff     flags go to node --test
+//   npm run test:all -- --rest     only the tests that `npm test` skips or leaves out
 //
 // The last line is always `N passed, N failed, N skipped`.
 import { globSync } from 'node:fs';
@@ -16,7 +17,8 @@ const SLOWEST = 10;
 const root = fileURLToPath(new URL('..', import.meta.url));
 const args = process.argv.slice(2);
 const all = args.includes('--all');
-const flags = args.filter((arg) => arg.startsWith('--') && arg !== '--all');
+const rest = args.includes('--rest');
+const flags = args.filter((arg) => arg.startsWith('--') && !['--all', '--rest'].includes(arg));
 const words = args.filter((arg) => !arg.startsWith('--'));
 
 const isForeign = (path) => /(^|\/)(node_modules|dist)(\/|$)/.test(path);
@@ -25,7 +27,9 @@ const paths = globSync('{packages,examples,benchmarks,scripts,tests}/**/*.test.t
 	exclude: isForeign,
 }).sort();
 const has = (text) => words.some((word) => text.includes(word));
-const wanted = [...paths, 'scripts/doctest.ts'].filter((path) => words.length === 0 || has(path));
+const tests = paths.filter((path) => !rest || /\.(?:engine|long)\.test\.ts$/.test(path));
+// The fences run in both cases, because some of them use an engine if there is one.
+const wanted = [...tests, 'scripts/doctest.ts'].filter((path) => words.length === 0 || has(path));
 const named = wanted.filter((path) => has(basename(path)));
 
 const isLong = (path) => path.endsWith('.long.test.ts');

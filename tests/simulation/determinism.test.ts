@@ -1,23 +1,9 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { runSeed } from '@flotilla/simulator';
 import { bank } from './bank.sim.ts';
-import { hashes, shop } from './hashes.ts';
-
-const seeds = [1, 2, 3];
-const program = fileURLToPath(new URL('./hash.ts', import.meta.url));
-
-/** Returns the output of `hashes` from a process of its own. */
-function hashesOf(node: string, environment: Readonly<Record<string, string>> = {}): string {
-	return execFileSync(node, ['--conditions=flotilla-src', program, seeds.join(',')], {
-		encoding: 'utf8',
-		env: { ...process.env, ...environment },
-		stdio: ['ignore', 'pipe', 'ignore'],
-	}).trim();
-}
+import { hashes, hashesOf, seeds, shop } from './hashes.ts';
 
 test('same seed, same trace: in this process, in others, in another time zone and language', async () => {
 	const here = await hashes(seeds);
@@ -25,13 +11,6 @@ test('same seed, same trace: in this process, in others, in another time zone an
 	assert.equal(hashesOf(process.execPath, { TZ: 'Asia/Tokyo', LANG: 'de_DE.UTF-8' }), here);
 	const different = new Set(here.split('\n').map((line) => line.split(' ')[1]));
 	assert.equal(different.size, seeds.length + 1);
-});
-
-const node24 = process.env.FLOTILLA_NODE_24;
-const skip = node24 === undefined && 'FLOTILLA_NODE_24 is not set: run it with npm run test:all';
-
-test('same seed, same trace: on Node 24', { skip }, () => {
-	assert.equal(hashesOf(node24 ?? ''), hashesOf(process.execPath));
 });
 
 test('same trace, with both ways to drain microtasks and with shared or separate modules', async () => {

@@ -1,3 +1,5 @@
+import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import { runSeed, type Simulation } from '@flotilla/simulator';
 import { bank } from './bank.sim.ts';
 
@@ -19,4 +21,17 @@ export async function hashes(seeds: readonly number[]): Promise<string> {
 	for (const seed of seeds) await line(bank, seed);
 	await line(shop.oneProcess, seeds[0] ?? 1);
 	return lines.join('\n');
+}
+
+/** The seeds whose traces are compared between processes. */
+export const seeds: readonly number[] = [1, 2, 3];
+const program = fileURLToPath(new URL('./hash.ts', import.meta.url));
+
+/** Returns the output of `hashes` from a process of its own. */
+export function hashesOf(node: string, environment: Readonly<Record<string, string>> = {}): string {
+	return execFileSync(node, ['--conditions=flotilla-src', program, seeds.join(',')], {
+		encoding: 'utf8',
+		env: { ...process.env, ...environment },
+		stdio: ['ignore', 'pipe', 'ignore'],
+	}).trim();
 }

@@ -71,6 +71,7 @@ export class CallContext implements Context {
 	readonly #host: Host;
 	readonly #saga: string | undefined;
 	#idempotencyKey: string | undefined;
+	#commandId: string | undefined;
 	#innerCommands: InnerCommands | undefined;
 	readonly #logger: Logger;
 
@@ -129,7 +130,10 @@ export class CallContext implements Context {
 		if (this.command === undefined) return this.id;
 		const { issuer, subject } = this.principal ?? {};
 		const text = JSON.stringify([this.operation.address, issuer, subject]);
-		return uuidV8(this.#host.crypto.hmac(new TextEncoder().encode(this.idempotencyKey), text));
+		this.#commandId ??= uuidV8(
+			this.#host.crypto.hmac(new TextEncoder().encode(this.idempotencyKey), text),
+		);
+		return this.#commandId;
 	}
 
 	/** The commands that the handler of this one calls. */

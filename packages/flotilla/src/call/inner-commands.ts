@@ -1,7 +1,8 @@
+import { hex } from '../context/hex.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import { limits } from '../limits.ts';
-import { digestOf, hex } from './input-digest.ts';
+import { digestOf } from './input-digest.ts';
 import { madeKeys } from './made-keys.ts';
 
 /** The command whose handler calls others. */

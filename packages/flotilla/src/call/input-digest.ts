@@ -1,3 +1,4 @@
+import { hex } from '../context/hex.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 
 /**
@@ -6,10 +7,6 @@ import type { Cryptography } from '../host/cryptography.ts';
  */
 export function digestOf(input: unknown, key: string, crypto: Cryptography): string {
 	return hex(crypto.hmac(new TextEncoder().encode(key), canonicalJson(input)));
-}
-
-export function hex(bytes: Uint8Array): string {
-	return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
 function canonicalJson(value: unknown): string {

@@ -1,19 +1,20 @@
 import type { Clock } from '../host/clock.ts';
 import type { RandomSource } from '../host/random.ts';
+import { hex, hexOfWord } from './hex.ts';
 
 /** Creates a UUID of version 7 (RFC 9562). UUIDs sort by the millisecond of their creation. */
 export function uuidV7(clock: Clock, random: RandomSource): string {
 	const time = Math.max(0, Math.floor(clock.wallMs())).toString(16).padStart(12, '0');
-	const a = hex(random.uint32() & 0xfff, 3);
-	const b = hex(0x8000 | (random.uint32() & 0x3fff), 4);
-	const c = hex(random.uint32(), 8) + hex(random.uint32() & 0xffff, 4);
+	const a = lastDigits(random.uint32() & 0xfff, 3);
+	const b = lastDigits(0x8000 | (random.uint32() & 0x3fff), 4);
+	const c = lastDigits(random.uint32(), 8) + lastDigits(random.uint32() & 0xffff, 4);
 	return `${time.slice(0, 8)}-${time.slice(8)}-7${a}-${b}-${c}`;
 }
 
 /** Creates a UUID of version 8 (RFC 9562) from the first 16 of some random-looking bytes, such as a digest. */
 export function uuidV8(bytes: Uint8Array): string {
-	const digits = Array.from(bytes.subarray(0, 16), (byte) => hex(byte, 2)).join('');
-	const variant = hex(0x8 | (Number.parseInt(digits.slice(16, 17), 16) & 0x3), 1);
+	const digits = hex(bytes.subarray(0, 16));
+	const variant = lastDigits(0x8 | (Number.parseInt(digits.slice(16, 17), 16) & 0x3), 1);
 	const parts = [
 		digits.slice(0, 8),
 		digits.slice(8, 12),
@@ -32,6 +33,6 @@ export function timeOfUuidV7(text: string): number | undefined {
 	return match === null ? undefined : Number.parseInt(`${match[1]}${match[2]}`, 16);
 }
 
-function hex(value: number, digits: number): string {
-	return (value >>> 0).toString(16).padStart(digits, '0');
+function lastDigits(value: number, digits: number): string {
+	return hexOfWord(value).slice(-digits);
 }

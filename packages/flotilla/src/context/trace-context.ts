@@ -1,4 +1,5 @@
 import type { RandomSource } from '../host/random.ts';
+import { hexOfWord } from './hex.ts';
 
 /**
  * The place of one span in a trace (W3C Trace Context, level 1). Every call has one, so identifiers are
@@ -129,18 +130,18 @@ export class TraceContext {
 
 	/** 32 hexadecimal digits. */
 	get traceId(): string {
-		return hex(this.#a) + hex(this.#b) + hex(this.#c) + hex(this.#d);
+		return hexOfWord(this.#a) + hexOfWord(this.#b) + hexOfWord(this.#c) + hexOfWord(this.#d);
 	}
 
 	/** 16 hexadecimal digits. */
 	get spanId(): string {
-		return hex(this.#spanHigh) + hex(this.#spanLow);
+		return hexOfWord(this.#spanHigh) + hexOfWord(this.#spanLow);
 	}
 
 	/** 16 hexadecimal digits; `undefined` at the root. */
 	get parentSpanId(): string | undefined {
 		if (this.#parentHigh === 0 && this.#parentLow === 0) return undefined;
-		return hex(this.#parentHigh) + hex(this.#parentLow);
+		return hexOfWord(this.#parentHigh) + hexOfWord(this.#parentLow);
 	}
 
 	/** The `traceparent` header for requests that this span causes. */
@@ -174,14 +175,6 @@ function isTraceState(text: string): boolean {
 		keys.add(key);
 	}
 	return keys.size > 0 && members.length <= stateMembersMax;
-}
-
-const hexBytes = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
-
-/** Returns eight hexadecimal digits, much faster than `toString(16)`. */
-function hex(word: number): string {
-	const byte = (shift: number): string => hexBytes[(word >>> shift) & 0xff] as string;
-	return byte(24) + byte(16) + byte(8) + byte(0);
 }
 
 /** Reads eight lower-case hexadecimal digits, much faster than `Number.parseInt`. */

@@ -1,3 +1,4 @@
+import { hex } from '../context/hex.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Cryptography } from '../host/cryptography.ts';
@@ -99,9 +100,9 @@ function stepsOf(
 		const chosen = typeof text === 'string' ? text : text[database.dialect];
 		// Editors and git may change line ends.
 		const sql = chosen.replaceAll('\r\n', '\n');
-		const checksum = Array.from(crypto.digest(sql), (byte) => byte.toString(16).padStart(2, '0'));
+		const checksum = hex(crypto.digest(sql));
 		const portable = typeof text === 'string';
-		return { owner, name, sql, checksum: checksum.join(''), portable, compatible };
+		return { owner, name, sql, checksum, portable, compatible };
 	});
 }
 

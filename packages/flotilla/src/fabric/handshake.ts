@@ -1,3 +1,4 @@
+import { hex } from '../context/hex.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import { type Fields, fieldsOf, optional, text, texts, whole } from './fields.ts';
@@ -129,7 +130,3 @@ function identityOf(fields: Fields): { readonly instance: string; readonly nonce
 }
 
 const instanceNameLength = 100;
-
-function hex(bytes: Uint8Array): string {
-	return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
-}

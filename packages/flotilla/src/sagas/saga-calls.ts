@@ -36,6 +36,7 @@ export class SagaCalls {
 	readonly #host: Host;
 	readonly #logger: Logger;
 	readonly #partCalls = new Map<string, CallContext>();
+	#digest: string | undefined;
 
 	constructor(saga: BegunSaga, command: SagaCommand, host: Host, logger: Logger) {
 		this.#saga = saga;
@@ -101,7 +102,8 @@ export class SagaCalls {
 	}
 
 	get #inputDigest(): string {
-		return digestOf(this.call.input, this.#saga.idempotencyKey, this.#host.crypto);
+		this.#digest ??= digestOf(this.call.input, this.#saga.idempotencyKey, this.#host.crypto);
+		return this.#digest;
 	}
 
 	#callWith(input: unknown): CallContext {

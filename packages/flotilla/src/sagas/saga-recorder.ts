@@ -111,13 +111,14 @@ export class SagaRecorder {
 		const record = isAnswer ? await calls.answer(decision.answer) : calls.refusal(decision.refusal);
 		const outcome = isAnswer ? 'answered' : JSON.stringify(decision.refusal);
 		const changes = journal.unwritten;
+		const { recordKey } = calls;
 		const expiresAtMs = recordExpiry(this.#clock.wallMs());
 		await this.#database.transaction(async (session) => {
 			const next: NextState = { state: 'ended', outcome };
 			await writeSaga(session, saga, { ...changes, next, now: this.now });
-			await replaceRecord(session, calls.recordKey, record, expiresAtMs);
+			await replaceRecord(session, recordKey, record, expiresAtMs);
 		}, 'read-committed');
-		this.#answered(calls.recordKey);
+		this.#answered(recordKey);
 	}
 
 	#log(message: string, { id, operation }: OwnedSaga, error: unknown): void {

@@ -1,6 +1,6 @@
 import type { CallContext } from '../call/call-context.ts';
-import { hex } from '../call/input-digest.ts';
 import { isMade, madeAtMs, madeKeys, sagaOf } from '../call/made-keys.ts';
+import { hex } from '../context/hex.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';

@@ -58,13 +58,17 @@ const ENGINES = {
 	redis: {
 		find: () => findIn([], 'redis-server'),
 		install: () => apt('redis-server'),
-		start: () => ({}),
+		start: startRedis,
 	},
 	grpcio: {
 		find: () => globSync('/usr/lib/python3/dist-packages/grpc/__init__.py')[0],
 		install: () => apt('python3-grpcio'),
 		// Another Python, without the package, may come first in PATH.
 		start: () => ({ environment: { FLOTILLA_GRPCIO: '/usr/bin/python3' } }),
+	},
+	grpcurl: {
+		...condaForge('grpcurl'),
+		start: (path) => ({ environment: { FLOTILLA_GRPCURL: path } }),
 	},
 	'durable-peers': packagesOf('benchmarks/src/peers/durable'),
 	'graphql-peers': packagesOf('benchmarks/src/peers/graphql'),
@@ -94,6 +98,22 @@ function apt(name) {
 	run('update');
 	const { status, stdout, stderr } = run('install', '-y', '--no-install-recommends', name);
 	if (status !== 0) say(`apt-get install failed with exit code ${status}:\n${stdout}${stderr}`);
+}
+
+/** A program that Debian lacks. Micromamba installs it inside of the clone. */
+function condaForge(name) {
+	const folder = join(root, '.flotilla', name);
+	return {
+		find: () => findIn([join(folder, 'bin')], name),
+		install() {
+			const micromamba = findIn([], 'micromamba');
+			if (micromamba === undefined) return;
+			say(`installing ${name} into ${folder} ...`);
+			spawnSync(micromamba, ['create', '-qy', '-p', folder, '-c', 'conda-forge', name], {
+				stdio: 'inherit',
+			});
+		},
+	};
 }
 
 /** The packages of a folder, with which only benchmarks compare. */
@@ -167,6 +187,38 @@ async function startPostgres(initdb) {
 		await sleep(READY_POLL_MS);
 	}
 	return { environment: postgresAt(port), stop };
+}
+
+async function startRedis(path) {
+	const port = await freePort();
+	const [command, ...args] = dyingWithUs([
+		path,
+		'--bind',
+		'127.0.0.1',
+		'--port',
+		`${port}`,
+		'--save',
+		'',
+	]);
+	const child = spawn(command, args, {
+		cwd: root,
+		detached: true,
+		stdio: ['ignore', 'pipe', 'inherit'],
+	});
+	const ended = new Promise((resolve) => child.once('close', resolve).once('error', resolve));
+	let log = '';
+	await new Promise((resolve, reject) => {
+		child.stdout.on('data', (text) => {
+			log += text;
+			if (log.includes('Ready to accept connections')) resolve();
+		});
+		void ended.then(() => reject(new Error(`Redis does not start on port ${port}:\n${log}`)));
+	});
+	const stop = async () => {
+		child.kill('SIGINT');
+		await ended;
+	};
+	return { environment: { FLOTILLA_REDIS_URL: `redis://127.0.0.1:${port}` }, stop };
 }
 
 const postgresAt = (port) => ({

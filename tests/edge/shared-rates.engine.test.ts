@@ -11,15 +11,34 @@ import {
 } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { type Gateway, gateway, type RequestRate } from '@flotilla/gateway';
+import { describe, test } from 'node:test';
+import { type Gateway, type GatewayOptions, gateway, type RequestRate } from '@flotilla/gateway';
 import { postgres } from '@flotilla/postgres';
+import { redis } from '@flotilla/redis';
 import { app, contract, service } from 'flotilla';
 import { type LogRecord, nodeHost } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 
-const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
-const skip = url === '' && 'FLOTILLA_POSTGRES_URL is not set';
+interface Engine {
+	readonly name: string;
+	readonly url: string;
+	readonly store: (url: string, prefix: string) => NonNullable<GatewayOptions['rateStore']>;
+	readonly clean?: (url: string, prefix: string) => Promise<void>;
+}
+
+const engines: readonly Engine[] = [
+	{
+		name: 'PostgreSQL',
+		url: process.env.FLOTILLA_POSTGRES_URL ?? '',
+		store: (url, prefix) => postgres({ url, layout: 'schema', prefix }),
+		clean: dropSchemas,
+	},
+	{
+		name: 'Redis',
+		url: process.env.FLOTILLA_REDIS_URL ?? '',
+		store: (url, prefix) => redis({ url, prefix }),
+	},
+];
 
 const Bell = contract('bell', {
 	version: 1,
@@ -58,6 +77,12 @@ class Cable implements AsyncDisposable {
 		return (this.#server.address() as AddressInfo).port;
 	}
 
+	/** Keeps the connections open, and lets nothing through. */
+	freeze(): void {
+		this.isCut = true;
+		for (const socket of this.#sockets) socket.unpipe();
+	}
+
 	cut(): void {
 		this.isCut = true;
 		for (const socket of this.#sockets) socket.destroy();
@@ -76,10 +101,14 @@ interface Edges extends AsyncDisposable {
 }
 
 /** Opens two gateways that count together. */
-async function openEdges(rates: readonly RequestRate[]): Promise<Edges> {
+async function openEdges(
+	{ url, store, clean }: Engine,
+	rates: readonly RequestRate[],
+	{ isCut = false } = {},
+): Promise<Edges> {
 	await using opened = new AsyncDisposableStack();
 	const prefix = `edge_${randomUUID().slice(0, 8)}_`;
-	opened.defer(() => dropSchemas(prefix));
+	opened.defer(() => clean?.(url, prefix));
 	const dataDir = await mkdtemp(join(tmpdir(), 'edges-'));
 	opened.defer(() => rm(dataDir, { recursive: true }));
 	const warnings: LogRecord[] = [];
@@ -89,15 +118,16 @@ async function openEdges(rates: readonly RequestRate[]): Promise<Edges> {
 	const near = new URL(url);
 	const cable = opened.use(new Cable(near));
 	near.port = String(await cable.open());
+	cable.isCut = isCut;
 	near.hostname = '127.0.0.1';
-	const rateStore = postgres({ url: near.href, layout: 'schema', prefix });
+	const rateStore = store(near.href, prefix);
 	const open = () => gateway(fleet, { port: 0, docs: false, rates, rateStore });
-	const edges = [opened.use(await open()), opened.use(await open())];
+	const edges = (await Promise.all([open(), open()])).map((edge) => opened.use(edge));
 	const close = opened.move();
 	return { edges, warnings, cable, [Symbol.asyncDispose]: () => close.disposeAsync() };
 }
 
-async function dropSchemas(prefix: string): Promise<void> {
+async function dropSchemas(url: string, prefix: string): Promise<void> {
 	const broom = await postgres({ url, layout: 'schema', prefix }).open('broom', { folder: '' });
 	const drops = ['flotilla_rates', 'broom'].map((name) => `drop schema ${prefix}${name} cascade`);
 	await broom.exclusive((session) => session.script(drops.join(';')));
@@ -117,30 +147,61 @@ async function served({ edges }: Edges, count: number): Promise<number> {
 	return statuses.filter((status) => status === 204).length;
 }
 
-test('two gateways hold one rate exactly under 64 parallel requests', { skip }, async () => {
-	await using both = await openEdges([
-		{ by: 'address', requests: 40, perSeconds: 3_600 },
-		{ by: 'operation', requests: 50, perSeconds: 3_600 },
-	]);
-	assert.equal(await served(both, 64), 40);
-	assert.equal(await served(both, 8), 0);
-	const refused = await fetch(`${both.edges[0]?.url}/v1/ring`);
-	assert.match(refused.headers.get('ratelimit') ?? '', /^"address";a=0;w=(?:90|[78]\d)$/);
-	assert.deepEqual(both.warnings, []);
-});
+for (const engine of engines) {
+	describe(engine.name, { skip: engine.url === '' && `there is no ${engine.name}` }, () =>
+		rateStoreSuite(engine),
+	);
+}
 
-test('without the server, each gateway counts alone, and then with the other again', {
-	skip,
-}, async () => {
-	await using both = await openEdges([{ by: 'address', requests: 10, perSeconds: 3_600 }]);
-	assert.equal(await served(both, 6), 6);
-	both.cable.cut();
-	assert.equal(await served(both, 64), 20);
-	assert.match(both.warnings[0]?.message ?? '', /^the rate store is away/);
-	assert.ok(both.warnings.length <= 2, 'each gateway warns once a minute');
-	both.cable.isCut = false;
-	// Both have used up what they count alone, so only the server can allow the four that it has left.
-	let more = 0;
-	while (more < 4) more += await served(both, 2);
-	assert.equal(await served(both, 16), 0);
-});
+function rateStoreSuite(engine: Engine): void {
+	test('two gateways hold one rate exactly under 64 parallel requests', async () => {
+		await using both = await openEdges(engine, [
+			{ by: 'address', requests: 40, perSeconds: 3_600 },
+			{ by: 'operation', requests: 50, perSeconds: 3_600 },
+		]);
+		assert.equal(await served(both, 64), 40);
+		assert.equal(await served(both, 8), 0);
+		const refused = await fetch(`${both.edges[0]?.url}/v1/ring`);
+		assert.match(refused.headers.get('ratelimit') ?? '', /^"address";a=0;w=(?:90|[78]\d)$/);
+		assert.deepEqual(both.warnings, []);
+	});
+
+	test('without the server, each gateway counts alone, and then with the other again', async () => {
+		await using both = await openEdges(engine, [
+			{ by: 'address', requests: 10, perSeconds: 3_600 },
+		]);
+		assert.equal(await served(both, 6), 6);
+		both.cable.cut();
+		assert.equal(await served(both, 64), 20);
+		assert.match(both.warnings[0]?.message ?? '', /^the rate store is away/);
+		assert.ok(both.warnings.length <= 2, 'each gateway warns once a minute');
+		both.cable.isCut = false;
+		// Both have used up what they count alone, so only the server can allow the four that it has left.
+		let more = 0;
+		while (more < 4) more += await served(both, 2);
+		assert.equal(await served(both, 16), 0);
+	});
+
+	test('a server that hangs makes no request fail', async () => {
+		await using both = await openEdges(engine, [
+			{ by: 'address', requests: 10, perSeconds: 3_600 },
+		]);
+		both.cable.freeze();
+		assert.equal(await served(both, 64), 20);
+		assert.equal(both.warnings.length, 2);
+		both.cable.cut();
+	});
+
+	test('gateways start without the server, and use it when it comes', async () => {
+		await using both = await openEdges(
+			engine,
+			[{ by: 'address', requests: 3, perSeconds: 3_600 }],
+			{ isCut: true },
+		);
+		assert.equal(await served(both, 16), 6);
+		both.cable.isCut = false;
+		let more = 0;
+		while (more < 3) more += await served(both, 2);
+		assert.equal(more + (await served(both, 16)), 3);
+	});
+}

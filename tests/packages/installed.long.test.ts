@@ -65,6 +65,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/conformance',
 		'@flotilla/gateway',
 		'@flotilla/postgres',
+		'@flotilla/redis',
 		'@flotilla/simulator',
 		'flotilla',
 	]);

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { folder } from '@flotilla/api-page';
 import { FlotillaError } from 'flotilla';
 import type { ContractsLock } from 'flotilla/edge';
-import type { Clock, Databases } from 'flotilla/engine';
+import type { Clock, Databases, RateStore } from 'flotilla/engine';
 import type { Fleet } from 'flotilla/run';
 import { ClientAddresses } from './client-address.ts';
 import type { Verifier } from './credentials/verifier.ts';
@@ -71,10 +71,10 @@ export interface GatewayOptions {
 	/** How often operations may be called; any number of times when absent. Further calls get 429. */
 	readonly rates?: readonly RequestRate[];
 	/**
-	 * The PostgreSQL server that counts `rates` for all gateways together, as `postgres({ url })`; each gateway
+	 * The server that counts `rates` for all gateways together, as `redis({ url })` or `postgres({ url })`; each gateway
 	 * counts for itself when absent, and while the server is away.
 	 */
-	readonly rateStore?: Databases;
+	readonly rateStore?: RateStore | Databases;
 	/** Routes beside those of the contracts: `proxy` for foreign services, `route` for your own functions. */
 	readonly routes?: readonly EdgeRoute[];
 }

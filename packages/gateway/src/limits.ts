@@ -116,6 +116,8 @@ export const fixedLimits = {
 	 * after the same time.
 	 */
 	rateStoreMs: 1_000,
+	/** How long the start of a gateway waits for the shared count. Then it counts alone until the server answers. */
+	rateStoreStartMs: 5_000,
 	/** How often clients that have their whole rate again are deleted from the shared count. */
 	rateSweepMs: 60_000,
 	/** How often the files of the certificate are compared with the one in use. */

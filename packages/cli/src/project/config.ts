@@ -91,8 +91,8 @@ export interface Config {
 	readonly routes?: readonly EdgeRoute[];
 	/** How often the operations may be called; any number of times when absent. */
 	readonly rates?: readonly RequestRate[];
-	/** Counts `rates` for all edges together, as `postgres({ url })`; each edge counts for itself when absent. */
-	readonly rateStore?: NonNullable<RunOptions['databases']>;
+	/** Counts `rates` for all edges together, as `redis({ url })` or `postgres({ url })`; each edge counts for itself when absent. */
+	readonly rateStore?: NonNullable<GatewayOptions['rateStore']>;
 	/** The proxies in front of the edge, as addresses or subnets; none when absent. */
 	readonly trustedProxies?: readonly string[];
 	/**

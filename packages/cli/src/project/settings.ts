@@ -182,9 +182,9 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		accepts: (value) => Array.isArray(value) && value.every(isObject),
 	},
 	rateStore: {
-		description: 'a PostgreSQL server that counts the rates of all edges together',
-		wanted: 'postgres({ url }), which only the file can hold',
-		accepts: isDatabases,
+		description: 'a server that counts the rates of all edges together',
+		wanted: 'redis({ url }) or postgres({ url }), which only the file can hold',
+		accepts: (value) => isDatabases(value) || 'openRates' in Object(value),
 	},
 	trustedProxies: {
 		description: 'the proxies in front of the edge, whose X-Forwarded-For counts',

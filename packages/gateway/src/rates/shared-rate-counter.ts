@@ -1,33 +1,12 @@
 import { createHash } from 'node:crypto';
-import { FlotillaError, json, sql } from 'flotilla';
 import { RateLimiter } from 'flotilla/edge';
-import {
-	type Clock,
-	type Database,
-	type Databases,
-	type SqlRow,
-	singleStatement,
-	type Timer,
-} from 'flotilla/engine';
+import type { Clock, Databases, RateGrant, RateStore, SharedRates, Timer } from 'flotilla/engine';
 import type { Fleet } from 'flotilla/run';
 import { fixedLimits } from '../limits.ts';
 import { withTimeout } from '../with-timeout.ts';
+import { PostgresRates } from './postgres-rates.ts';
 import { LocalRateCounter, type RateCounter, type RateUse } from './rate-counter.ts';
 import type { CountedRate } from './request-rate.ts';
-
-/** The name of its database. */
-const NAME = 'flotilla-rates';
-
-// Unlogged, because a server that crashed may forget the last minute, and must not flush for each request.
-const TABLE = `
-create unlogged table if not exists flotilla_rates (
-	client text primary key,
-	interval_us bigint not null,
-	burst bigint not null,
-	seen_us bigint not null,
-	granted bigint not null,
-	free_us bigint not null
-);`;
 
 /** Requests of one client that wait for the same answer. */
 interface Waiting {
@@ -37,35 +16,34 @@ interface Waiting {
 }
 
 /**
- * Counts on a PostgreSQL server, together with all gateways that use it: the same algorithm as `RateLimiter`, in
- * one statement. Requests that come while a statement is under way share the next one.
+ * Counts on a server, together with all gateways that use it. Requests that come during a round trip share the next one.
  *
  * While the server is away, this gateway counts alone, with the full rates. No request is refused because of it.
  */
 export class SharedRateCounter implements RateCounter {
 	readonly #fleet: Fleet;
 	readonly #clock: Clock;
-	readonly #databases: Databases;
+	readonly #shared: SharedRates;
 	readonly #alone: LocalRateCounter;
 	readonly #warnings = new RateLimiter({ count: 1, periodMs: 60_000 });
-	#database: Database | undefined;
 	#isAway = true;
 	#isClosed = false;
 	#timer: Timer | undefined;
 	#waiting = new Map<string, Waiting>();
 	#isCounting = false;
 
-	/** Resolves when the server counts, or when it is clear that it is away. */
-	static async open(databases: Databases, fleet: Fleet): Promise<SharedRateCounter> {
-		const counter = new SharedRateCounter(databases, fleet);
-		await counter.#visit();
+	/** Resolves when the server counts, when it is away, or after `rateStoreStartMs`. */
+	static async open(store: RateStore | Databases, fleet: Fleet): Promise<SharedRateCounter> {
+		const shared = 'openRates' in store ? store.openRates() : new PostgresRates(store);
+		const counter = new SharedRateCounter(shared, fleet);
+		await withTimeout(fleet.host.clock, fixedLimits.rateStoreStartMs, counter.#visit());
 		return counter;
 	}
 
-	private constructor(databases: Databases, fleet: Fleet) {
+	private constructor(shared: SharedRates, fleet: Fleet) {
 		this.#fleet = fleet;
 		this.#clock = fleet.host.clock;
-		this.#databases = databases;
+		this.#shared = shared;
 		this.#alone = new LocalRateCounter(this.#clock);
 	}
 
@@ -87,8 +65,7 @@ export class SharedRateCounter implements RateCounter {
 		this.#isAway = true;
 		this.#timer?.cancel();
 		// A server that hangs must not hold up the end of the process.
-		const closed = this.#database?.close() ?? Promise.resolve();
-		await withTimeout(this.#clock, fixedLimits.rateStoreMs, closed);
+		await withTimeout(this.#clock, fixedLimits.rateStoreMs, this.#shared.close());
 	}
 
 	async #countWaiting(): Promise<void> {
@@ -98,9 +75,19 @@ export class SharedRateCounter implements RateCounter {
 			this.#waiting = new Map();
 			try {
 				if (this.#isAway) throw new Error('the server is away');
-				const rows = await withTimeout(this.#clock, fixedLimits.rateStoreMs, this.#count(batch));
-				if (rows === undefined) throw new Error('the server did not answer in time');
-				for (const row of rows) settle(batch.get(String(row.client)) as Waiting, row);
+				const claims = [...batch].map(([key, { rate, settle }]) => ({
+					key,
+					wanted: settle.length,
+					intervalUs: intervalUs(rate),
+					burst: rate.count,
+				}));
+				const grants = await withTimeout(
+					this.#clock,
+					fixedLimits.rateStoreMs,
+					this.#shared.take(claims),
+				);
+				if (grants === undefined) throw new Error('the server did not answer in time');
+				for (const grant of grants) settle(batch.get(grant.key) as Waiting, grant);
 			} catch (error) {
 				this.#leave(error);
 				for (const { rate, client, settle } of batch.values()) {
@@ -111,66 +98,17 @@ export class SharedRateCounter implements RateCounter {
 		this.#isCounting = false;
 	}
 
-	async #count(batch: ReadonlyMap<string, Waiting>): Promise<readonly SqlRow[]> {
-		const uses = [...batch].map(([client, { rate, settle }]) => ({
-			client,
-			interval_us: Math.floor((rate.periodMs * 1_000) / rate.count),
-			burst: rate.count,
-			wanted: settle.length,
-		}));
-		const free = sql`greatest(r.free_us - excluded.seen_us, 0)`;
-		const left = sql`excluded.burst - (${free} + excluded.interval_us - 1) / excluded.interval_us`;
-		const granted = sql`least(excluded.granted, greatest(0, ${left}))`;
-		// Ordered, so that gateways lock the rows of their clients in the same order.
-		const { rows } = await singleStatement(this.#database as Database, 'transaction', (session) =>
-			session.query(sql`
-				insert into flotilla_rates as r (client, interval_us, burst, seen_us, granted, free_us)
-				select client, interval_us, burst, now.us, least(wanted, burst),
-					now.us + least(wanted, burst) * interval_us
-				from jsonb_to_recordset(${json(uses)})
-						as uses (client text, interval_us bigint, burst bigint, wanted bigint),
-					(select cast(extract(epoch from clock_timestamp()) * 1000000 as bigint) as us) as now
-				order by client
-				on conflict (client) do update set
-					seen_us = excluded.seen_us,
-					granted = ${granted},
-					free_us = greatest(r.free_us, excluded.seen_us) + excluded.interval_us * ${granted}
-				returning client, interval_us, burst, granted, free_us - seen_us as used_us`),
-		);
-		return rows;
-	}
-
 	/**
 	 * Deletes clients that have their whole rate again. Counts with the other gateways from then on, or alone if
 	 * that fails, and comes back. Never rejects.
 	 */
 	async #visit(): Promise<void> {
 		try {
-			this.#database ??= await this.#open();
-			await singleStatement(this.#database, 'transaction', (session) =>
-				session.query(sql`
-					delete from flotilla_rates
-					where free_us < extract(epoch from clock_timestamp()) * 1000000`),
-			);
+			await this.#shared.maintain();
 			this.#isAway = this.#isClosed;
 			this.#visitIn(fixedLimits.rateSweepMs);
 		} catch (error) {
 			this.#leave(error);
-		}
-	}
-
-	async #open(): Promise<Database> {
-		const database = await this.#databases.open(NAME, { folder: '' });
-		try {
-			if (database.dialect !== 'postgres' || !database.shared) {
-				const message = 'The option rateStore must be a PostgreSQL server.';
-				throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
-			}
-			await database.exclusive((session) => session.script(TABLE));
-			return database;
-		} catch (error) {
-			await database.close();
-			throw error;
 		}
 	}
 
@@ -192,11 +130,15 @@ export class SharedRateCounter implements RateCounter {
 }
 
 /** Gives the answer of the server to the requests that wait for it: the first ones got what it granted. */
-function settle({ settle }: Waiting, row: SqlRow): void {
-	const usedMs = Number(row.used_us) / 1_000;
-	const intervalMs = Number(row.interval_us) / 1_000;
-	const waitMs = Math.max(intervalMs / 1_000, usedMs - (Number(row.burst) - 1) * intervalMs);
+function settle({ rate, settle }: Waiting, { granted, usedUs }: RateGrant): void {
+	const usedMs = usedUs / 1_000;
+	const intervalMs = intervalUs(rate) / 1_000;
+	const waitMs = Math.max(intervalMs / 1_000, usedMs - (rate.count - 1) * intervalMs);
 	for (const [index, resolve] of settle.entries()) {
-		resolve({ usedMs, waitMs: index < Number(row.granted) ? 0 : waitMs });
+		resolve({ usedMs, waitMs: index < granted ? 0 : waitMs });
 	}
+}
+
+function intervalUs({ periodMs, count }: CountedRate): number {
+	return Math.floor((periodMs * 1_000) / count);
 }

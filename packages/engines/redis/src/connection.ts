@@ -1,0 +1,48 @@
+import { Redis } from 'ioredis';
+
+/** How long the server may be silent before its connection counts as lost. */
+const SILENCE_MS = 5_000;
+
+/**
+ * One connection, which is made anew after every failure: the name of the server may lead to a new primary by then.
+ * It never repeats a script, because the first try may have taken effect.
+ */
+export class RedisConnection {
+	readonly #url: string;
+	#client: Redis | undefined;
+	/** The reason why the connection ended. Its commands only learn that it did. */
+	#failure: Error | undefined;
+
+	constructor(url: string) {
+		this.#url = url;
+	}
+
+	/** Runs a script of Lua, atomically. */
+	async run(script: string, keys: readonly string[], values: readonly number[]): Promise<unknown> {
+		if (this.#client === undefined || this.#client.status === 'end') this.#client = this.#connect();
+		const client = this.#client;
+		try {
+			return await client.call('eval', [script, keys.length, ...keys, ...values]);
+		} catch (error) {
+			if (client === this.#client) this.close();
+			throw this.#failure ?? error;
+		}
+	}
+
+	close(): void {
+		if (this.#client?.status !== 'end') this.#client?.disconnect();
+		this.#client = undefined;
+	}
+
+	#connect(): Redis {
+		this.#failure = undefined;
+		const client = new Redis(this.#url, {
+			retryStrategy: () => null,
+			connectTimeout: SILENCE_MS,
+			commandTimeout: SILENCE_MS,
+		});
+		return client.on('error', (error) => {
+			this.#failure ??= error;
+		});
+	}
+}

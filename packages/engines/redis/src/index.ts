@@ -1,0 +1,7 @@
+/**
+ * Redis for Flotilla.
+ *
+ * @module
+ */
+
+export { type RedisOptions, redis } from './redis.ts';

@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { test } from 'node:test';
+import { Redis } from 'ioredis';
+import { redis } from './redis.ts';
+
+const url = process.env.FLOTILLA_REDIS_URL ?? '';
+const skip = url === '' && 'FLOTILLA_REDIS_URL is not set';
+
+test('a wrong URL is refused without showing it', () => {
+	for (const url of ['', 'localhost:6379', 'postgres://:secret@host', 'redis://:secret@host:x']) {
+		assert.throws(() => redis({ url }), {
+			code: 'FLOTILLA_CONFIGURATION',
+			message: /^(?!.*secret)/,
+		});
+	}
+});
+
+test('each claim of a batch gets its own grant, and its key expires', { skip }, async (t) => {
+	const prefix = `${randomUUID()}:`;
+	const rates = redis({ url, prefix }).openRates();
+	const client = new Redis(url);
+	t.after(() => Promise.all([rates.close(), client.quit()]));
+	const grants = await rates.take([
+		{ key: 'a', wanted: 5, burst: 3, intervalUs: 60e6 },
+		{ key: 'b', wanted: 1, burst: 1, intervalUs: 86_400e6 },
+	]);
+	assert.deepEqual(grants, [
+		{ key: 'a', granted: 3, usedUs: 180e6 },
+		{ key: 'b', granted: 1, usedUs: 86_400e6 },
+	]);
+	const leftMs = await client.pttl(`${prefix}rate:a`);
+	assert.ok(leftMs > 0 && leftMs <= 181_000);
+});
+
+test('a refused connection tells its reason', { skip }, async () => {
+	const rates = redis({ url: url.replace('//', '//nobody:wrong@') }).openRates();
+	await assert.rejects(rates.maintain(), /WRONGPASS/);
+});

@@ -1,0 +1,27 @@
+import { FlotillaError } from 'flotilla';
+import type { RateStore } from 'flotilla/engine';
+import { RedisConnection } from './connection.ts';
+import { redisRates } from './rates.ts';
+
+/** The server, and the place of an app on it. */
+export interface RedisOptions {
+	/** `redis://user:password@host:6379/0`, or `rediss://` for TLS. One server, no cluster. */
+	readonly url: string;
+	/** The start of all keys; `flotilla:` when absent. Apps that share a server need different ones. */
+	readonly prefix?: string;
+}
+
+/**
+ * Names a Redis server. Connects at its first use.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL is not one of Redis.
+ * @example
+ * await using edge = await gateway(fleet, { rates, rateStore: redis({ url: 'redis://localhost' }) });
+ */
+export function redis({ url, prefix = 'flotilla:' }: RedisOptions): RateStore {
+	if (!/^rediss?:\/\/[^/]/.test(url) || !URL.canParse(url)) {
+		const message = 'The url of redis() must look like redis://host:6379, or rediss:// for TLS.';
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
+	return { openRates: () => redisRates(new RedisConnection(url), `${prefix}rate:`) };
+}

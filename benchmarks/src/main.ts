@@ -6,6 +6,7 @@ import { bench as balancing } from './balancing.ts';
 import { bench as checkout } from './checkout.ts';
 import { bench as edge } from './edge.ts';
 import { bench as graphql } from './graphql.ts';
+import { bench as grpc } from './grpc.ts';
 import type { Bench } from './harness/bench.ts';
 import { documentText } from './harness/document.ts';
 import { fullPlan, smokePlan } from './harness/plan.ts';
@@ -27,6 +28,7 @@ const benches: readonly Bench[] = [
 	balancing,
 	edge,
 	graphql,
+	grpc,
 	checkout,
 	saga,
 	twoPhase,

@@ -24,7 +24,7 @@ const QuoteService = contract('quotes', {
 	},
 });
 
-/** The gateway and the service in one process, with default settings. The option `graphql` serves GraphQL too. */
+/** The gateway and the service in one process, with default settings. The options `graphql` and `grpc` serve that protocol too. */
 export async function serve(option: string): Promise<MeasuredServer> {
 	const quotes = new Quotes();
 	const quoting = service(QuoteService, () => ({
@@ -37,6 +37,7 @@ export async function serve(option: string): Promise<MeasuredServer> {
 	const { address } = await gateway(fleet, {
 		port: 0,
 		...(option === 'graphql' && { graphql: true }),
+		...(option === 'grpc' && { grpc: true }),
 	});
 	return {
 		port: address.port,

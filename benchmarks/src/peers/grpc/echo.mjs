@@ -1,23 +1,15 @@
 // The remote calls of ../../remote-call over gRPC.
-import { fileURLToPath } from 'node:url';
-import { credentials, loadPackageDefinition, Server, ServerCredentials } from '@grpc/grpc-js';
-import { loadSync } from '@grpc/proto-loader';
+import { credentials } from '@grpc/grpc-js';
 import { Echo } from '../../remote-call/echo.ts';
+import { listen, loadProto } from './server.mjs';
 
-const proto = fileURLToPath(new URL('./echo.proto', import.meta.url));
-const { Echo: EchoService } = loadPackageDefinition(loadSync(proto));
+const { Echo: EchoService } = loadProto('echo');
 
 /** @type {import('../../remote-call/echo.ts').EchoModule['serve']} */
 export async function serve() {
 	const echo = new Echo();
-	const server = new Server();
-	server.addService(EchoService.service, {
+	const port = await listen(EchoService, {
 		echo: ({ request }, answer) => answer(null, echo.answer(request)),
-	});
-	const port = await new Promise((resolve, reject) => {
-		server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
-			error ? reject(error) : resolve(bound),
-		);
 	});
 	return { port, handlerRuns: () => echo.runs };
 }

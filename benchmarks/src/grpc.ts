@@ -1,0 +1,58 @@
+import type { Bench } from './harness/bench.ts';
+import type { BenchSubject } from './harness/subject.ts';
+import { noPeers, peerVersions } from './load/missing.ts';
+
+const concurrencies = [1, 64];
+const peer = import.meta.resolve('./peers/grpc/quotes.mjs');
+
+function servedBy(module: string): Pick<BenchSubject, 'load' | 'missing'> {
+	return {
+		load: async () => {
+			const { grpcSubject } = await import(peer);
+			return { start: () => grpcSubject(module) };
+		},
+		missing: () => noPeers('grpc'),
+	};
+}
+
+/** A unary call of gRPC to a service in the same process as its gateway. */
+export const bench: Bench = {
+	name: 'grpc',
+	url: import.meta.url,
+	about: [
+		'The query of the benchmark `edge` as a unary call of gRPC, on one connection without TLS. The same client, grpc-js with a `.proto` file, calls both servers. It limits the requests a second, so compare the CPU time, which is that of the server alone.',
+		[
+			'- **Flotilla** makes its messages from the contract, and calls the service as for REST: validation both ways, a copy between edge and service, spans, histograms, a request id.',
+			'- **grpc-js** validates with the same Zod schemas, and has neither tracing nor metrics.',
+		].join('\n'),
+	],
+	unit: 'requests/s',
+	concurrencies,
+	plan: { rounds: 5, warmUpMs: 2_000 },
+	engines: ['grpc-peers'],
+	subjects: [
+		{
+			id: 'flotilla',
+			subject: 'Flotilla',
+			variant: 'gateway: validation both ways, tracing, metrics, request ids',
+			...servedBy(import.meta.resolve('./edge/flotilla.ts')),
+		},
+		{
+			id: 'grpc-js',
+			subject: 'grpc-js',
+			variant: 'Zod both ways, nothing else',
+			...servedBy(peer),
+		},
+	],
+	own: ['flotilla'],
+	ratios: concurrencies.map((concurrency) => ({
+		name: `gRPC, ${concurrency} at once: CPU per request of grpc-js over ours`,
+		of: 'flotilla',
+		against: 'grpc-js',
+		concurrency,
+		figure: 'cpuUsPerOp',
+		atLeast: 1,
+	})),
+	packages: ['flotilla', '@flotilla/gateway', 'zod'],
+	otherVersions: async () => peerVersions('grpc', ['@grpc/grpc-js']),
+};

@@ -1,0 +1,51 @@
+// The query of ../../edge on grpc-js, and the client that calls every server of the benchmark grpc.
+import assert from 'node:assert/strict';
+import { promisify } from 'node:util';
+import { credentials, status } from '@grpc/grpc-js';
+import { Quote, QuoteInput, Quotes, unitPrice } from '../../edge/quotes.ts';
+import { ServerChild } from '../../load/server-child.ts';
+import { listen, loadProto } from './server.mjs';
+
+const QuoteService = loadProto('quotes').quotes.v1.Quotes;
+
+/** @type {import('../../load/measured-server.ts').ServerModule['serve']} */
+export async function serve() {
+	const quotes = new Quotes();
+	const port = await listen(QuoteService, {
+		quote({ request }, answer) {
+			const { data, error } = QuoteInput.safeParse(request);
+			if (error) answer({ code: status.INVALID_ARGUMENT, details: error.message });
+			else answer(null, Quote.parse(quotes.quote(data)));
+		},
+	});
+	return { port, handlerRuns: () => quotes.runs };
+}
+
+/**
+ * Starts the server of a module in its own process. This process calls it.
+ *
+ * @returns {Promise<import('../../harness/subject.ts').Subject>}
+ */
+export async function grpcSubject(module) {
+	const server = await ServerChild.start(module, 'grpc');
+	const client = new QuoteService(`127.0.0.1:${server.port}`, credentials.createInsecure());
+	const ask = promisify(client.quote.bind(client));
+	const inputOf = (n) => ({ sku: `SKU-${n}`, quantity: 1 + (n % 97), currency: 'EUR' });
+	return {
+		operate: (n) => ask(inputOf(n)),
+		isRight: (n, { sku, totalMinor }) =>
+			sku === `SKU-${n}` && totalMinor === inputOf(n).quantity * unitPrice(sku),
+		handlerRuns: () => server.handlerRuns(),
+		processes: () => ({ roots: [server.id] }),
+		async prove() {
+			for (const wrong of [{ quantity: 1_001 }, { sku: 'tea' }, { currency: 'GBP' }]) {
+				await assert.rejects(ask({ ...inputOf(1), ...wrong }), { code: status.INVALID_ARGUMENT });
+			}
+			await server.prove();
+		},
+		close() {
+			client.close();
+			server.stop();
+		},
+	};
+}

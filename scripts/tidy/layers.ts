@@ -19,6 +19,8 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 			'messaging',
 		],
 		...[
+			'streams',
+			'projections',
 			'jobs',
 			'two-phase-commit',
 			'sagas',

@@ -49,6 +49,17 @@ export type { Saga } from './service/saga.ts';
 export { type Service, type ServiceOptions, service } from './service/service.ts';
 export type { Needs, Transaction } from './service/transaction.ts';
 
+// Views and streams.
+
+export { projection } from './projections/projection.ts';
+export type { EventStreamOptions, StreamedEvent, StreamStart } from './service/event-stream.ts';
+export type {
+	Projecting,
+	Projection,
+	ProjectionDefinition,
+	ViewTable,
+} from './service/projection.ts';
+
 // Errors of the platform.
 
 export { type ErrorCode, errorTable } from './errors/error-table.ts';

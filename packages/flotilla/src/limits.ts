@@ -76,6 +76,24 @@ export const limits = {
 	logSweepEveryMs: 3_600_000,
 	/** Old events that one transaction deletes. */
 	eventsDeletedAtOnce: 1_000,
+	/** Bytes of event data after which a page of a stream or a batch of a view ends. */
+	logPageBytes: 262_144,
+	/** Positions in which one page looks for the events of one ordering key. */
+	positionsReadForKey: 16_384,
+	/** How long a request waits for the log to grow; then its reader asks again. */
+	logAwaitedMs: 10_000,
+	/** How far the times of events may be out of order without a stream from a time missing its first events. */
+	eventTimesDifferMs: 60_000,
+	/** How long a `read` waits for a view; then it fails with `FLOTILLA_VIEW_BEHIND`. */
+	viewAwaitedMs: 5_000,
+	/** Tokens in `after` of one `read`; more fail with `FLOTILLA_POSITION_INVALID`. */
+	tokensPerRead: 16,
+	/** Interval at which a projection looks for a rebuild, in case a notification was lost. */
+	viewsReadEveryMs: 10_000,
+	/** How long replaced tables of a view stay for reads in progress, and how often old tables are dropped. */
+	viewRetiredKeptMs: 60_000,
+	/** How long tables of a view stay after the last process of their version has stopped, for a rollback. */
+	viewUnusedKeptMs: 3_600_000,
 	/** Jobs of one transaction. */
 	jobsPerTransaction: 1_000,
 	/** Characters of the input of a job, as JSON. */

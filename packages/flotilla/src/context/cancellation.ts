@@ -61,6 +61,19 @@ export class Cancellation {
 		this.#run?.(() => controller.abort(reason));
 	}
 
+	/** Creates a cancellation that follows the first of some others, until it is disposed. */
+	static any(
+		causes: readonly (Cancellation | undefined)[],
+	): Disposable & { readonly cancellation: Cancellation } {
+		const cancellation = new Cancellation();
+		const cancel = (reason: FlotillaError): void => cancellation.cancel(reason);
+		for (const cause of causes) cause?.subscribe(cancel);
+		const release = (): void => {
+			for (const cause of causes) cause?.unsubscribe(cancel);
+		};
+		return { cancellation, [Symbol.dispose]: release };
+	}
+
 	/** Creates a cancellation that follows `signal` until `release` is called. */
 	static follow(signal: AbortSignal): { cancellation: Cancellation; release: () => void } {
 		const cancellation = new Cancellation();

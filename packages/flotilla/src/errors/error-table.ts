@@ -268,6 +268,24 @@ export const errorTable = {
 		remedy:
 			'Keep the event in the contract, with `from` if its data has changed, until it has been delivered.',
 	},
+	FLOTILLA_POSITION_INVALID: {
+		when: 'A token is malformed, or a stream begins at a place that its log never had.',
+		effect: 'none',
+		status: 400,
+		remedy: 'Pass the token as you got it.',
+	},
+	FLOTILLA_POSITION_EXPIRED: {
+		when: 'The log has deleted events that a stream has yet to read.',
+		effect: 'none',
+		status: 410,
+		remedy: 'Begin a new stream and load the state again, or raise `keepEventsMs`.',
+	},
+	FLOTILLA_VIEW_BEHIND: {
+		when: 'A view has not reached the token of a read in time, or is still being built.',
+		effect: 'none',
+		status: 503,
+		remedy: 'Try again later. `flotilla events views` shows the lag and its cause.',
+	},
 	FLOTILLA_JOB_UNREADABLE: {
 		when: 'A job has not ended, and its command is gone or takes another input now.',
 		effect: 'none',

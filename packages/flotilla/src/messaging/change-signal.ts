@@ -41,7 +41,7 @@ export class Watcher {
 	#changed = false;
 	#wake: (() => void) | undefined;
 
-	constructor(clock: Clock, close: () => void) {
+	constructor(clock: Clock, close: () => void = () => {}) {
 		this.#clock = clock;
 		this.#close = close;
 	}
@@ -52,10 +52,23 @@ export class Watcher {
 	}
 
 	/** Resolves after the next change, after `timeoutMs`, or when cancelled. */
-	async wait(timeoutMs: number, cancellation: Cancellation | undefined): Promise<void> {
+	wait(timeoutMs: number, cancellation: Cancellation | undefined): Promise<void> {
+		return this.#wait(timeoutMs, { cancellation, keepsAlive: true });
+	}
+
+	/** Like `wait`, for work in the background: it does not keep the process alive. */
+	idle(timeoutMs: number): Promise<void> {
+		return this.#wait(timeoutMs, { cancellation: undefined, keepsAlive: false });
+	}
+
+	async #wait(
+		timeoutMs: number,
+		{ cancellation, keepsAlive }: { cancellation: Cancellation | undefined; keepsAlive: boolean },
+	): Promise<void> {
 		if (!this.#changed && cancellation?.reason === undefined) {
 			await new Promise<void>((resolve) => {
 				const timer = this.#clock.setTimer(timeoutMs, () => this.#wake?.());
+				timer.keepAlive(keepsAlive);
 				this.#wake = () => {
 					this.#wake = undefined;
 					timer.cancel();
@@ -71,5 +84,9 @@ export class Watcher {
 
 	close(): void {
 		this.#close();
+	}
+
+	[Symbol.dispose](): void {
+		this.close();
 	}
 }

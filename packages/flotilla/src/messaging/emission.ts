@@ -9,6 +9,7 @@ import type { Clock } from '../host/clock.ts';
 import type { RandomSource } from '../host/random.ts';
 import { limits } from '../limits.ts';
 import type { LogEvent } from './log.ts';
+import { latest, tokenText } from './token.ts';
 
 export interface EmissionParts {
 	readonly contract: Contract;
@@ -34,6 +35,10 @@ export class Emission {
 			]),
 		);
 	}
+
+	/** The function `t.token`. */
+	readonly token = (): string =>
+		tokenText({ service: this.#parts.contract.name, place: this.#events.at(-1)?.id ?? latest });
 
 	/** Refuses further events, and returns the collected ones in order. */
 	close(): readonly LogEvent[] {

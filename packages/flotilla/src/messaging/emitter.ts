@@ -38,7 +38,7 @@ export class Emitter implements TransactionPart {
 		let events: readonly LogEvent[] = [];
 		let stored: readonly StoredEvent[] = [];
 		return {
-			members: { emit: emission.emit },
+			members: { emit: emission.emit, token: emission.token },
 			write: async (session: SqlSession) => {
 				events = emission.close();
 				if (events.length === 0) return;

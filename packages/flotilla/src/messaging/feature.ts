@@ -206,6 +206,7 @@ export class Messaging implements Feature {
 		const { host, telemetry, peers } = this.#parts;
 		return new LogDispatcher({
 			...{ database: this.#databaseOf(service), host, telemetry },
+			keptMs: this.#parts.services.find(({ contract }) => contract.name === service)?.keepEventsMs,
 			subscriberOf: (name) => this.#subscriberOf(name),
 			instance: `${peers.instance}/${uuidV7(host.clock, host.random)}`,
 		});

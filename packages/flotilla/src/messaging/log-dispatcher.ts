@@ -15,6 +15,8 @@ export interface LogDispatcherParts {
 	readonly database: Database;
 	/** Connects to a subscribing service. */
 	readonly subscriberOf: (service: string) => Subscriber;
+	/** See `ServiceOptions.keepEventsMs`. */
+	readonly keptMs?: number | undefined;
 	/** The unique name of this instance. */
 	readonly instance: string;
 	readonly host: Pick<Host, 'clock' | 'random' | 'faults'>;
@@ -45,7 +47,7 @@ export class LogDispatcher {
 		this.#parts = parts;
 		this.#clock = host.clock;
 		this.#retention = new Retention({
-			...{ database, clock: host.clock, telemetry },
+			...{ database, clock: host.clock, telemetry, keptMs: parts.keptMs },
 			dropped: (reader) => void this.#closeQueue(reader),
 		});
 		if (!database.shared) return;

@@ -176,9 +176,9 @@ export async function firstWaiting(
 	return rows.map(toEvent);
 }
 
-const columns = sql`position, id, event, ordering_key, data, context, emitted_at_ms`;
+export const columns: Sql = sql`position, id, event, ordering_key, data, context, emitted_at_ms`;
 
-function toEvent(row: SqlRow): StoredEvent {
+export function toEvent(row: SqlRow): StoredEvent {
 	return {
 		position: Number(row.position),
 		id: String(row.id),

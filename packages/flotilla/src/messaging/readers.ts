@@ -68,6 +68,13 @@ export async function renewReader(
 		where reader = ${subscriber}`);
 }
 
+/** Adds or renews a reader that gets no deliveries and stays at the start, so that the log keeps all events. */
+export async function holdLog(session: SqlSession, reader: string, nowMs: number): Promise<void> {
+	await session.query(sql`
+		insert into flotilla_readers (reader, events, position, renewed_at_ms) values (${reader}, null, 0, ${nowMs})
+		on conflict (reader) do update set renewed_at_ms = excluded.renewed_at_ms`);
+}
+
 export async function listReaders(session: SqlSession): Promise<readonly Reader[]> {
 	const { rows } = await session.query(
 		sql`select reader, events, position, renewed_at_ms from flotilla_readers order by reader`,

@@ -10,6 +10,8 @@ export interface RetentionParts {
 	readonly database: Database;
 	readonly clock: Clock;
 	readonly telemetry: Telemetry;
+	/** How long events are kept that every reader has passed; `limits.eventsKeptMs` when absent. */
+	readonly keptMs?: number | undefined;
 	/** Called after a reader has been dropped. */
 	readonly dropped: (reader: string) => void;
 }
@@ -48,15 +50,14 @@ export class Retention {
 	}
 
 	async #sweep(): Promise<void> {
-		const { database, clock, telemetry } = this.#parts;
+		const { database, clock, telemetry, keptMs = limits.eventsKeptMs } = this.#parts;
 		const nowMs = clock.wallMs();
 		try {
 			await this.#checkReaders(await database.snapshot(listReaders), nowMs);
+			if (keptMs === Number.POSITIVE_INFINITY) return;
 			let deleted: number;
 			do {
-				deleted = await database.transaction((session) =>
-					deleteOldEvents(session, nowMs - limits.eventsKeptMs),
-				);
+				deleted = await database.transaction((session) => deleteOldEvents(session, nowMs - keptMs));
 			} while (deleted === limits.eventsDeletedAtOnce && this.#timer !== undefined);
 		} catch (error) {
 			const fields = { service: database.name, error: String(error) };

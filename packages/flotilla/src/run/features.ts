@@ -1,8 +1,10 @@
 import { Jobs } from '../jobs/feature.ts';
 import { Messaging } from '../messaging/feature.ts';
+import { projections } from '../projections/feature.ts';
 import { SagasFeature } from '../sagas/feature.ts';
 import type { FeatureFactory } from '../service/feature.ts';
 import { Lifecycle } from '../service/lifecycle.ts';
+import { Streams } from '../streams/feature.ts';
 import { TwoPhaseCommit } from '../two-phase-commit/feature.ts';
 import { RecordSweeper } from '../work/record-sweeper.ts';
 import { processStatus } from './process-status.ts';
@@ -13,6 +15,8 @@ export const builtInFeatures: readonly FeatureFactory[] = [
 	(parts) => new RecordSweeper(parts),
 	(parts) => new TwoPhaseCommit(parts),
 	(parts) => new Messaging(parts),
+	(parts) => new Streams(parts),
+	projections,
 	(parts) => new Jobs(parts),
 	(parts) => new SagasFeature(parts),
 	processStatus,

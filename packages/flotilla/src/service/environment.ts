@@ -13,13 +13,14 @@ import type {
 import type { InputOf, OutputOf, Schema } from '../contract/schema.ts';
 import type { Reader } from '../database/session.ts';
 import type { Cryptography } from '../host/cryptography.ts';
+import type { EventSource } from './event-stream.ts';
 import type { Saga } from './saga.ts';
 import type { Needs, Transaction } from './transaction.ts';
 
 /** The environment of a service, and its only access to anything outside. It lives as long as the service. */
-export interface Environment<C, N extends Needs> {
+export interface Environment<C, N extends Needs> extends EventSource<C> {
 	/** Clients of the needed services. They cannot be used inside a transaction. */
-	readonly call: { readonly [Name in keyof N]: Client<N[Name]> };
+	readonly call: { readonly [Name in keyof N]: Client<N[Name]> & EventSource<N[Name]> };
 
 	/**
 	 * Runs `work` in the only transaction of a command. Commits its writes, its events, the idempotency
@@ -52,8 +53,17 @@ export interface Environment<C, N extends Needs> {
 	 */
 	saga<T>(work: (s: Saga<C, N>) => Promise<T>): Promise<T>;
 
-	/** Runs `work` on one consistent snapshot; its `t` can neither write nor emit events. */
-	read<T>(work: (t: Reader) => Promise<T> | T): Promise<T>;
+	/**
+	 * Runs `work` on one consistent snapshot; its `t` can neither write nor emit events.
+	 *
+	 * @param options.after Up to 16 tokens, from `t.token()` or a stream, or `'orders:latest'`. The views that `work`
+	 *   reads have then seen those events; until they have, it runs again.
+	 * @throws {FlotillaError} `FLOTILLA_VIEW_BEHIND` after 5 seconds; `FLOTILLA_POSITION_INVALID` for a malformed token.
+	 */
+	read<T>(
+		work: (t: Reader) => Promise<T> | T,
+		options?: { readonly after?: string | readonly string[] | undefined },
+	): Promise<T>;
 
 	/**
 	 * Streams the result of `work`: now, and again after each change. It runs after this service has

@@ -1,4 +1,5 @@
 import type { CallPipeline } from '../call/call-pipeline.ts';
+import type { Contract } from '../contract/contract.ts';
 import type { Migration } from '../database/migration.ts';
 import type { Peers } from '../discovery/peers.ts';
 import type { PeerHandler } from '../fabric/handlers.ts';
@@ -30,6 +31,8 @@ export interface Feature {
 	 * @param commands Runs its commands; `undefined` when it has no database.
 	 */
 	environmentOf?(service: Service, commands: CommandRunner | undefined): object;
+	/** Adds members to a service's client of a needed one. An operation with the same name comes first. */
+	clientOf?(service: Service, needed: Contract): object;
 	/**
 	 * Registers the feature's part of an implementation, such as the subscribers.
 	 *

@@ -12,7 +12,7 @@ import type { Telemetry } from '../telemetry/telemetry.ts';
 import { callingCommand, callingContext, requireDatabase } from '../work/calling-context.ts';
 import { CommandRunner } from '../work/command.ts';
 import { logLateFailure } from '../work/late-failure.ts';
-import type { UnitOfWork } from '../work/unit-of-work.ts';
+import type { SnapshotRequest, UnitOfWork } from '../work/unit-of-work.ts';
 import { surround } from './around.ts';
 import { cryptographyOfCalls } from './cryptography-of-calls.ts';
 import { countedIfDeprecated } from './deprecated-calls.ts';
@@ -67,14 +67,17 @@ function environmentOf(
 ): object {
 	const { name } = service.contract;
 	const call = Object.fromEntries(
-		Object.entries(service.needs).map(([need, contract]) => [need, createClient(contract, calls)]),
+		Object.entries(service.needs).map(([need, contract]) => {
+			const added = features.map((one) => one.clientOf?.(service, contract));
+			return [need, Object.freeze(Object.assign({}, ...added, createClient(contract, calls)))];
+		}),
 	);
 	const transact = async (work: never): Promise<unknown> => {
 		requireDatabase(unit, name);
 		return commands?.transaction(callingCommand(name), work);
 	};
-	const readOne = async (work: never): Promise<unknown> =>
-		requireDatabase(unit, name).read(callingContext(name, 'read'), work);
+	const readOne = async (work: never, after: SnapshotRequest['after']): Promise<unknown> =>
+		requireDatabase(unit, name).read(callingContext(name, 'read'), work, after);
 	const environment = {
 		call,
 		settings,
@@ -87,7 +90,8 @@ function environmentOf(
 		},
 		log,
 		tx: (work: never) => logLateFailure(transact(work)),
-		read: (work: never) => logLateFailure(readOne(work)),
+		read: (work: never, options?: Pick<SnapshotRequest, 'after'>) =>
+			logLateFailure(readOne(work, options?.after)),
 	};
 	const added = features.map((one) => one.environmentOf?.(service, commands));
 	return Object.assign(environment, ...added);

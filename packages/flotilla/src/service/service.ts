@@ -3,6 +3,7 @@ import type { OutputOf, Schema } from '../contract/schema.ts';
 import type { Migration } from '../database/migration.ts';
 import type { Environment, Implementation, Timing } from './environment.ts';
 import type { OlderVersion } from './older-version.ts';
+import type { Projection } from './projection.ts';
 import type { Needs } from './transaction.ts';
 
 /** An implementation of a contract, to be used in an app. */
@@ -14,6 +15,8 @@ export interface Service {
 	readonly migrations: readonly Migration[] | undefined;
 	/** The schema of its settings; `undefined` when it has none. */
 	readonly settings: Schema | undefined;
+	readonly projections?: readonly Projection[] | undefined;
+	readonly keepEventsMs?: number | undefined;
 	/** The older versions of the contract that this service serves too; `app()` adds them. */
 	readonly olderVersions?: readonly OlderVersion[];
 	/** Creates the handlers. Called once for each start of the service. */
@@ -45,6 +48,13 @@ export interface ServiceOptions<N extends Needs, S extends Schema = Schema> {
 	 * `settings.notifier.smsKey` of `run()` and `flotilla.config.ts`.
 	 */
 	readonly settings?: S;
+	/** The views in the service's database. Tables of a view that leaves this list are dropped an hour later. */
+	readonly projections?: readonly Projection[];
+	/**
+	 * How long its log keeps events that every subscriber has seen, in whole milliseconds or `Infinity`; 7 days when
+	 * absent. A log from which a view is derived keeps all events.
+	 */
+	readonly keepEventsMs?: number;
 }
 
 /**
@@ -80,12 +90,20 @@ export function service(
 	if (typeof implement !== 'function') {
 		throw new TypeError(`The service '${contract?.name}' has no implementation.`);
 	}
+	const { keepEventsMs: keptMs = 0 } = options;
+	if (keptMs !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(keptMs) && keptMs >= 0)) {
+		throw new TypeError(
+			`'keepEventsMs' of '${contract.name}' must be a whole number from 0, or Infinity.`,
+		);
+	}
 	return {
 		'~flotilla': 'service',
 		contract,
 		needs: options.needs ?? {},
 		migrations: options.migrations,
 		settings: options.settings,
+		projections: options.projections,
+		keepEventsMs: options.keepEventsMs,
 		implement: implement as Service['implement'],
 	};
 }

@@ -11,6 +11,11 @@ export interface Transaction<C, N extends Needs = Readonly<Record<never, never>>
 	/** Emits an event. Subscribers get it if and only if the transaction commits. */
 	readonly emit: C extends Contract<string, infer D> ? Emitters<NonNullable<D['events']>> : never;
 	/**
+	 * Returns a token for the events that this transaction has emitted so far. Put it into the answer: a
+	 * `read(…, { after: token })` of any service then sees them in its views.
+	 */
+	token(): string;
+	/**
 	 * Sends a job: a command of a needed service that is called after the commit, now or later, until it has
 	 * answered. The call has the principal of this transaction, and one idempotency key for all tries.
 	 */

@@ -46,6 +46,12 @@ export interface Ending {
 	readonly isolation?: Isolation | undefined;
 }
 
+/** A snapshot that a call asks for. */
+export interface SnapshotRequest extends Pick<Context, 'cancellation'> {
+	/** The tokens of events that its views must have seen. */
+	readonly after: string | readonly string[] | undefined;
+}
+
 /** Called when a transaction was prepared; call `committed` after it has committed here. */
 export type PreparedListener = (branch: Branch, committed: () => void) => void;
 
@@ -63,6 +69,9 @@ export class UnitOfWork {
 	readonly #features: TransactionPart[] = [];
 	/** Set by the feature that ends prepared transactions. */
 	onPrepared: PreparedListener = () => {};
+	/** Takes the snapshots of `read`. The feature that keeps views replaces it. */
+	snapshot: <T>(work: (session: SqlSession) => Promise<T>, request: SnapshotRequest) => Promise<T> =
+		(work) => this.database.snapshot(work);
 
 	constructor(parts: UnitOfWorkParts) {
 		this.#parts = parts;
@@ -118,13 +127,20 @@ export class UnitOfWork {
 	}
 
 	/** Runs `work` on a snapshot. */
-	read<T>(context: Context, work: (t: Reader) => Promise<T> | T): Promise<T> {
+	read<T>(
+		context: Context,
+		work: (t: Reader) => Promise<T> | T,
+		after?: SnapshotRequest['after'],
+	): Promise<T> {
 		const within = transactionContext(context);
 		return this.#recorded(context, this.#reads, () =>
-			this.#parts.database.snapshot(async (session) => {
-				refuseCancelled(context);
-				return runInContext(within, work, reader(session), undefined);
-			}),
+			this.snapshot(
+				async (session) => {
+					refuseCancelled(context);
+					return runInContext(within, work, reader(session), undefined);
+				},
+				{ after, cancellation: context.cancellation },
+			),
 		);
 	}
 

@@ -1,0 +1,41 @@
+import type { Generation } from './generations.ts';
+import type { View } from './view.ts';
+
+/** A generation of a view, as `flotilla events views` shows it. */
+export interface ViewProgress extends Pick<Generation, 'view' | 'version' | 'state' | 'error'> {
+	readonly service: string;
+	readonly generation: number;
+	/** The positions that it has yet to read, in all its logs. Absent while one of them does not answer. */
+	readonly lagPositions?: number;
+	/** The age of the oldest event that it has yet to apply. */
+	readonly lagSeconds?: number;
+	/** While it builds: the positions that it has read in a second, and the time for the rest at that rate. */
+	readonly perSecond?: number;
+	readonly secondsLeft?: number;
+}
+
+/** Compares a generation with its logs. Any instance can do that, not only the one that writes it. */
+export async function progressOf(
+	{ sources, store, host }: View,
+	generation: Generation,
+): Promise<ViewProgress> {
+	const { view, version, number, state, error, cursors, positionsRead, createdAtMs } = generation;
+	const known = { service: store.database.name, view, version, generation: number, state, error };
+	const nowMs = host.clock.wallMs();
+	const lag = { lagPositions: 0, lagSeconds: 0 };
+	for (const { name, log, events } of sources) {
+		const after = cursors[name] ?? 0;
+		const page = await log.page({ after, events, count: 1 }).catch(() => undefined);
+		if (page === undefined) return { ...known, error: error ?? `${name} does not answer` };
+		if (page.head < after)
+			return { ...known, error: `the log of ${name} ends before the cursor: rebuild the view` };
+		lag.lagPositions += page.head - Math.max(after, page.first - 1);
+		lag.lagSeconds = Math.max(
+			lag.lagSeconds,
+			(nowMs - (page.events[0]?.emittedAtMs ?? nowMs)) / 1_000,
+		);
+	}
+	if (state !== 'building' || positionsRead === 0) return { ...known, ...lag };
+	const perSecond = (positionsRead * 1_000) / Math.max(1, nowMs - createdAtMs);
+	return { ...known, ...lag, perSecond, secondsLeft: lag.lagPositions / perSecond };
+}

@@ -1,0 +1,184 @@
+import { Cancellation } from '../context/cancellation.ts';
+import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import type { Clock } from '../host/clock.ts';
+import type { SqlSession, SqlStatement } from '../host/database.ts';
+import { limits } from '../limits.ts';
+import type { ChangeSignal } from '../messaging/change-signal.ts';
+import { parseToken } from '../messaging/token.ts';
+import { insist } from '../streams/insist.ts';
+import type { SnapshotRequest } from '../work/unit-of-work.ts';
+import { type Cursors, type Generation, readable } from './generations.ts';
+import { refuseProjection } from './projection.ts';
+import { replacePlaceholders, storedName, viewsNamed } from './table-names.ts';
+import type { View } from './view.ts';
+import type { ViewStore } from './view-store.ts';
+
+export interface ViewReadsParts {
+	readonly views: readonly View[];
+	readonly store: ViewStore;
+	/** Signals that a view has moved on. */
+	readonly moves: ChangeSignal;
+	readonly clock: Clock;
+}
+
+/** One run of the function of a `read`. */
+interface Attempt {
+	readonly wanted: Cursors;
+	/** Why it must wait, and run again. */
+	obstacle?: string;
+	/** A view whose tables were those of another version. */
+	borrowed?: string;
+}
+
+/** A statement with the views that it reads, and its text for the generations that it read last. */
+interface Template {
+	readonly views: readonly View[];
+	generations: string;
+	strings: SqlStatement['strings'];
+}
+
+/**
+ * The snapshots of a service that has views. A statement that names a view reads the catalogue first, in the same
+ * snapshot. So it finds the tables that were live then, and knows exactly which events they have.
+ */
+export class ViewReads {
+	readonly #parts: ViewReadsParts;
+	readonly #templates = new WeakMap<SqlStatement['strings'], Template>();
+
+	constructor(parts: ViewReadsParts) {
+		this.#parts = parts;
+	}
+
+	/** @throws {FlotillaError} `FLOTILLA_VIEW_BEHIND`, `FLOTILLA_POSITION_INVALID` */
+	async snapshot<T>(
+		work: (session: SqlSession) => Promise<T>,
+		request: SnapshotRequest,
+	): Promise<T> {
+		const { store, moves, clock } = this.#parts;
+		const endMs = clock.monotonicMs() + limits.viewAwaitedMs;
+		const wanted = request.after === undefined ? {} : await this.#positionsOf(request);
+		using moved = moves.watch('');
+		for (;;) {
+			const attempt: Attempt = { wanted };
+			try {
+				const result = await store.database.snapshot((session) =>
+					work(this.#over(session, attempt)),
+				);
+				// `work` may have caught the error of its statement.
+				if (attempt.obstacle === undefined) return result;
+			} catch (error) {
+				if (attempt.borrowed !== undefined && isOtherLayout(error)) {
+					attempt.obstacle = `the new version of '${attempt.borrowed}' is still being built`;
+				}
+				if (attempt.obstacle === undefined) throw error;
+			}
+			const leftMs = Math.floor(endMs - clock.monotonicMs());
+			if (leftMs <= 0) throw this.#behind(attempt.obstacle);
+			await moved.wait(Math.min(leftMs, limits.pollEveryMs), request.cancellation);
+		}
+	}
+
+	/** Turns tokens into positions. Leaves out those of logs from which no view is derived. */
+	async #positionsOf({ after = [], cancellation: call }: SnapshotRequest): Promise<Cursors> {
+		const { views, clock } = this.#parts;
+		const tokens = [after].flat();
+		if (tokens.length > limits.tokensPerRead) {
+			const message = `A read got ${tokens.length} tokens, more than ${limits.tokensPerRead}.`;
+			throw new FlotillaError('FLOTILLA_POSITION_INVALID', message);
+		}
+		using any = Cancellation.any([call]);
+		const { cancellation } = any;
+		const late = clock.setTimer(limits.viewAwaitedMs, () =>
+			cancellation.cancel(this.#behind('the service of its token does not answer')),
+		);
+		try {
+			const wanted: Record<string, number> = {};
+			for (const { service, place } of tokens.map(parseToken)) {
+				const log = views
+					.flatMap(({ sources }) => sources)
+					.find(({ name }) => name === service)?.log;
+				if (log === undefined) continue;
+				const position =
+					typeof place === 'number'
+						? place
+						: await insist({ clock, cancellation }, () => log.position({ place }));
+				wanted[service] = Math.max(position, wanted[service] ?? 0);
+			}
+			return wanted;
+		} finally {
+			late.cancel();
+		}
+	}
+
+	/** Makes a session that puts the names of tables into statements. */
+	#over(session: SqlSession, attempt: Attempt): SqlSession {
+		let catalogue: Promise<readonly Generation[]> | undefined;
+		return {
+			query: async (statement) => {
+				const template = this.#templateOf(statement);
+				if (template.views.length === 0) return session.query(statement);
+				catalogue ??= this.#parts.store.list(session);
+				const all = await catalogue;
+				const chosen = template.views.map((view) => this.#choose(view, all, attempt));
+				return session.query(withTables(statement, template, chosen));
+			},
+		};
+	}
+
+	#choose({ projection, sources }: View, all: readonly Generation[], attempt: Attempt): Generation {
+		const refuse = (reason: string): never => {
+			attempt.obstacle = `'${projection.name}' ${reason}`;
+			throw this.#behind(attempt.obstacle);
+		};
+		const generation = readable(all, projection) ?? refuse('is still being built');
+		for (const { name } of sources) {
+			const [has = 0, needs = 0] = [generation.cursors[name], attempt.wanted[name]];
+			if (has < needs) refuse(`has read ${name} up to position ${has}, not ${needs}`);
+		}
+		if (generation.version !== projection.version) attempt.borrowed = projection.name;
+		return generation;
+	}
+
+	#templateOf({ strings }: SqlStatement): Template {
+		const known = this.#templates.get(strings);
+		if (known !== undefined) return known;
+		const views = viewsNamed(strings.join('?')).map(
+			(name) =>
+				this.#parts.views.find(({ projection }) => projection.name === name) ??
+				refuseProjection(
+					name,
+					`'${this.#parts.store.database.name}' reads it, but does not list it in \`projections\``,
+				),
+		);
+		const template = { views, generations: '', strings };
+		this.#templates.set(strings, template);
+		return template;
+	}
+
+	#behind(reason: string): FlotillaError {
+		const message = `A read of ${this.#parts.store.database.name} waited for a view in vain: ${reason}.`;
+		return new FlotillaError('FLOTILLA_VIEW_BEHIND', message);
+	}
+}
+
+/** Keeps the same strings for the same generations, because engines find prepared statements by their identity. */
+function withTables(
+	{ strings, values }: SqlStatement,
+	template: Template,
+	chosen: readonly Generation[],
+): SqlStatement {
+	const generations = chosen.map((one) => storedName(one, '')).join();
+	if (template.generations !== generations) {
+		template.generations = generations;
+		template.strings = strings.map((text) => replacePlaceholders(text, chosen));
+	}
+	return { strings: template.strings, values };
+}
+
+/** Whether a query may have failed because it was written for other columns. */
+function isOtherLayout(error: unknown): boolean {
+	return (
+		isFlotillaError(error, 'FLOTILLA_DATABASE_STATEMENT') ||
+		isFlotillaError(error, 'FLOTILLA_ROW_INVALID')
+	);
+}

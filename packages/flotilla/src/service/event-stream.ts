@@ -1,0 +1,60 @@
+import type { Contract } from '../contract/contract.ts';
+import type { OutputOf, Schema } from '../contract/schema.ts';
+
+/** The events of a contract, by name. */
+export type EventsOf<C> = C extends Contract<string, infer D> ? NonNullable<D['events']> : never;
+
+/** The data of an event, as its readers get it. */
+export type DataOf<E> = E extends { readonly data: infer S extends Schema } ? OutputOf<S> : never;
+
+/** Where a stream of events begins. */
+export type StreamStart =
+	/** With the oldest event that the log has kept, or with the next new one. */
+	| 'start'
+	| 'now'
+	/** With the event at this position, from 1. */
+	| { readonly position: number }
+	/** With the first event that was emitted at this time or later. */
+	| { readonly time: Date }
+	/** After the event that had this token. */
+	| { readonly token: string };
+
+/** Which events a stream has. */
+export interface EventStreamOptions<Name = string> {
+	readonly from: StreamStart;
+	/** The names of the wanted events; all when absent. */
+	readonly only?: readonly Name[];
+	/** The ordering key of the wanted events; all keys when absent. */
+	readonly key?: string | undefined;
+	/** Ends the stream when it aborts. The end of the surrounding call does so too. */
+	readonly signal?: AbortSignal;
+}
+
+/** An event of a stream. */
+export interface StreamedEvent<Name = string, Data = unknown> {
+	readonly name: Name;
+	readonly data: Data;
+	/** The ordering key. */
+	readonly key: string;
+	readonly id: string;
+	/** The position in the log of its service. */
+	readonly position: number;
+	/** Resumes a stream after this event, or makes a `read` wait for it. */
+	readonly token: string;
+	/** The time of emission, in milliseconds since 1970. */
+	readonly emittedAtMs: number;
+}
+
+/** A service whose log can be read. */
+export interface EventSource<C> {
+	/**
+	 * Streams events in the order of the log, each once: first the stored ones, then new ones. It reads only as
+	 * fast as its consumer, and waits while the service is away.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_POSITION_INVALID`: the log never had that start.
+	 *   `FLOTILLA_POSITION_EXPIRED`: the log has deleted events that the stream has yet to read.
+	 */
+	events<Name extends keyof EventsOf<C> = keyof EventsOf<C>>(
+		options: EventStreamOptions<Name>,
+	): AsyncIterable<{ [One in Name]: StreamedEvent<One, DataOf<EventsOf<C>[One]>> }[Name]>;
+}

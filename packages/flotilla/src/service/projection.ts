@@ -1,0 +1,63 @@
+import type { EventType } from '../contract/compile-events.ts';
+import type { Writer } from '../database/session.ts';
+import type { Sql } from '../database/sql.ts';
+import type { DataOf, EventsOf } from './event-stream.ts';
+import type { Needs } from './transaction.ts';
+
+/** A table of a view, in the SQL that migrations have for both dialects. */
+export interface ViewTable {
+	/** Columns and constraints: `sku text primary key, units bigint not null`. */
+	readonly columns: string;
+	/** The columns of each index: `['units desc, sku']`. */
+	readonly indexes?: readonly string[];
+}
+
+/** The event that a projection applies: the second argument of its handlers. */
+export interface Projecting<Table extends string = string> {
+	/** The transaction that also moves the cursor. It may run again, and has many events. */
+	readonly t: Writer;
+	/** The tables to write, which during a rebuild are not those that queries read. */
+	readonly tables: Readonly<Record<Table, Sql>>;
+	readonly id: string;
+	/** The position of the event in the log of its service. */
+	readonly position: number;
+	/** The time of emission, in milliseconds since 1970. */
+	readonly emittedAtMs: number;
+}
+
+/** The tables of a view, and how events change them. */
+export interface ProjectionDefinition<Table extends string, From extends Needs> {
+	/** 1 to 9_999. Raise it when tables or handlers change: the view is then built anew. */
+	readonly version: number;
+	/** By name: 1 to 20 of `a-z`, `0-9` and `_`, starting with a letter. */
+	readonly tables: Readonly<Record<Table, ViewTable>>;
+	/** The emitters, by names of your choice: the service of the view, or services that it needs. */
+	readonly from: From;
+	/** Handlers by emitter and event. They must depend only on the event and the tables. */
+	readonly on: {
+		readonly [Source in keyof From]: {
+			readonly [Name in keyof EventsOf<From[Source]>]?: (
+				data: DataOf<EventsOf<From[Source]>[Name]>,
+				event: Projecting<Table>,
+			) => unknown;
+		};
+	};
+}
+
+/** Keeps a view up to date with events. A service lists it in `projections`. */
+export interface Projection<Table extends string = string> {
+	readonly '~flotilla': 'projection';
+	readonly name: string;
+	readonly version: number;
+	/** The tables, for statements in `read` and `live`. */
+	readonly tables: Readonly<Record<Table, Sql>>;
+	readonly layout: Readonly<Record<string, ViewTable>>;
+	/** By address of the event. */
+	readonly handlers: ReadonlyMap<string, ProjectionHandler>;
+}
+
+/** A handler without its types, which the compiler checked at the definition. */
+export interface ProjectionHandler {
+	readonly type: EventType;
+	readonly apply: (data: unknown, event: Projecting) => unknown;
+}

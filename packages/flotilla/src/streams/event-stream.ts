@@ -1,0 +1,110 @@
+import type { Cancellation } from '../context/cancellation.ts';
+import type { EventType } from '../contract/compile-events.ts';
+import type { Contract } from '../contract/contract.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { Clock } from '../host/clock.ts';
+import { limits } from '../limits.ts';
+import { readData } from '../messaging/stored-data.ts';
+import { latest, parseToken, tokenText } from '../messaging/token.ts';
+import type { EventStreamOptions, StreamedEvent, StreamStart } from '../service/event-stream.ts';
+import type { FollowedLog } from './followed-log.ts';
+import { insist } from './insist.ts';
+import type { PageEvent, PageRequest } from './log-pages.ts';
+
+export interface EventStreamParts {
+	readonly emitter: Contract;
+	readonly log: FollowedLog;
+	readonly clock: Clock;
+	readonly cancellation: Cancellation;
+}
+
+/**
+ * Replays a log and then follows it. Both are the same loop over one cursor: a notification only says when to
+ * read the next page, so no event can fall between the replay and the live part.
+ */
+export async function* streamEvents(
+	parts: EventStreamParts,
+	{ from, only, key }: EventStreamOptions,
+): AsyncGenerator<StreamedEvent, never, undefined> {
+	const { emitter, log, cancellation } = parts;
+	const types = typesOf(emitter, only);
+	const wanted = { events: [...types.keys()], count: limits.eventsReadAtOnce };
+	let after = await insist(parts, () => positionBefore(from, parts));
+	// These starts ask for the events that are left. Old ones have holes where aggregates outlive other events.
+	let allowsHoles = from === 'start' || (from !== 'now' && 'time' in from);
+	for (let isLive = false; ; ) {
+		// Live streams of different keys share their pages.
+		const request: PageRequest = { ...wanted, after, key: isLive ? undefined : key };
+		const page = await insist(parts, () => log.page(request));
+		if (after > page.head) throw invalid(emitter, `it ends at position ${page.head}`);
+		if (after + 1 < page.first || (page.hasHoles && !allowsHoles)) throw expired(emitter, after);
+		for (const event of page.events) {
+			if (cancellation.reason !== undefined) throw cancellation.reason;
+			if (key !== undefined && event.orderingKey !== key) continue;
+			yield await streamed(types.get(event.event) as EventType, event);
+		}
+		after = page.until;
+		isLive = after === page.head;
+		if (!isLive) continue;
+		allowsHoles = false;
+		while ((log.head ?? 0) <= after) await insist(parts, () => log.changed());
+	}
+}
+
+/** The wanted events, by address. */
+function typesOf(
+	{ name: service, events }: Contract,
+	names: readonly string[] = [...events.keys()],
+): ReadonlyMap<string, EventType> {
+	return new Map(
+		names.map((name) => {
+			const type = events.get(name);
+			if (type === undefined)
+				throw new TypeError(`The log of '${service}' has no event '${name}'.`);
+			return [type.address, type];
+		}),
+	);
+}
+
+async function positionBefore(
+	from: StreamStart,
+	{ emitter, log }: EventStreamParts,
+): Promise<number> {
+	if (from === 'now') return log.position({ place: latest });
+	if (from === 'start') return (await log.page({ after: 0, events: [], count: 1 })).first - 1;
+	if ('time' in from) {
+		if (Number.isNaN(from.time.getTime())) throw invalid(emitter, 'the time is an invalid date');
+		return log.position({ beforeMs: from.time.getTime() });
+	}
+	if ('position' in from) {
+		if (/^[1-9]\d{0,14}$/.test(String(from.position))) return from.position - 1;
+		throw invalid(emitter, `${from.position} is not a whole number from 1`);
+	}
+	const { service, place } = parseToken(from.token);
+	if (service === emitter.name && typeof place === 'number') return place;
+	throw invalid(emitter, `the token '${from.token}' does not come from one of its streams`);
+}
+
+async function streamed(type: EventType, event: PageEvent): Promise<StreamedEvent> {
+	const { id, position, orderingKey: key, emittedAtMs } = event;
+	const token = tokenText({ service: type.service, place: position });
+	return {
+		name: type.name,
+		data: await readData(type, event),
+		key,
+		id,
+		position,
+		token,
+		emittedAtMs,
+	};
+}
+
+function invalid({ name }: Contract, reason: string): FlotillaError {
+	const message = `A stream cannot begin there in the log of ${name}: ${reason}.`;
+	return new FlotillaError('FLOTILLA_POSITION_INVALID', message);
+}
+
+function expired({ name }: Contract, after: number): FlotillaError {
+	const message = `The log of ${name} has deleted events after position ${after}.`;
+	return new FlotillaError('FLOTILLA_POSITION_EXPIRED', message);
+}

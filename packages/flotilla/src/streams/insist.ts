@@ -1,0 +1,29 @@
+import type { Cancellation } from '../context/cancellation.ts';
+import type { Clock } from '../host/clock.ts';
+import { limits } from '../limits.ts';
+import { Watcher } from '../messaging/change-signal.ts';
+import { isTransient } from './followed-log.ts';
+
+/** Settles like `work`, or rejects as soon as the caller cancels. */
+function unlessCancelled<T>(cancellation: Cancellation, work: Promise<T>): Promise<T> {
+	return new Promise((resolve, reject) => {
+		cancellation.subscribe(reject);
+		work.then(resolve, reject).finally(() => cancellation.unsubscribe(reject));
+	});
+}
+
+/** Repeats a request while its service is away, until the caller cancels. */
+export async function insist<T>(
+	{ clock, cancellation }: { readonly clock: Clock; readonly cancellation: Cancellation },
+	request: () => Promise<T>,
+): Promise<T> {
+	while (cancellation.reason === undefined) {
+		try {
+			return await unlessCancelled(cancellation, request());
+		} catch (error) {
+			if (!isTransient(error)) throw error;
+		}
+		await new Watcher(clock).wait(limits.callRetryMaxMs, cancellation);
+	}
+	throw cancellation.reason;
+}

@@ -1,0 +1,153 @@
+import assert from 'node:assert/strict';
+import { type Simulation, simulation, type World } from '@flotilla/simulator';
+import { Games, League } from './scores/contracts.ts';
+import { replay } from './scores/replay.ts';
+
+const app = import.meta.resolve('./scores/app.ts');
+const versions = { old: app, new: import.meta.resolve('./scores/next.ts') };
+const [ROUNDS, TIMES] = [8, 2];
+const forMs = 10_000;
+
+export const views: Simulation = simulation(
+	'every view equals a replay of its logs',
+	app,
+	{ forMs },
+	(world) => play(world, 1),
+);
+
+export const deployed: Simulation = simulation(
+	'views change their version in a rolling deploy',
+	versions,
+	{ forMs },
+	(world) => play(world, 2),
+);
+
+export const embedded: Simulation = simulation(
+	'views change their version in one process',
+	versions,
+	{ forMs, instances: 'one process' },
+	(world) => play(world, 2),
+);
+
+export const parked: Simulation = simulation(
+	'no event overtakes a parked key',
+	import.meta.resolve('./scores/referee.ts'),
+	{ forMs, instances: 1, settleMs: 300_000 },
+	async (world) => {
+		world.always(
+			'the referee sees each player in order',
+			'referee',
+			(rows) => rows`select 1 from seen where late > 0`.length === 0,
+		);
+		world.eventually(
+			'the referee has seen everything',
+			() => world.rows('referee')`select 1 from seen where points = 14`.length === 2,
+		);
+		await world.times(2, async (number) => {
+			const [games, player] = [world.client(Games), `player${number}`];
+			for (let points = 0; points <= 14; points++) {
+				await world.sleep(world.random.next() * 1_200);
+				await world.insist(() =>
+					games.score({ player, points }, { idempotencyKey: `${player}-${points}` }),
+				);
+			}
+		});
+	},
+);
+
+/** Players score and read their own writes, while spectators follow the stream. */
+async function play(world: World, lastVersion: number): Promise<void> {
+	for (const service of ['games', 'league']) checkViews(world, service, lastVersion);
+	await Promise.all([
+		world.times(3, (number) => score(world, Games, `player${number}`)),
+		score(world, League, 'guest'),
+		follow(world, undefined),
+		follow(world, 'player1'),
+	]);
+	await world.healed();
+}
+
+function checkViews(world: World, service: string, lastVersion: number): void {
+	const reached = new Map<string, number>();
+	world.always(
+		`each view of ${service} has exactly the events before its cursors`,
+		service,
+		(rows) => {
+			if (rows`select 1 from sqlite_schema where name = 'flotilla_views'`.length === 0) return;
+			for (const {
+				version,
+				number,
+				cursors,
+				state,
+			} of rows`select * from flotilla_views where state <> 'retired'`) {
+				const { games = 0, league = 0 } = JSON.parse(String(cursors));
+				const text = [`select * from totals_v${version}_g${number}_players order by player`];
+				const found = rows(Object.assign(text, { raw: text })).map((row) => ({ ...row }));
+				const events = [...logOf(world, 'games', games), ...logOf(world, 'league', league)];
+				assert.deepEqual(found, replay(events.map(({ data }) => data)));
+				if (state !== 'live') continue;
+				assert.ok(events.length >= (reached.get(String(version)) ?? 0), 'the view went back');
+				reached.set(String(version), events.length);
+			}
+		},
+	);
+	world.eventually(`the view of ${service} has all events`, () => {
+		assert.equal(reached.get(String(lastVersion)), ROUNDS * TIMES * (service === 'games' ? 3 : 4));
+		assert.equal(
+			world.rows(
+				service,
+			)`select 1 from flotilla_views where version = ${lastVersion} and state = 'building'`.length,
+			0,
+		);
+	});
+}
+
+function logOf(world: World, service: string, until: number) {
+	if (until === 0) return [];
+	const rows = world.rows(
+		service,
+	)`select position, data from flotilla_log where position <= ${until} order by position`;
+	return rows.map(({ position, data }) => ({ position, data: JSON.parse(String(data)) }));
+}
+
+async function score(
+	world: World,
+	where: typeof Games | typeof League,
+	player: string,
+): Promise<void> {
+	const [writer, league] = [world.client(where), world.client(League)];
+	for (let round = 1; round <= ROUNDS; round++) {
+		// Players score at about the same times, so that events come while a reader is at work.
+		await world.sleep(1_200 - (world.nowMs() % 1_200) + world.random.next() * 30);
+		const points = Math.floor(world.random.next() * 100);
+		const idempotencyKey = `${player}-${round}`;
+		const { token } = await world.insist(() =>
+			writer.score({ player, points, times: TIMES }, { idempotencyKey }),
+		);
+		const reader = world.random.next() < 0.5 ? writer : league;
+		const after = [world.random.next() < 0.5 ? token : `${where.name}:latest`];
+		const totals = await world.insist(() => reader.totals({ after }));
+		const own = totals.find((total) => total.player === player);
+		assert.equal(own?.events, round * TIMES, `${player} does not read its own writes`);
+	}
+}
+
+/** Joins late, and resumes after each failure. */
+async function follow(world: World, player: string | undefined): Promise<void> {
+	const league = world.client(League);
+	const seen: unknown[] = [];
+	let token: string | undefined;
+	await world.sleep(world.random.next() * 5_000);
+	await world.insist(async () => {
+		for await (const event of league.follow({ token, player })) {
+			seen.push({ position: event.position, data: event.data });
+			token = event.token;
+			const logged = logOf(world, 'games', event.position).filter(
+				({ data }) => data.player === (player ?? data.player),
+			);
+			assert.deepEqual(seen, logged, 'a stream differs from its log');
+			if (seen.length === ROUNDS * TIMES * (player === undefined ? 3 : 1)) return;
+		}
+		assert.fail('a stream has ended');
+	});
+}

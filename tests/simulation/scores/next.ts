@@ -1,0 +1,3 @@
+import { scores } from './services.ts';
+
+export default scores(2);

@@ -20,6 +20,21 @@ test('a timer never fires before its delay has passed', async () => {
 	);
 });
 
+test('timers with one delay fire in the order in which they were set', async () => {
+	for (let round = 0; round < 20; round++) {
+		const fired: number[] = [];
+		for (const number of [1, 2, 3, 4, 5, 6]) {
+			clock.setTimer(1, () => fired.push(number));
+			// Other work between two of them: the first one may be early, and the second one due.
+			setTimeout(() => {
+				for (const endMs = performance.now() + 0.1; performance.now() < endMs; );
+			}, 1);
+		}
+		while (fired.length < 6) await new Promise(setImmediate);
+		assert.deepEqual(fired, [1, 2, 3, 4, 5, 6]);
+	}
+});
+
 test('a negative delay counts as none', async () => {
 	await new Promise<void>((resolve) => {
 		clock.setTimer(-5, resolve);
@@ -40,9 +55,6 @@ test('a cancelled timer does not fire, not even when it is due', async () => {
 		});
 		const second = clock.setTimer(1, () => fired.push('second'));
 		clock.setTimer(5, resolve);
-		// Both are due when the event loop looks at them, so the first one fires first.
-		const endMs = performance.now() + 3;
-		while (performance.now() < endMs);
 	});
 	assert.deepEqual(fired, []);
 });

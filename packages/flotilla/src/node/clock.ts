@@ -35,8 +35,10 @@ class NodeTimer implements Timer {
 	constructor(delayMs: number, callback: () => void) {
 		this.#dueMs = performance.now() + delayMs;
 		this.#callback = callback;
-		// Rounded up, because Node.js drops the fraction.
-		this.#handle = setTimeout(NodeTimer.#expire, Math.max(0, Math.ceil(delayMs)), this);
+		// Node.js drops the fractions of the delay and of the present time, so it may fire almost a millisecond early. A timer
+		// that had to wait again would lose its place among those with the same delay.
+		const wholeMs = Math.min(Math.max(0, Math.ceil(delayMs)) + 1, delayMsMax);
+		this.#handle = setTimeout(NodeTimer.#expire, wholeMs, this);
 	}
 
 	keepAlive(keep: boolean): void {
@@ -49,7 +51,7 @@ class NodeTimer implements Timer {
 	}
 
 	static #expire(this: void, timer: NodeTimer): void {
-		// The event loop counts whole milliseconds and may fire almost one too early. A deadline that
+		// On some systems the event loop has a coarser clock than ours. A deadline that
 		// is checked too early would wait for a timer that never comes.
 		const earlyMs = timer.#dueMs - performance.now();
 		if (earlyMs > 0) {

@@ -15,6 +15,7 @@ const pausedTrips = 'an instance that stood still has lost its trips';
 const wallets = 'money in two databases agrees';
 const transfers = 'transfers keep the total';
 const registry = 'a fleet finds its instances by its database';
+const spared = 'callers spare an instance that fails';
 const foundAgain = 'a caller finds the only instance again';
 const embeddedWallets = 'money in two embedded databases agrees';
 const crowd = 'a crowd changes one row in two databases';
@@ -119,10 +120,7 @@ export const bank: readonly Mutant[] = [
 		story: 'Each try of a call is a call of its own, so each makes a key of its own.',
 		file: 'packages/flotilla/src/call/remote-call.ts',
 		changes: [
-			[
-				'			idempotencyKey,\n			onlyRecorded',
-				'			idempotencyKey: idempotencyKey && idempotencyKey + this.#host.random.uint32(),\n			onlyRecorded',
-			],
+			['? call.idempotencyKey :', '? call.idempotencyKey + Math.floor(Math.random() * 1e9) :'],
 		],
 		simulations: [fleet],
 	},
@@ -493,7 +491,7 @@ function readStock(t: Reader, sku: string): Promise<Stock | undefined> {
 		name: 'nothing is tried again',
 		story: 'A call that failed is the business of its caller, who knows best whether to try again.',
 		file: 'packages/flotilla/src/call/retry.ts',
-		changes: [['	return retried.has(code);', '	return retried.has(code) && tries < 1;']],
+		changes: [['	return retried.has(code);', '	return false;']],
 		simulations: [hiccups],
 	},
 	{
@@ -507,6 +505,43 @@ function readStock(t: Reader, sku: string): Promise<Stock | undefined> {
 			],
 		],
 		simulations: [foundAgain],
+	},
+	{
+		name: 'every caller probes at once',
+		story: 'A breaker that is half open is not open, so calls may pass.',
+		file: 'packages/flotilla/src/resilience/circuit-breaker.ts',
+		changes: [["return this.#state === 'closed' ||", "return this.#state !== 'open' ||"]],
+		simulations: [spared],
+	},
+	{
+		name: 'a burst of calls is placed before one begins',
+		story: 'The choice of an instance may be a promise, and awaiting a value does no harm.',
+		file: 'packages/flotilla/src/call/attempts.ts',
+		changes: [['chosen instanceof Promise ? await chosen : chosen', 'await chosen']],
+		simulations: [spared],
+	},
+	{
+		name: 'a hasty caller opens the breaker for all',
+		story: 'A call that misses its deadline speaks against the instance, however short that was.',
+		file: 'packages/flotilla/src/call/attempts.ts',
+		changes: [['isImpatience(error.code, tookMs, operation.timeoutMs)', 'false']],
+		simulations: [spared],
+	},
+	{
+		name: 'the budget forgets retries that wait',
+		story: 'A retry loads the service when it is sent, so it counts from then on.',
+		file: 'packages/flotilla/src/resilience/retry-budget.ts',
+		changes: [
+			['this.#calls.add(nowMs, true);', 'setTimeout(() => this.#calls.add(nowMs, true), 10);'],
+		],
+		simulations: [spared],
+	},
+	{
+		name: 'a pause is a prohibition',
+		story: 'An instance that could not be reached is left alone for a while, even the only one.',
+		file: 'packages/flotilla/src/discovery/links.ts',
+		changes: [['(isPaused && !isNeeded)', 'isPaused']],
+		simulations: [spared],
 	},
 	{
 		name: 'the link of a forgotten instance is kept',

@@ -16,6 +16,7 @@ const files = [
 	'../../examples/shop/app/src/shop.sim.ts',
 	'../simulation/bank.sim.ts',
 	'../simulation/charging.sim.ts',
+	'../simulation/policies.sim.ts',
 	'../simulation/registry.sim.ts',
 	'../simulation/reminders.sim.ts',
 	'../simulation/trips.sim.ts',

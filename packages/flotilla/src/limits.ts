@@ -12,7 +12,7 @@ export const jobsUnderWayOfCommandMax = 32;
  * file imports nothing, so every layer may use it.
  */
 export const limits = {
-	/** Calls in progress in one process; further ones fail with `FLOTILLA_OVERLOADED`. */
+	/** Calls in progress in one process; further ones fail with `FLOTILLA_OVERLOADED`, background work from half of it. */
 	callsUnderWay: 10_000,
 	/** Open streaming results in one process; further ones fail with `FLOTILLA_OVERLOADED`. */
 	streamsOpen: 10_000,
@@ -213,20 +213,22 @@ export const limits = {
 	breakerOpenFirstMs: 1_000,
 	/** The longest time between two probes of a circuit breaker. */
 	breakerOpenMaxMs: 30_000,
+	/** A deadline that a caller has shortened to less than this is no failure for a circuit breaker. */
+	breakerPatienceMs: 1_000,
 	/** The time for which calls and retries are counted for the retry budget. */
 	retryBudgetWindowMs: 10_000,
 	/** Retries to one service, as a part of its calls. */
 	retryShare: 0.2,
 	/** Retries to one service in `retryBudgetWindowMs` that are allowed however few calls there are. */
 	retriesAlways: 100,
-	/** The time in which the recent latency of an instance loses most of its weight. */
+	/** The longest time in which the recent latency of an instance loses most of its weight. */
 	latencyRememberedMs: 10_000,
 	/** The time after its connection in which an instance gets fewer calls than the others. */
 	slowStartMs: 10_000,
 	/** Attempts of a call between instances, where a retry is safe. */
 	callAttempts: 8,
 	/** The longest pause between two attempts of a call. */
-	callRetryMaxMs: 250,
+	callRetryMaxMs: 500,
 	/** The guards of a service that a process remembers. Beyond it, the one that was not used for longest starts anew. */
 	guards: 1_000,
 	/** Items of a streaming result from another instance that are buffered ahead of the reader. */

@@ -9,97 +9,103 @@ import { bareMessage } from '../fabric/error-body.ts';
 import type { Timer } from '../host/clock.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
-import type { CallEnd } from '../resilience/circuit-breaker.ts';
+import { type CallEnd, isImpatience } from '../resilience/circuit-breaker.ts';
 import type { CallContext } from './call-context.ts';
+import { pause } from './pause.ts';
 import { isRetried, maxPauseMs, mayRetry } from './retry.ts';
 
-const retryFirstMs = 10;
+const retryFirstMs = 20;
 
 /** Sends a request to an instance, and resolves with its answer. */
 export type Attempt<T> = (connection: ClientConnection) => Promise<T>;
 
+/** A failed attempt. It has no target if none could be chosen. */
+interface Failed {
+	readonly target: Target | undefined;
+	readonly error: FlotillaError;
+}
+
 /**
- * Calls a service in other processes until an instance has answered, within the bounds for that service: a
+ * Calls an operation in other processes until an instance has answered, within the bounds for that service: a
  * bulkhead, a retry budget, and a circuit breaker for each instance. All attempts share one idempotency key.
  */
 export class Attempts {
 	readonly #host: Host;
-	readonly #instances: Instances;
+	readonly #operation: Operation;
+	readonly #service: CalledService;
 
-	constructor(host: Host, instances: Instances) {
+	constructor(host: Host, instances: Instances, operation: Operation) {
 		this.#host = host;
-		this.#instances = instances;
+		this.#operation = operation;
+		this.#service = instances.service(`${operation.service}@${operation.version}`);
 	}
 
 	/** @throws The error of the last attempt, with the effect of all; `FLOTILLA_OVERLOADED` without one. */
-	async untilAnswered<T>(operation: Operation, call: CallContext, attempt: Attempt<T>): Promise<T> {
-		const service = this.#instances.service(`${operation.service}@${operation.version}`);
-		if (!service.bulkhead.enter(call.priority)) throw overloaded(operation, service);
+	async untilAnswered<T>(call: CallContext, attempt: Attempt<T>): Promise<T> {
+		const service = this.#service;
+		if (!service.bulkhead.enter(call.priority)) throw overloaded(this.#operation, service);
 		service.budget.called(this.#nowMs());
+		const failed: Failed[] = [];
 		try {
-			return await this.#repeat(service, operation, call, attempt);
+			for (;;) {
+				let target: Target | undefined;
+				try {
+					const chosen = service.choose(failed.findLast((one) => one.target)?.target);
+					// Begin at once: the next choice must see this call, or a burst would all go to one instance, or all probe it.
+					target = chosen instanceof Promise ? await chosen : chosen;
+					return await this.#firstAnswer(call, target, attempt);
+				} catch (error) {
+					await this.#beforeRetry(call, failed, target, error);
+				}
+			}
 		} finally {
 			service.bulkhead.leave();
 		}
 	}
 
-	async #repeat<T>(
-		service: CalledService,
-		operation: Operation,
+	/** Adds an attempt to the failed ones, and waits for the next one. Throws if there is none. */
+	#beforeRetry(
 		call: CallContext,
-		attempt: Attempt<T>,
-	): Promise<T> {
-		let last: Target | undefined;
-		/** Whether an earlier attempt may have taken effect. */
-		let isUncertain = false;
-		for (let tries = 1; ; tries++) {
-			try {
-				const target = await service.choose(last);
-				last = target;
-				// The caller may have cancelled while the connection was opened.
-				const given = call.cancellation.reason;
-				if (given !== undefined) throw given;
-				const attemptAt = (one: Target) => this.#attemptAt(one, operation, attempt);
-				if (call.branch !== undefined) return await attemptAt(target);
-				return await this.#firstAnswer(service, operation, target, attemptAt);
-			} catch (error) {
-				const waitMs = this.#waitMs(tries);
-				const failed = {
-					...{ tries, triesMax: limits.callAttempts, waitMs, isAnswered: false },
-					remainingMs: call.cancellation.reason === undefined ? call.remainingMs : 0,
-				};
-				const again =
-					isFlotillaError(error) &&
-					// A participant that may have prepared its changes must not do it again.
-					(call.branch === undefined || error.effect === 'none') &&
-					mayRetry({ ...failed, code: error.code, isNested: isNested(operation, error) }) &&
-					service.budget.take(this.#nowMs());
-				if (!again) throw finalError(operation, call, error, isUncertain);
-				isUncertain ||= error.effect !== 'none';
-				await this.#pause(call, waitMs);
-			}
+		failed: Failed[],
+		target: Target | undefined,
+		error: unknown,
+	): Promise<void> {
+		if (!isFlotillaError(error)) {
+			if (call.command !== undefined) call.command.transaction = 'none';
+			throw error;
 		}
+		const tries = failed.push({ target, error });
+		const waitMs =
+			this.#host.random.next() * maxPauseMs(tries, retryFirstMs, limits.callRetryMaxMs);
+		const again =
+			// A participant that may have prepared its changes must not do it again.
+			(call.branch === undefined || error.effect === 'none') &&
+			mayRetry({
+				...{ code: error.code, tries, triesMax: limits.callAttempts, waitMs, isAnswered: false },
+				remainingMs: call.cancellation.reason === undefined ? call.remainingMs : 0,
+				isNested: isNested(this.#operation, error),
+			}) &&
+			this.#service.budget.take(this.#nowMs());
+		if (!again) throw finalError(call, error, failed);
+		return pause(this.#host.clock, waitMs, call.cancellation);
 	}
 
 	/**
 	 * Sends a call that stays unanswered to further instances too, after pauses that double: several may have lost their power
 	 * at once. The first answer counts.
 	 */
-	#firstAnswer<T>(
-		service: CalledService,
-		operation: Operation,
-		target: Target,
-		attemptAt: (target: Target) => Promise<T>,
-	): Promise<T> {
-		const silentMs = silentMsOf(service, operation);
-		if (silentMs === undefined) return attemptAt(target);
+	#firstAnswer<T>(call: CallContext, target: Target, attempt: Attempt<T>): Promise<T> {
+		// The caller may have cancelled while the connection was opened.
+		if (call.cancellation.reason !== undefined) throw call.cancellation.reason;
+		const silentMs = silentMsOf(this.#service, call);
+		if (silentMs === undefined) return this.#attemptAt(target, attempt);
 		return new Promise((resolve, reject) => {
-			const asked = new Set<Target>();
+			const asked: Target[] = [];
 			let running = 0;
 			const ask = (one: Target): void => {
-				asked.add(one);
+				asked.push(one);
 				running++;
-				attemptAt(one).then(
+				this.#attemptAt(one, attempt).then(
 					(answer) => {
 						timer.cancel();
 						resolve(answer);
@@ -114,7 +120,7 @@ export class Attempts {
 			};
 			const askAnotherIn = (ms: number): Timer =>
 				this.#host.clock.setTimer(ms, () => {
-					const other = this.#another(service, asked);
+					const other = this.#another(asked);
 					if (other === undefined) return;
 					ask(other);
 					timer = askAnotherIn(2 * ms);
@@ -125,24 +131,32 @@ export class Attempts {
 	}
 
 	/** Another connected instance, if the budget allows one more attempt. */
-	#another(service: CalledService, asked: ReadonlySet<Target>): Target | undefined {
-		const other = service.connectedBeside(asked);
+	#another(asked: readonly Target[]): Target | undefined {
+		const service = this.#service;
+		const other = service.connectedBeside(new Set(asked));
 		return other !== undefined && service.budget.take(this.#nowMs()) ? other : undefined;
 	}
 
-	async #attemptAt<T>(target: Target, operation: Operation, attempt: Attempt<T>): Promise<T> {
+	async #attemptAt<T>(target: Target, attempt: Attempt<T>): Promise<T> {
+		const operation = this.#operation;
 		const { connection } = target;
 		if (connection === undefined) {
 			const message = `The instance of ${operation.service} has just stopped.`;
 			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 		}
-		const end = target.begin(this.#nowMs());
+		const beganMs = this.#nowMs();
+		const end = target.begin(beganMs);
 		try {
 			const answer = await attempt(connection);
 			end('succeeded', this.#nowMs());
 			return answer;
 		} catch (error) {
-			end(endOf(operation, error), this.#nowMs(), error as FlotillaError);
+			const nowMs = this.#nowMs();
+			end(
+				endOf(operation, error, nowMs - beganMs),
+				nowMs,
+				isFlotillaError(error) ? error : undefined,
+			);
 			throw error;
 		}
 	}
@@ -150,28 +164,14 @@ export class Attempts {
 	#nowMs(): number {
 		return this.#host.clock.monotonicMs();
 	}
-
-	#waitMs(tries: number): number {
-		const longestMs = maxPauseMs(tries, retryFirstMs, limits.callRetryMaxMs);
-		return longestMs * (0.5 + this.#host.random.next() / 2);
-	}
-
-	#pause(call: CallContext, waitMs: number): Promise<void> {
-		return new Promise((resolve) => {
-			const go = (): void => {
-				timer.cancel();
-				call.cancellation.unsubscribe(go);
-				resolve();
-			};
-			const timer = this.#host.clock.setTimer(waitMs, go);
-			call.cancellation.subscribe(go);
-		});
-	}
 }
 
 /** How long an attempt may be silent before another one begins beside it; `undefined` for ever. */
-function silentMsOf({ policy }: CalledService, operation: Operation): number | undefined {
-	if (operation.streaming) return undefined;
+function silentMsOf(
+	{ policy }: CalledService,
+	{ operation, branch }: CallContext,
+): number | undefined {
+	if (operation.streaming || branch !== undefined) return undefined;
 	return policy.attemptMs ?? (operation.kind === 'query' ? limits.queryAttemptMs : undefined);
 }
 
@@ -182,9 +182,10 @@ const failures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 	'FLOTILLA_DEADLINE_EXCEEDED',
 ]);
 
-function endOf(operation: Operation, error: unknown): CallEnd {
+function endOf(operation: Operation, error: unknown, tookMs: number): CallEnd {
 	if (!isFlotillaError(error) || isNested(operation, error)) return 'succeeded';
 	if (error.code === 'FLOTILLA_CANCELLED') return 'cancelled';
+	if (isImpatience(error.code, tookMs, operation.timeoutMs)) return 'cancelled';
 	return failures.has(error.code) ? 'failed' : 'succeeded';
 }
 
@@ -200,21 +201,26 @@ function overloaded({ address }: Operation, { policy }: CalledService): Flotilla
 
 /** The final error after all attempts. The pipeline passes it on unchanged. */
 function finalError(
-	{ address }: Operation,
-	{ command }: CallContext,
-	error: unknown,
-	isUncertain: boolean,
-): unknown {
-	const isKnown = isFlotillaError(error);
-	const effect = isKnown
-		? isUncertain && error.effect === 'none'
-			? 'unknown'
-			: error.effect
-		: 'none';
+	{ operation, command }: CallContext,
+	last: FlotillaError,
+	failed: readonly Failed[],
+): FlotillaError {
+	const isUncertain = failed.some(({ error }) => error.effect !== 'none');
+	const effect = isUncertain && last.effect === 'none' ? 'unknown' : last.effect;
 	if (command !== undefined) command.transaction = transactionAfter[effect];
-	if (!isKnown || (error.details.operation === address && error.effect === effect)) return error;
-	const details = { ...error.details, operation: address };
-	return new FlotillaError(error.code, bareMessage(error), { effect, details, cause: error });
+	const asked = isRetried(last.code) && !isNested(operation, last) ? describeAsked(failed) : '';
+	if (last.details.operation === operation.address && last.effect === effect && asked === '')
+		return last;
+	const details = { ...last.details, operation: operation.address };
+	return new FlotillaError(last.code, bareMessage(last) + asked, { effect, details, cause: last });
+}
+
+/** A sentence that names the instances and why each failed; empty if none was asked. */
+function describeAsked(failed: readonly Failed[]): string {
+	const asked = failed.flatMap(({ target, error }) =>
+		target ? `${target.address} with ${error.code}` : [],
+	);
+	return asked.length === 0 ? '' : ` Attempts failed at ${[...new Set(asked)].join(', ')}.`;
 }
 
 const transactionAfter = { none: 'none', unknown: 'open', done: 'committed' } as const;

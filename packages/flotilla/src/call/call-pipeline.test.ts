@@ -522,6 +522,19 @@ test('calls beyond the limit are refused and counted, and possible again later',
 	assert.deepEqual(await again, { id: 'b' });
 });
 
+test('background work of other instances is refused while there is still room for users', async () => {
+	const { promise, resolve } = Promise.withResolvers<unknown>();
+	const { call, caller, contract } = world(() => promise);
+	const get = contract.operations.get('get') ?? assert.fail();
+	const background = () =>
+		caller.invoke(get, { id: 'a' }, { remote: { peer: 'jobs', depth: 0, priority: 'background' } });
+	const calls = Array.from({ length: limits.callsUnderWay / 2 }, background);
+	const refused = assert.rejects(background(), { code: 'FLOTILLA_OVERLOADED', effect: 'none' });
+	calls.push(call('get', { id: 'a' }));
+	resolve({ id: 'a' });
+	await Promise.all([...calls, refused]);
+});
+
 test('closing refuses new calls and waits for those in progress, which may still make calls', async () => {
 	let release: (value?: unknown) => void = () => {};
 	const gate = new Promise((resolve) => {

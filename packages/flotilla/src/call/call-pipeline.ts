@@ -128,7 +128,7 @@ export class CallPipeline {
 		const inner = innerCommandOf(operation, parent, input, options);
 		const opened =
 			inner?.refusal ??
-			this.#refusal(operation, target, parent, this.#underWay, limits.callsUnderWay) ??
+			this.#refusal(operation, target, parent, this.#underWay, roomFor(parent, options)) ??
 			this.#open(target as Registered, parent, input, startMs, options, inner);
 		if (opened instanceof FlotillaError) {
 			inner?.unanswered();
@@ -353,6 +353,12 @@ export class CallPipeline {
 	#signalIdle(): void {
 		if (this.#underWay + this.#streams === 0) this.#idle?.();
 	}
+}
+
+/** The most calls in progress beside which another one may begin. Background work leaves half of the room to users. */
+function roomFor(parent: Context | undefined, options: InvokeOptions | undefined): number {
+	const priority = parent?.priority ?? options?.remote?.priority;
+	return priority === 'background' ? limits.callsUnderWay / 2 : limits.callsUnderWay;
 }
 
 function nothing(): void {}

@@ -5,6 +5,7 @@ import { Cancellation } from '../context/cancellation.ts';
 import type { Context } from '../context/context.ts';
 import { runInContext } from '../context/current.ts';
 import { DeclaredError } from '../contract/declared-error.ts';
+import type { ErrorCode } from '../errors/error-table.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { limits } from '../limits.ts';
 import type { GuardOptions } from './guard.ts';
@@ -128,9 +129,39 @@ test('nothing is repeated for a caller that has left, or will have left by then'
 	assert.equal(clock.timers, 0);
 });
 
+/** Runs `work` for a caller that stops waiting after a turn of the event loop. */
+async function leaving(code: ErrorCode, work: () => Promise<unknown>): Promise<void> {
+	const cancellation = new Cancellation();
+	const context = { cancellation, priority: 'normal', deadlineMs: Infinity } as Context;
+	const rejected = assert.rejects(runInContext(context, work, undefined, undefined), { code });
+	await turn();
+	cancellation.cancel(new FlotillaError(code, 'The caller left.'));
+	await rejected;
+}
+
+test('a caller that leaves during a pause causes no further request', async () => {
+	const { sms } = open({ retries: 5 });
+	let tries = 0;
+	await leaving('FLOTILLA_CANCELLED', () => sms.run(() => ++tries && fail()));
+	assert.equal(tries, 1);
+});
+
+test('callers with hasty deadlines do not open the circuit breaker for others', async () => {
+	const { sms } = open();
+	for (let count = 0; count < limits.breakerCallsMin; count++) {
+		await leaving('FLOTILLA_DEADLINE_EXCEEDED', () => sms.run(() => new Promise(() => {})));
+	}
+	await sms.run(() => {});
+});
+
 test('bounds that make no sense are refused', () => {
 	const { guard } = open();
-	for (const options of [{ concurrent: 0 }, { attemptMs: 0.5 }, { retries: -1 }]) {
+	for (const options of [
+		{ concurrent: 0 },
+		{ attemptMs: 0.5 },
+		{ attemptMs: 2 ** 31 },
+		{ retries: -1 },
+	]) {
 		assert.throws(() => guard(JSON.stringify(options), options), TypeError);
 	}
 });

@@ -2,14 +2,16 @@ import { Cancellation } from '../context/cancellation.ts';
 import type { Context } from '../context/context.ts';
 import { currentContext } from '../context/current.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
+import { BOUND_MAX } from '../discovery/policy.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import { Bulkhead } from '../resilience/bulkhead.ts';
-import { type CallEnd, CircuitBreaker } from '../resilience/circuit-breaker.ts';
+import { type CallEnd, CircuitBreaker, isImpatience } from '../resilience/circuit-breaker.ts';
 import { RetryBudget } from '../resilience/retry-budget.ts';
 import type { Guard, GuardOptions } from './guard.ts';
 import type { Logger } from './logger.ts';
+import { pause } from './pause.ts';
 import { maxPauseMs } from './retry.ts';
 
 /** The longest pause before the first retry, and before any. */
@@ -84,18 +86,20 @@ class OutsideGuard implements Guard {
 		work: (signal: AbortSignal) => Promise<T> | T,
 		context: Context | undefined,
 	): Promise<T> {
-		const { random } = this.#parts.host;
+		const { clock, random } = this.#parts.host;
 		for (let tries = 1; ; tries++) {
-			if (!this.#breaker.allows(this.#nowMs())) throw this.#refusal(tries);
+			if (context?.cancellation.reason !== undefined) throw context.cancellation.reason;
+			const beganMs = this.#nowMs();
+			if (!this.#breaker.allows(beganMs)) throw this.#refusal(tries);
 			try {
-				return await this.#attempt(work, context?.cancellation);
+				return await this.#attempt(work, context?.cancellation, beganMs);
 			} catch (error) {
 				const waitMs = random.next() * maxPauseMs(tries, PAUSE_FIRST_MS, PAUSE_MAX_MS);
 				const remainingMs = (context?.deadlineMs ?? Number.POSITIVE_INFINITY) - this.#nowMs();
 				const isLast = tries > this.#options.retries || isDeclaredError(error);
 				const isLeft = context?.cancellation.reason !== undefined || waitMs >= remainingMs;
 				if (isLast || isLeft || !this.#budget.take(this.#nowMs())) throw error;
-				await this.#pause(waitMs, context?.cancellation);
+				await pause(clock, waitMs, context?.cancellation);
 			}
 		}
 	}
@@ -104,6 +108,7 @@ class OutsideGuard implements Guard {
 	async #attempt<T>(
 		work: (signal: AbortSignal) => Promise<T> | T,
 		caller: Cancellation | undefined,
+		beganMs: number,
 	): Promise<T> {
 		const attempt = new Cancellation();
 		const cancel = (reason: FlotillaError): void => attempt.cancel(reason);
@@ -123,7 +128,7 @@ class OutsideGuard implements Guard {
 			this.#breaker.end(period, 'succeeded', this.#nowMs());
 			return answer;
 		} catch (error) {
-			this.#failed(period, endOf(error, attempt), error);
+			this.#failed(period, endOf(error, attempt, this.#nowMs() - beganMs, attemptMs), error);
 			throw error;
 		} finally {
 			timer.cancel();
@@ -148,34 +153,28 @@ class OutsideGuard implements Guard {
 		return new FlotillaError('FLOTILLA_UNAVAILABLE', message, options);
 	}
 
-	#pause(waitMs: number, caller: Cancellation | undefined): Promise<void> {
-		return new Promise((resolve) => {
-			const go = (): void => {
-				timer.cancel();
-				caller?.unsubscribe(go);
-				resolve();
-			};
-			const timer = this.#parts.host.clock.setTimer(waitMs, go);
-			caller?.subscribe(go);
-		});
-	}
-
 	#nowMs(): number {
 		return this.#parts.host.clock.monotonicMs();
 	}
 }
 
 /** Judges the server by the end of an attempt. It has failed, too, when it outlasts the deadline of its caller. */
-function endOf(error: unknown, { reason }: Cancellation): CallEnd {
+function endOf(
+	error: unknown,
+	{ reason }: Cancellation,
+	tookMs: number,
+	attemptMs: number,
+): CallEnd {
 	if (isDeclaredError(error)) return 'succeeded';
+	if (reason !== undefined && isImpatience(reason.code, tookMs, attemptMs)) return 'cancelled';
 	return reason === undefined || reason.code === 'FLOTILLA_DEADLINE_EXCEEDED'
 		? 'failed'
 		: 'cancelled';
 }
 
 function checkWhole(guard: string, option: string, value: number, least: number): void {
-	if (Number.isSafeInteger(value) && value >= least) return;
+	if (Number.isSafeInteger(value) && value >= least && value <= BOUND_MAX) return;
 	throw new TypeError(
-		`'${option}' of the guard '${guard}' is ${value}, but must be a whole number from ${least}.`,
+		`'${option}' of the guard '${guard}' is ${value}, but must be a whole number from ${least} to ${BOUND_MAX}.`,
 	);
 }

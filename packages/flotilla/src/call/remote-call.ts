@@ -9,106 +9,89 @@ import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import { Attempts } from './attempts.ts';
 import type { CallContext } from './call-context.ts';
-import {
-	type CallRequest,
-	callHandler,
-	decodeDeclaredError,
-	encodeRequest,
-} from './call-request.ts';
+import { callHandler, decodeDeclaredError, encodeRequest } from './call-request.ts';
 import { RemoteItems } from './remote-items.ts';
 
-/** Sends calls to instances of services that run elsewhere. */
-export class RemoteCalls {
-	readonly #attempts: Attempts;
+/**
+ * The handler of an operation that runs elsewhere: sends the call to an instance of the service, and
+ * retries with another one where that is safe. The pipeline treats it like a local handler.
+ */
+export function remoteHandler(
+	host: Host,
+	instances: Instances,
+	operation: Operation,
+): (input: never, call: CallContext) => unknown {
+	const attempts = new Attempts(host, instances, operation);
+	const send = operation.streaming ? stream : answer;
+	return (_input, call) => send(attempts, call);
+}
 
-	constructor(host: Host, instances: Instances) {
-		this.#attempts = new Attempts(host, instances);
-	}
+function answer(attempts: Attempts, call: CallContext): Promise<unknown> {
+	const { command } = call;
+	const answered = attempts.untilAnswered(call, (connection) => {
+		if (command !== undefined) command.transaction = 'open';
+		return ask(connection, call);
+	});
+	if (command === undefined) return answered;
+	return answered.then((value) => {
+		command.transaction = 'committed';
+		return value;
+	});
+}
 
-	/**
-	 * The handler of an operation that runs elsewhere: sends the call to an instance of the service, and
-	 * retries with another one where that is safe. The pipeline treats it like a local handler.
-	 */
-	handlerOf(operation: Operation): (input: never, call: never) => unknown {
-		if (operation.streaming) return (_input, call) => this.#stream(operation, call);
-		return (_input, call) => this.#call(operation, call);
-	}
+async function* stream(attempts: Attempts, call: CallContext): AsyncGenerator<unknown> {
+	yield* await attempts.untilAnswered(call, async (connection) => {
+		const opened = new RemoteItems(connection, requestOf(call), call, (kind, body) =>
+			errorOf(kind, body, call),
+		);
+		// Only a failure before the first item may be retried with another instance.
+		await opened.begun;
+		return opened;
+	});
+}
 
-	async #call(operation: Operation, call: CallContext): Promise<unknown> {
-		const request = this.#requestOf(operation, call, undefined);
-		const { command } = call;
-		const answer = await this.#attempts.untilAnswered(operation, call, (connection) => {
-			if (command !== undefined) command.transaction = 'open';
-			return ask(connection, request(), operation, call);
-		});
-		if (command !== undefined) command.transaction = 'committed';
-		return answer;
-	}
-
-	async *#stream(operation: Operation, call: CallContext): AsyncGenerator<unknown> {
-		const request = this.#requestOf(operation, call, limits.streamItemsAhead);
-		const items = await this.#attempts.untilAnswered(operation, call, async (connection) => {
-			const opened = new RemoteItems(connection, encodeRequest(request()), call, (kind, body) =>
-				errorOf(operation, kind, body, call),
-			);
-			// Only a failure before the first item may be retried with another instance.
-			await opened.begun;
-			return opened;
-		});
-		yield* items;
-	}
-
-	/** The request of one attempt. All attempts share the idempotency key; the time left is that of the attempt. */
-	#requestOf(
-		operation: Operation,
-		call: CallContext,
-		credit: number | undefined,
-	): () => CallRequest {
-		const idempotencyKey = operation.kind === 'command' ? call.idempotencyKey : undefined;
-		return () => ({
-			to: operation.address,
-			timeoutMs: Number.isFinite(call.remainingMs) ? call.remainingMs : undefined,
-			traceparent: call.trace.traceparent,
-			tracestate: call.trace.state,
-			principal: call.principal,
-			from: call.peer,
-			internal: call.isOutside ? undefined : true,
-			depth: call.depth,
-			priority: call.priority === 'normal' ? undefined : call.priority,
-			idempotencyKey,
-			onlyRecorded: call.onlyRecorded || undefined,
-			transaction: call.branch?.transaction,
-			credit,
-			input: call.input,
-		});
-	}
+/** The request of one attempt. All attempts share the idempotency key; the time left is that of the attempt. */
+function requestOf(call: CallContext): string {
+	const { operation, remainingMs } = call;
+	return encodeRequest({
+		to: operation.address,
+		// Fractions are slow to write and to read.
+		timeoutMs: Number.isFinite(remainingMs) ? Math.ceil(remainingMs) : undefined,
+		traceparent: call.trace.traceparent,
+		tracestate: call.trace.state,
+		principal: call.principal,
+		from: call.peer,
+		internal: call.isOutside ? undefined : true,
+		depth: call.depth,
+		priority: call.priority === 'normal' ? undefined : call.priority,
+		idempotencyKey: operation.kind === 'command' ? call.idempotencyKey : undefined,
+		onlyRecorded: call.onlyRecorded || undefined,
+		transaction: call.branch?.transaction,
+		credit: operation.streaming ? limits.streamItemsAhead : undefined,
+		input: call.input,
+	});
 }
 
 /** Sends one request. Rejects with the callee's error, or `FLOTILLA_CONNECTION_LOST`. */
-function ask(
-	connection: ClientConnection,
-	request: CallRequest,
-	operation: Operation,
-	call: CallContext,
-): Promise<unknown> {
+function ask(connection: ClientConnection, call: CallContext): Promise<unknown> {
 	return new Promise((resolve, reject) => {
 		const cancel = (reason: FlotillaError): void => {
 			connection.cancel(number, reason.code);
 			reject(reason);
 		};
 		const unsubscribe = (): void => call.cancellation.unsubscribe(cancel);
-		const number = connection.request(callHandler, encodeRequest(request), {
+		const number = connection.request(callHandler, requestOf(call), {
 			frame: (kind, body) => {
 				const isReplay = kind === frameKind.replay;
 				if (call.command !== undefined) call.command.isReplayed = isReplay;
 				if (kind === frameKind.reply || isReplay) {
 					resolve(body.length === 0 ? undefined : parseBody(body));
-				} else reject(errorOf(operation, kind, body, call));
+				} else reject(errorOf(kind, body, call));
 				unsubscribe();
 			},
 			lost: () => {
 				unsubscribe();
-				reject(lostError(operation));
+				reject(lostError(call.operation));
 			},
 		});
 		call.cancellation.subscribe(cancel);
@@ -120,12 +103,7 @@ function ask(
  *
  * @throws {FlotillaError} `FLOTILLA_FRAME_MALFORMED`
  */
-function errorOf(
-	operation: Operation,
-	kind: FrameKind,
-	body: Uint8Array,
-	{ command }: CallContext,
-): Error {
+function errorOf(kind: FrameKind, body: Uint8Array, { operation, command }: CallContext): Error {
 	if (kind === frameKind.refusal) {
 		const { code, data, isReplayed } = decodeDeclaredError(body);
 		if (command !== undefined) command.isReplayed = isReplayed;

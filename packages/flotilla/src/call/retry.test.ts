@@ -37,3 +37,10 @@ test('waits double up to their limit', () => {
 	const waits = [1, 2, 3, 4, 5, 6, 100].map((tries) => maxPauseMs(tries, 10, 250));
 	assert.deepEqual(waits, [10, 20, 40, 80, 160, 250, 250]);
 });
+
+test('without jitter, the three retries of the textbook wait 1, 2 and 4 s', () => {
+	assert.deepEqual(
+		[1, 2, 3].map((tries) => maxPauseMs(tries, 1_000, 30_000)),
+		[1_000, 2_000, 4_000],
+	);
+});

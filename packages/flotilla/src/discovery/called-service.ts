@@ -30,16 +30,17 @@ export interface LinkState {
 	readonly lastFailure: string | null;
 }
 
-/** The instances of one release. */
+/** The instances of one release; or those without one that have the same weight. */
 interface Release {
-	readonly name: string | undefined;
 	weight: number;
 	/** Those in the zone of this process, or all when zones are not given. */
 	readonly near: Target[];
 	readonly far: Target[];
+	/** The last choice among the near ones. */
+	last?: Target | undefined;
 }
 
-/** An instance of another zone gets a call only when those of this zone would take so many times as long. */
+/** An instance of another zone gets a call only when those of this zone cost so many times as much. */
 const FAR_COST = 4;
 
 /** The most instances that an error names, of other versions or out of reach. */
@@ -82,9 +83,9 @@ export class CalledService {
 
 	/** Describes the connection to each known instance, for operators. */
 	get links(): readonly LinkState[] {
-		return this.targets.map(({ link, connection, breaker, failure }) => ({
+		return this.targets.map(({ address, link, connection, breaker, failure }) => ({
 			service: this.#name,
-			endpoint: at(link),
+			endpoint: address,
 			instance: connection?.peer ?? null,
 			breaker: breaker.state,
 			underWay: connection?.underWay ?? 0,
@@ -107,10 +108,10 @@ export class CalledService {
 	choose(avoid?: Target): Target | Promise<Target> {
 		this.#refresh();
 		const nowMs = this.#parts.host.clock.monotonicMs();
-		const chosen = this.#byWeight()
-			.map((release) => this.#cheapest(release, nowMs, (target) => target === avoid))
-			.find((target) => target !== undefined);
-		if (chosen !== undefined) return chosen;
+		for (const release of this.#byWeight()) {
+			const chosen = this.#cheapest(release, nowMs, (target) => target === avoid);
+			if (chosen !== undefined) return chosen;
+		}
 		if (avoid?.costAt(nowMs) !== undefined) return avoid;
 		const unconnected = [...this.#targets.values()].filter(({ link }) => !link.connection);
 		// Paused ones too: they may be back, and no other is left.
@@ -147,16 +148,18 @@ export class CalledService {
 	}
 
 	#cheapest(
-		{ near, far }: Release,
+		release: Release,
 		nowMs: number,
 		isAvoided: (target: Target) => boolean,
 	): Target | undefined {
+		const { near, far, last } = release;
 		const { host, links } = this.#parts;
 		const costOf = (target: Target): number | undefined => {
 			if (target.link.connection === undefined) void links.connect(target.link);
 			return isAvoided(target) ? undefined : target.costAt(nowMs);
 		};
-		const here = cheaperOfTwo(near, costOf, host.random);
+		const here = cheaperOfTwo(near, costOf, host.random, last);
+		release.last = here;
 		if (far.length === 0) return here;
 		const there = cheaperOfTwo(far, costOf, host.random);
 		if (here === undefined || there === undefined) return here ?? there;
@@ -171,13 +174,13 @@ export class CalledService {
 		this.#endpoints = endpoints;
 		const known = this.#targets;
 		this.#targets = new Map();
-		const releases = new Map<string | undefined, Release>();
+		const releases = new Map<string | number, Release>();
 		for (const endpoint of endpoints) {
 			const link = links.to(endpoint);
 			const target = known.get(link) ?? new Target(this.#name, link);
 			this.#targets.set(link, target);
-			const { release: name, weight = 1 } = endpoint;
-			const release = releases.get(name) ?? { name, weight: 0, near: [], far: [] };
+			const { weight = 1, release: name = weight } = endpoint;
+			const release = releases.get(name) ?? { weight: 0, near: [], far: [] };
 			releases.set(name, release);
 			release.weight += weight;
 			const isFar = zone !== undefined && endpoint.zone !== undefined && endpoint.zone !== zone;
@@ -190,7 +193,7 @@ export class CalledService {
 		const service = this.#name;
 		const targets = [...this.#targets.values()];
 		const failed = targets.filter(({ connection, failure }) => connection && failure);
-		const details = { service, instances: targets.map(({ link }) => at(link)) };
+		const details = { service, instances: targets.map(({ address }) => address) };
 		const cause =
 			failed.at(-1)?.failure ?? targets.findLast(({ link }) => link.failure)?.link.failure;
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', this.#reason(targets, failed), {
@@ -203,20 +206,20 @@ export class CalledService {
 		const service = this.#name;
 		if (targets.length === 0) return `The registry lists no instance of ${service}.`;
 		if (failed.length > 0) {
-			const failures = failed.map(({ link, failure }) => `${at(link)} with ${failure?.code}`);
+			const failures = failed.map(({ address, failure }) => `${address} with ${failure?.code}`);
 			return `Too many calls to ${service} failed, at ${failures.join(', ')}: it gets no others for some seconds.`;
 		}
-		const others = targets.flatMap(({ link }) => {
+		const others = targets.flatMap(({ address, link }) => {
 			const versions = [...(link.connection?.serves ?? [])].filter((name) => name.includes('@'));
 			const other = versions.find((name) => serviceName(name) === serviceName(service));
-			return other === undefined ? [] : [`${other} does at ${at(link)}`];
+			return other === undefined ? [] : [`${other} does at ${address}`];
 		});
 		if (others.length > 0) {
 			const told = others.slice(0, OTHERS_TOLD).join(', ');
 			return `${service} runs nowhere; ${told}.`;
 		}
-		const failures = targets.flatMap(({ link }) =>
-			link.failure === undefined ? [] : [`${at(link)} with ${codeOf(link.failure)}`],
+		const failures = targets.flatMap(({ address, link }) =>
+			link.failure === undefined ? [] : [`${address} with ${codeOf(link.failure)}`],
 		);
 		const why = failures.length === 0 ? '' : `: ${failures.slice(0, OTHERS_TOLD).join(', ')}`;
 		return `None of the ${targets.length} known instances of ${service} can be reached${why}.`;
@@ -225,8 +228,4 @@ export class CalledService {
 
 function codeOf(error: Error): string {
 	return isFlotillaError(error) ? error.code : error.message;
-}
-
-function at({ endpoint: { host, port } }: Link): string {
-	return `${host}:${port}`;
 }

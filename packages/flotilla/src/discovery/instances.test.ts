@@ -194,6 +194,15 @@ test('releases get calls by their weights', async () => {
 	assert.ok((calls['orders-1'] ?? 0) > 70 && (calls['orders-2'] ?? 0) > 0, JSON.stringify(calls));
 });
 
+test('weights count without releases too, as those of DNS', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { service, connected } = await openInstances(opened, 2, (index) => ({
+		weight: 1e9 ** index,
+	}));
+	await connected();
+	assert.deepEqual(await chosen(service), { 'orders-2': 100 });
+});
+
 test('instances of the same zone get the calls while they are not much busier than others', async () => {
 	await using opened = new AsyncDisposableStack();
 	const zones = ['here', 'there'];

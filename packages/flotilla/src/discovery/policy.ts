@@ -17,7 +17,7 @@ export interface Policy {
 const BOUNDS: readonly string[] = ['concurrent', 'attemptMs'] satisfies (keyof Policy)[];
 
 /** Eleven days. No timer waits much longer. */
-const BOUND_MAX = 1_000_000_000;
+export const BOUND_MAX = 1_000_000_000;
 
 export const usualPolicy: Policy = { concurrent: limits.callsToService };
 

@@ -16,7 +16,7 @@ export class Target {
 	failure: FlotillaError | undefined;
 	readonly #service: string;
 	readonly #latency = new RecentLatency();
-	#hasAnswered = false;
+	#isMeasured = false;
 	#callsUnderWay = 0;
 	/** The time of the last answer, or of the first call since then. */
 	#silentSinceMs = 0;
@@ -26,25 +26,30 @@ export class Target {
 		this.link = link;
 	}
 
+	/** `10.0.0.4:7400` */
+	get address(): string {
+		const { host, port } = this.link.endpoint;
+		return `${host}:${port}`;
+	}
+
 	/** The connection while it accepts requests for the service. */
 	get connection(): ClientConnection | undefined {
 		const { connection } = this.link;
 		return connection?.serves.has(this.#service) === true ? connection : undefined;
 	}
 
-	/** Estimates how long a call would take here, compared with others; `undefined` if none may come here. */
+	/** The cost of a call here, to compare with others; `undefined` if none may come here. */
 	costAt(nowMs: number): number | undefined {
 		const { connection } = this;
 		if (connection === undefined || !this.breaker.allows(nowMs)) return undefined;
 		const { underWay } = connection;
-		if (!this.#hasAnswered) return underWay * UNKNOWN_LATENCY_MS;
+		if (!this.#isMeasured) return underWay * weighed(UNKNOWN_LATENCY_MS);
 		const ageMs = nowMs - this.link.connectedAtMs;
 		const start = Math.min(1, Math.max(0.1, ageMs / limits.slowStartMs));
 		// A call that waits takes at least that long. So an instance that lost its power gets hardly any others.
 		const silentMs = this.#callsUnderWay === 0 ? 0 : nowMs - this.#silentSinceMs;
 		const latencyMs = Math.max(this.#latency.at(nowMs), silentMs);
-		// Differences below a millisecond are chance.
-		return ((latencyMs + 1) * (underWay + 1)) / start;
+		return (weighed(latencyMs) * (underWay + 1)) / start;
 	}
 
 	/** Records a call that begins now. Returns a function for its end. */
@@ -54,12 +59,22 @@ export class Target {
 		return (end, endedMs, error) => {
 			this.#callsUnderWay--;
 			if (end === 'failed') this.failure = error;
-			if (end === 'succeeded') {
-				this.#hasAnswered = true;
-				this.#silentSinceMs = endedMs;
-				this.#latency.record(endedMs - nowMs, endedMs);
+			if (end === 'succeeded') this.#silentSinceMs = endedMs;
+			// An error shows only that an answer takes at least that long. A quick one must not attract calls.
+			const tookMs = endedMs - nowMs;
+			if (error === undefined ? end === 'succeeded' : tookMs > this.#latency.at(endedMs)) {
+				this.#isMeasured = true;
+				this.#latency.record(tookMs, endedMs);
 			}
 			this.breaker.end(period, end, endedMs);
 		};
 	}
+}
+
+/**
+ * Latency weighs more than the number of calls, because an instance works on many at once: one with ten calls of 5 ms
+ * answers sooner than an idle one of 50 ms. Differences below a millisecond are chance.
+ */
+function weighed(latencyMs: number): number {
+	return (latencyMs + 1) * Math.sqrt(latencyMs + 1);
 }

@@ -5,13 +5,16 @@ import type { RandomSource } from '../host/random.ts';
  * and callers that decide alike do not all choose the same one.
  *
  * @param costOf `undefined` for a candidate that cannot be chosen.
+ * @param last The last choice. It stays if both cost more than twice as much: chance may pick two slow ones.
  * @returns `undefined` when none can be chosen.
  * @see Mitzenmacher, "The Power of Two Choices in Randomized Load Balancing", 2001.
+ * @see Mitzenmacher, Prabhakar and Shah, "Load Balancing with Memory", 2002.
  */
 export function cheaperOfTwo<T>(
 	candidates: readonly T[],
 	costOf: (candidate: T) => number | undefined,
 	random: RandomSource,
+	last?: T,
 ): T | undefined {
 	const count = candidates.length;
 	if (count === 0) return undefined;
@@ -37,5 +40,6 @@ export function cheaperOfTwo<T>(
 		const index = (first + step) % count;
 		if (index !== second) consider(index);
 	}
-	return chosen;
+	if (last === undefined || last === chosen) return chosen;
+	return 2 * (costOf(last) ?? Infinity) < lowest ? last : chosen;
 }

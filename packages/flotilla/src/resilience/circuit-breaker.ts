@@ -1,8 +1,22 @@
+import type { ErrorCode } from '../errors/error-table.ts';
 import { limits } from '../limits.ts';
 import { RecentCounts } from './recent-counts.ts';
 
 /** The end of a call: `cancelled` says nothing about the callee. */
 export type CallEnd = 'succeeded' | 'failed' | 'cancelled';
+
+/**
+ * Whether a call only failed because its caller left it too little time. Users choose their deadlines, and twenty
+ * hasty requests of one must not open a breaker for all.
+ *
+ * @param usualMs The time that the call has unless its caller shortens it.
+ */
+export function isImpatience(code: ErrorCode, tookMs: number, usualMs: number): boolean {
+	return (
+		code === 'FLOTILLA_DEADLINE_EXCEEDED' &&
+		tookMs < Math.min(usualMs / 2, limits.breakerPatienceMs)
+	);
+}
 
 /**
  * Spares an instance that fails, and its callers the wait.

@@ -13,3 +13,12 @@ test('a rise counts at once, a fall with time', () => {
 	assert.ok(latency.at(60_000) < 3);
 	assert.ok(latency.at(120_000) < 0.1, 'it fades without calls');
 });
+
+test('one late answer among many is soon forgotten, but not one after another', () => {
+	const latency = new RecentLatency();
+	for (let nowMs = 0; nowMs < 1_000; nowMs += 5) latency.record(2, nowMs);
+	latency.record(100, 1_000);
+	assert.ok(latency.at(2_000) < 2);
+	for (const nowMs of [2_000, 5_000]) latency.record(100, nowMs);
+	assert.ok(latency.at(6_000) > 80);
+});

@@ -2,7 +2,7 @@ import { CallPipeline } from '../call/call-pipeline.ts';
 import { callHandler } from '../call/call-request.ts';
 import { CallServer } from '../call/call-server.ts';
 import { createClient } from '../call/client.ts';
-import { RemoteCalls } from '../call/remote-call.ts';
+import { remoteHandler } from '../call/remote-call.ts';
 import type { Client } from '../contract/client.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import type { Contract } from '../contract/contract.ts';
@@ -186,10 +186,9 @@ export class RunningFleet implements Fleet {
 		this.#peers.handleRequests(callHandler, (body, request) => server.call(body, request));
 		const { instances } = this.#peers;
 		if (instances === undefined) return;
-		const remote = new RemoteCalls(this.host, instances);
 		this.#calls.callElsewhere((operation) => ({
 			operation,
-			run: remote.handlerOf(operation),
+			run: remoteHandler(this.host, instances, operation),
 			logger: loggerOf(this.telemetry, operation.service),
 		}));
 	}

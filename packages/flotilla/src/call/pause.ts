@@ -1,0 +1,19 @@
+import type { Cancellation } from '../context/cancellation.ts';
+import type { Clock } from '../host/clock.ts';
+
+/** Resolves after a time, or as soon as the caller stops waiting. */
+export function pause(
+	clock: Clock,
+	waitMs: number,
+	caller: Cancellation | undefined,
+): Promise<void> {
+	return new Promise((resolve) => {
+		const go = (): void => {
+			timer.cancel();
+			caller?.unsubscribe(go);
+			resolve();
+		};
+		const timer = clock.setTimer(waitMs, go);
+		caller?.subscribe(go);
+	});
+}

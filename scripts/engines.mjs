@@ -50,6 +50,12 @@ const ENGINES = {
 		install: () => apt('chromium'),
 		start: (path) => ({ environment: { FLOTILLA_CHROMIUM: path } }),
 	},
+	nats: {
+		find: () => findIn(['/usr/sbin'], 'nats-server'),
+		install: () => apt('nats-server'),
+		// Each test starts a server of its own, which it may kill.
+		start: (path) => ({ environment: { FLOTILLA_NATS_SERVER: path } }),
+	},
 	nginx: {
 		find: () => findIn(['/usr/sbin'], 'nginx'),
 		install: () => apt('nginx'),

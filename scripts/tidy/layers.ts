@@ -21,6 +21,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 		...[
 			'streams',
 			'projections',
+			'brokers',
 			'jobs',
 			'two-phase-commit',
 			'sagas',

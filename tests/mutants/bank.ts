@@ -5,6 +5,8 @@ const oneProcess = 'the same in one process';
 const warehouse = 'clerks correct the stock';
 const quiet = 'a day without faults';
 const hiccups = 'nobody notices a hiccup';
+const parcels = 'scans pass through a broker and one process';
+const prices = 'every instance hears a price at most once';
 const charging = 'one charge for each order';
 const replacement = 'machines are replaced while visitors browse';
 const reminders = 'every appointment has one reminder';
@@ -50,6 +52,38 @@ export const bank: readonly Mutant[] = [
 			],
 		],
 		simulations: [transfers],
+	},
+	{
+		name: 'feed trusts its cursor alone',
+		story: 'The cursor commits with the events, so the other system is believed to send no copies.',
+		file: 'packages/flotilla/src/brokers/inbox.ts',
+		changes: [["if (changes === 0) return 'duplicate';", '']],
+		simulations: [parcels],
+	},
+	{
+		name: 'relay does not await the broker',
+		story: 'A publication counts as done when it is sent.',
+		file: 'packages/flotilla/src/brokers/feature.ts',
+		changes: [
+			[
+				'await this.#client().publish(relays.topic, toCloudEvent(app.name, event));',
+				'this.#client().publish(relays.topic, toCloudEvent(app.name, event)).catch(() => {});',
+			],
+		],
+		simulations: [parcels],
+	},
+	{
+		name: 'broadcast before the commit',
+		story: 'An event that may be lost is believed to need no commit.',
+		file: 'packages/flotilla/src/messaging/emitter.ts',
+		changes: [
+			['this.broadcaster?.send(emission.broadcasts);', ''],
+			[
+				'write: async (session: SqlSession) => {',
+				'write: async (session: SqlSession) => { this.broadcaster?.send(emission.broadcasts);',
+			],
+		],
+		simulations: [prices],
 	},
 	{
 		name: 'once check dropped for commands',

@@ -17,6 +17,8 @@ const files = [
 	'../simulation/bank.sim.ts',
 	'../simulation/charging.sim.ts',
 	'../simulation/policies.sim.ts',
+	'../simulation/parcels.sim.ts',
+	'../simulation/prices.sim.ts',
 	'../simulation/registry.sim.ts',
 	'../simulation/reminders.sim.ts',
 	'../simulation/trips.sim.ts',

@@ -64,6 +64,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/cli',
 		'@flotilla/conformance',
 		'@flotilla/gateway',
+		'@flotilla/nats',
 		'@flotilla/postgres',
 		'@flotilla/redis',
 		'@flotilla/simulator',

@@ -9,6 +9,7 @@ import { addDrill } from './drill/command.ts';
 import { addEvents } from './events/command.ts';
 import { exitCodes } from './exit-codes.ts';
 import { addExplain } from './explain/command.ts';
+import { addFeeds } from './feeds/command.ts';
 import { addJobs } from './jobs/command.ts';
 import { addNew } from './new/command.ts';
 import { addRoute } from './route/command.ts';
@@ -95,6 +96,7 @@ export function commands(programArguments: readonly string[] = []): Command {
 	addCall(program);
 	addRoute(program);
 	addEvents(program);
+	addFeeds(program);
 	addJobs(program);
 	addSagas(program);
 	addTransactions(program);

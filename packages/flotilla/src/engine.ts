@@ -26,6 +26,7 @@ export { describeFrames } from './fabric/describe-frames.ts';
 // Faults.
 export { type FaultName, type FaultPoint, type FaultPoints, faults } from './faults/faults.ts';
 // The interfaces of the host.
+export type { Broker, BrokerClient, BrokerMessage, PublishedEvent } from './host/broker.ts';
 export type { Clock, Timer } from './host/clock.ts';
 export type {
 	Cryptography,

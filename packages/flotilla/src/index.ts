@@ -60,6 +60,11 @@ export type {
 	ViewTable,
 } from './service/projection.ts';
 
+// The way to and from other systems.
+
+export { type FeedOptions, type ForeignEvent, feed } from './brokers/feed.ts';
+export { type RelayOptions, relay } from './brokers/relay.ts';
+
 // Errors of the platform.
 
 export { type ErrorCode, errorTable } from './errors/error-table.ts';

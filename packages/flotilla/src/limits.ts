@@ -58,6 +58,14 @@ export const limits = {
 	eventsReadAheadOfKey: 128,
 	/** Concurrent deliveries to one subscriber, each for another ordering key. */
 	deliveriesUnderWay: 64,
+	/** Characters of a service's events for every instance that wait for connections. Beyond, only connected instances get them. */
+	broadcastLengthWaiting: 4_194_304,
+	/** Events for every instance that the subscribers of a service handle at once, in one process. Further ones are lost. */
+	broadcastsUnderWay: 10_000,
+	/** Messages of a broker that a feed takes in one transaction. */
+	feedMessagesAtOnce: 128,
+	/** Rejected messages that a feed keeps. Then it waits until an operator has retried or dropped some. */
+	feedMessagesRejected: 1_000,
 	/** The longest pause between two attempts to deliver an event. */
 	deliveryRetryMaxMs: 30_000,
 	/** Failures of an event in a row after which its ordering key is parked. */

@@ -33,6 +33,7 @@ export type { Failure, FailureKind, ReadRows } from './kernel/assertions.ts';
 export type { FaultRecord } from './kernel/fault-decisions.ts';
 export type { TraceEntry } from './kernel/trace.ts';
 export type { SimulatedLogRecord } from './machine/logs.ts';
+export type { BrokerOfWorld } from './machine/simulated-broker.ts';
 export type { WebHandler } from './machine/web-doubles.ts';
 export { type History, history } from './scenario/history.ts';
 export type { ClientOptions, Effort, FaultsByHand, Scenario, World } from './scenario/scenario.ts';

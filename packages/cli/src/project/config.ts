@@ -35,6 +35,8 @@ export interface Config {
 	 * `@flotilla/postgres` with its other options.
 	 */
 	readonly database?: string | NonNullable<RunOptions['databases']>;
+	/** The broker of the relays and feeds of the app: `nats({ servers })` of `@flotilla/nats`. */
+	readonly broker?: NonNullable<RunOptions['broker']>;
 	/**
 	 * The services of this process: `orders,payments` or a list; all when absent. Their process has no edge.
 	 * `none` or an empty list: only the edge runs here.

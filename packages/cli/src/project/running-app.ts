@@ -61,6 +61,7 @@ export async function startApp(
 		await run(app, {
 			...{ dataDir: data, logLevel, ...part.options },
 			...(databases && { databases }),
+			...(settings.broker && { broker: settings.broker }),
 			...(settings.settings && { settings: settings.settings }),
 			...(settings.policies && { policies: settings.policies }),
 			...(operations && { operations }),

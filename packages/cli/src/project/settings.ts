@@ -124,6 +124,11 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		wanted: '{ SERVICE: { ... } }, which only the file can hold',
 		accepts: isTable,
 	},
+	broker: {
+		description: 'the message broker of relays and feeds',
+		wanted: 'nats({ servers }), which only the file can hold',
+		accepts: (value) => isObject(value) && 'open' in (value as object),
+	},
 	policies: {
 		description: 'bounds for the calls to other processes, by name of the called service',
 		wanted: '{ SERVICE: { concurrent, attemptMs } }, which only the file can hold',

@@ -57,8 +57,11 @@ function tagsOf(contracts: readonly Contract[]): unknown {
 }
 
 function describeChannel(event: EventType): unknown {
-	const { address, description, key } = event;
-	const order = `Events with the same \`${key}\` arrive in order.`;
+	const { address, description, key, reach } = event;
+	const order =
+		reach === 'every instance'
+			? 'Each running instance gets it at most once; it may be lost.'
+			: `Events with the same \`${key}\` arrive in order.`;
 	return {
 		address,
 		title: address,

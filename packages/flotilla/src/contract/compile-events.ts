@@ -16,6 +16,7 @@ export interface EventType {
 	readonly data: WireSchema;
 	/** The field of the data that holds the ordering key. */
 	readonly key: string;
+	readonly reach: NonNullable<EventDefinition['reach']>;
 	readonly from: EventDefinition['from'];
 }
 
@@ -26,12 +27,21 @@ export function compileEvents(
 ): ReadonlyMap<string, EventType> {
 	const events = new Map<string, EventType>();
 	for (const [name, given] of Object.entries(definition.events ?? {})) {
-		const { data, key, description, from } = given;
+		const { data, key, description, from, reach = 'durable' } = given;
 		const address = `${service}@${definition.version}/${name}`;
 		const refuse = (reason: string, cause?: unknown): never =>
 			refuseContract(`The event ${address} is invalid: ${reason}.`, cause);
 		if (!isMemberName(name)) refuse(`its name must be ${memberNameRule}`);
-		refuseUnknownKeys(`The event ${address}`, given, ['description', 'data', 'key', 'from']);
+		refuseUnknownKeys(`The event ${address}`, given, [
+			'description',
+			'data',
+			'key',
+			'from',
+			'reach',
+		]);
+		if (reach !== 'durable' && reach !== 'every instance') {
+			refuse(`its \`reach\` is '${reach}', but must be 'durable' or 'every instance'`);
+		}
 		let wire: WireSchema;
 		try {
 			wire = wireSchema(data);
@@ -49,6 +59,7 @@ export function compileEvents(
 			description,
 			data: wire,
 			key,
+			reach,
 			from,
 		});
 	}

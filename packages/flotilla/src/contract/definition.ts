@@ -132,6 +132,12 @@ export interface EventDefinition {
 	/** The field of the data that holds the ordering key: events with the same key arrive in order. */
 	readonly key: string;
 	/**
+	 * `durable`, the default: the log keeps the event, and it takes effect once in each subscribing service.
+	 * `every instance`: each running instance of these services gets it after the commit, at most once and in any order.
+	 * Nothing stores it, so it may be lost. For state in memory, such as a cache.
+	 */
+	readonly reach?: 'durable' | 'every instance';
+	/**
 	 * Turns data of an earlier version of this event into today's form. Called for stored events that do not
 	 * match `data`.
 	 */

@@ -62,6 +62,21 @@ export class Instances {
 		}
 	}
 
+	/**
+	 * The connection to each known instance of a service, or `undefined`. Opens those that are missing and not paused.
+	 *
+	 * @param mayWait Whether to return promises for these.
+	 */
+	all(
+		service: string,
+		mayWait: boolean,
+	): readonly (ClientConnection | Promise<ClientConnection> | undefined)[] {
+		return this.service(service).targets.map(({ link }) => {
+			const opening = link.connection ?? this.#links.connect(link);
+			return mayWait ? opening : link.connection;
+		});
+	}
+
 	/** The state of the way to each instance of each service in use. */
 	get links(): readonly LinkState[] {
 		return [...this.#services.values()].flatMap((service) => service.links);

@@ -163,6 +163,32 @@ export class Peers {
 		else (await this.#connectionTo(to)).tell(name, body);
 	}
 
+	/**
+	 * Sends a message to every known instance of a service, this one too. Each copy may get lost.
+	 *
+	 * @param to.mayWait Whether the message waits for connections that are being opened.
+	 * @returns The number of instances to which it was not sent.
+	 */
+	async tellAll(
+		{ service, mayWait }: { readonly service: string; readonly mayWait: boolean },
+		name: string,
+		body: Body,
+	): Promise<number> {
+		checkHandlerName(name);
+		if (this.serves(service)) this.#askHere(name, body);
+		// The registry may list this instance, and another one under several addresses.
+		const told = new Set([this.instance]);
+		const sent = (this.instances?.all(service, mayWait) ?? []).map(async (opening) => {
+			const connection = await opening;
+			if (connection?.serves.has(service) !== true) return false;
+			if (!told.has(connection.peer)) connection.tell(name, body);
+			told.add(connection.peer);
+			return true;
+		});
+		const outcomes = await Promise.all(sent.map((one) => one.catch(() => false)));
+		return outcomes.filter((wasSent) => !wasSent).length;
+	}
+
 	/** Resolves when an instance of a service can be reached. Throws like `ask`. */
 	async reach(service: string): Promise<void> {
 		await this.#connectionTo({ service });

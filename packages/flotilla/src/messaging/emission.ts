@@ -22,6 +22,8 @@ export interface EmissionParts {
 export class Emission {
 	/** The functions of `t.emit`, which validate an event and collect it. */
 	readonly emit: Readonly<Record<string, (data: unknown) => void>>;
+	/** The collected events with the reach `every instance`, which the log does not get. */
+	readonly broadcasts: LogEvent[] = [];
 	readonly #parts: EmissionParts;
 	readonly #events: LogEvent[] = [];
 	#closed = false;
@@ -51,10 +53,12 @@ export class Emission {
 			const message = `The event ${type.address} was emitted after its transaction had ended, and is lost.`;
 			throw new FlotillaError('FLOTILLA_TX_CLOSED', message);
 		}
-		if (this.#events.length >= limits.eventsPerTransaction) {
+		if (this.#events.length + this.broadcasts.length >= limits.eventsPerTransaction) {
 			throw refusal(type, `its transaction has ${limits.eventsPerTransaction} events already`);
 		}
-		this.#events.push(eventOf(type, data, this.#parts));
+		(type.reach === 'durable' ? this.#events : this.broadcasts).push(
+			eventOf(type, data, this.#parts),
+		);
 	}
 }
 

@@ -5,6 +5,7 @@ import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import type { TransactionPart, TransactionRun } from '../work/transaction-part.ts';
 import type { UnitOfWork } from '../work/unit-of-work.ts';
+import type { Broadcaster } from './broadcaster.ts';
 import { ChangeSignal } from './change-signal.ts';
 import { Emission } from './emission.ts';
 import { appendEvents, type LogEvent, type StoredEvent } from './log.ts';
@@ -22,6 +23,8 @@ export class Emitter implements TransactionPart {
 	readonly changes: ChangeSignal;
 	/** Must be set before the first transaction. */
 	dispatcher: LogDispatcher | undefined;
+	/** Set with `dispatcher` if the contract has events for every instance. */
+	broadcaster: Broadcaster | undefined;
 	readonly #parts: EmitterParts;
 
 	constructor(parts: EmitterParts) {
@@ -45,6 +48,7 @@ export class Emitter implements TransactionPart {
 				stored = await appendEvents(session, events, unit.database.shared);
 			},
 			committed: (wasPrepared) => {
+				this.broadcaster?.send(emission.broadcasts);
 				if (events.length > 0) this.#committed(events, wasPrepared ? [] : stored);
 			},
 		};

@@ -13,6 +13,7 @@ import { callingContext, requireDatabase } from '../work/calling-context.ts';
 import type { UnitOfWork } from '../work/unit-of-work.ts';
 import { eventOperations } from './administration.ts';
 import { Announcements } from './announcements.ts';
+import { Broadcaster } from './broadcaster.ts';
 import { Emitter } from './emitter.ts';
 import {
 	decodeEvent,
@@ -108,6 +109,8 @@ export class Messaging implements Feature {
 			if (emitter === undefined) continue;
 			await this.#checkLog(contract);
 			emitter.dispatcher = this.#dispatcherOf(contract.name);
+			emitter.broadcaster = this.#broadcasterOf(contract);
+			await emitter.broadcaster?.readSubscribers();
 			await this.#declareReaders(contract);
 		}
 		for (const subscription of this.#subscriptionsTo((emitter) => peers.serves(emitter))) {
@@ -128,8 +131,11 @@ export class Messaging implements Feature {
 	}
 
 	async close(): Promise<void> {
-		const dispatchers = [...this.#emitters.values()].map(({ dispatcher }) => dispatcher);
-		await Promise.all(dispatchers.map((dispatcher) => dispatcher?.close()));
+		const senders = [...this.#emitters.values()].flatMap((one) => [
+			one.dispatcher,
+			one.broadcaster,
+		]);
+		await Promise.all(senders.map((sender) => sender?.close()));
 	}
 
 	/**
@@ -149,8 +155,9 @@ export class Messaging implements Feature {
 	async #declareReaders({ name, events }: Contract): Promise<void> {
 		const { app, host } = this.#parts;
 		const readers = app.services.filter(
-			({ needs, migrations }) =>
-				migrations !== undefined && Object.values(needs).some((need) => need.name === name),
+			({ needs, migrations, relays }) =>
+				(migrations ?? relays) !== undefined &&
+				Object.values(needs).some((need) => need.name === name),
 		);
 		if (events.size === 0 || readers.length === 0) return;
 		const names = readers.map(({ contract }) => contract.name);
@@ -164,8 +171,8 @@ export class Messaging implements Feature {
 	/** The subscriptions of local services to each emitter that they need; may contain no events. */
 	#subscriptionsTo(isWanted: (emitter: string) => boolean): readonly SubscribeMessage[] {
 		return this.#parts.services.flatMap(({ contract: { name, version }, needs, migrations }) => {
-			if (migrations === undefined) return [];
 			const subscribed = [...(this.#subscriptions.get(name)?.keys() ?? [])];
+			if (migrations === undefined && subscribed.length === 0) return [];
 			return Object.values(needs)
 				.filter(({ events }) => events.size > 0)
 				.map((need) => `${need.name}@${need.version}`)
@@ -196,6 +203,7 @@ export class Messaging implements Feature {
 		this.#emitters.get(serviceName(emitter))?.dispatcher?.readersChanged();
 		// Another instance may hold the lease to deliver.
 		unit.database.notify('');
+		await this.#emitters.get(serviceName(emitter))?.broadcaster?.readSubscribers();
 	}
 
 	#databaseOf(service: string): Database {
@@ -209,6 +217,17 @@ export class Messaging implements Feature {
 			keptMs: this.#parts.services.find(({ contract }) => contract.name === service)?.keepEventsMs,
 			subscriberOf: (name) => this.#subscriberOf(name),
 			instance: `${peers.instance}/${uuidV7(host.clock, host.random)}`,
+		});
+	}
+
+	#broadcasterOf({ name, events }: Contract): Broadcaster | undefined {
+		if ([...events.values()].every(({ reach }) => reach === 'durable')) return undefined;
+		const { host, telemetry, peers } = this.#parts;
+		return new Broadcaster({
+			database: this.#databaseOf(name),
+			clock: host.clock,
+			telemetry,
+			peers,
 		});
 	}
 

@@ -1,17 +1,18 @@
 import { describe } from '../call/failure.ts';
 import type { Logger } from '../call/logger.ts';
-import { Cancellation } from '../context/cancellation.ts';
-import type { Context } from '../context/context.ts';
+import { backgroundContext } from '../context/background.ts';
+import { runInContext } from '../context/current.ts';
 import { readOrigin } from '../context/origin.ts';
-import type { Principal } from '../context/principal.ts';
 import { TraceContext } from '../context/trace-context.ts';
 import type { EventType } from '../contract/compile-events.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
+import { limits } from '../limits.ts';
 import type { AnyImplementation, AnySubscriber, Service } from '../service/service.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { IdempotencyRecord } from '../work/idempotency-store.ts';
 import { recordExpiry, type UnitOfWork } from '../work/unit-of-work.ts';
+import { countLost } from './broadcaster.ts';
 import type { StoredEvent } from './log.ts';
 import type { Subscriber } from './reader-queue.ts';
 import { readData } from './stored-data.ts';
@@ -39,6 +40,7 @@ interface Subscribed {
  */
 export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, Subscriber> {
 	const { service, implementation, telemetry } = parts;
+	if (service.relays !== undefined) return relayed(parts, service.relays.events);
 	const subscribed = new Map<string, Subscribed>();
 	for (const [need, handlers] of Object.entries(implementation.on ?? {})) {
 		const emitter = service.needs[need];
@@ -58,18 +60,48 @@ export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, S
 			subscribed.set(type.address, { type, handler, activity });
 		}
 	}
-	if (subscribed.size > 0 && parts.unit === undefined) {
+	const needsRecords = [...subscribed.values()].some(({ type }) => type.reach === 'durable');
+	if (needsRecords && parts.unit === undefined) {
 		throw new FlotillaError(
 			'FLOTILLA_SERVICE_INVALID',
 			`The service '${service.contract.name}' subscribes to events, but has no database to record them.`,
 		);
 	}
-	const subscriber: Subscriber = {
-		service: service.contract.name,
-		deliver: (event) =>
-			deliver(parts, parts.unit as UnitOfWork, subscribed.get(event.event) as Subscribed, event),
-	};
+	const subscriber = subscriberOf(parts, subscribed);
 	return new Map([...subscribed.keys()].map((address) => [address, subscriber]));
+}
+
+/** A relay takes events as they are stored, and records nothing: the readers of its broker drop duplicates. */
+function relayed(
+	{ service, implementation }: SubscriptionParts,
+	events: readonly string[],
+): ReadonlyMap<string, Subscriber> {
+	const deliver = implementation.publish as Subscriber['deliver'];
+	return new Map(events.map((address) => [address, { service: service.contract.name, deliver }]));
+}
+
+function subscriberOf(
+	parts: SubscriptionParts,
+	subscribed: ReadonlyMap<string, Subscribed>,
+): Subscriber {
+	const service = parts.service.contract.name;
+	let broadcastsUnderWay = 0;
+	return {
+		service,
+		deliver: async (event) => {
+			const one = subscribed.get(event.event) as Subscribed;
+			const run = (): Promise<void> => deliver(parts, parts.unit as UnitOfWork, one, event);
+			if (one.type.reach === 'durable') return run();
+			// No emitter waits for these, so nothing else bounds them.
+			if (broadcastsUnderWay >= limits.broadcastsUnderWay) {
+				return countLost(parts.telemetry, { event: event.event, subscriber: service }, 1);
+			}
+			broadcastsUnderWay++;
+			// The failure is in the log, and nothing retries.
+			await run().catch(() => {});
+			broadcastsUnderWay--;
+		},
+	};
 }
 
 async function deliver(
@@ -81,7 +113,7 @@ async function deliver(
 	const startMs = host.clock.monotonicMs();
 	const { trace, principal } = readOrigin(event.context);
 	const cause = trace ?? TraceContext.root(host.random);
-	const context = deliveryContext(cause.child(host.random), principal);
+	const context = backgroundContext(cause.child(host.random), principal);
 	const ended = (outcome: string, fields?: Readonly<Record<string, unknown>>): void =>
 		activity.ended(context.trace, startMs, outcome, {
 			event_id: event.id,
@@ -90,6 +122,11 @@ async function deliver(
 	try {
 		const data = await readData(type, event);
 		const { id, emittedAtMs } = event;
+		if (type.reach === 'every instance') {
+			const delivery = { id, emittedAtMs, principal, log: logger };
+			await runInContext(context, handler, data as never, delivery as never);
+			return ended('ok');
+		}
 		await unit.transaction(
 			context,
 			{
@@ -105,17 +142,4 @@ async function deliver(
 		ended(String(code), { error: String(error), stack: describe(error) });
 		throw error;
 	}
-}
-
-function deliveryContext(trace: TraceContext, principal: Principal | undefined): Context {
-	return {
-		trace,
-		deadlineMs: Number.POSITIVE_INFINITY,
-		// No user waits for it.
-		priority: 'background',
-		principal,
-		peer: undefined,
-		cancellation: new Cancellation(),
-		inTransaction: false,
-	};
 }

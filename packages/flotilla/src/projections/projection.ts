@@ -57,7 +57,7 @@ function handlersOf(
 	for (const [source, events] of Object.entries(on)) {
 		for (const [event, apply] of Object.entries(events)) {
 			const type = from[source]?.events.get(event);
-			if (type === undefined)
+			if (type?.reach !== 'durable')
 				refuseProjection(name, `the log of '${source}' has no event '${event}'`);
 			if (handlers.has(type.address)) refuseProjection(name, `it handles ${type.address} twice`);
 			handlers.set(type.address, { type, apply });

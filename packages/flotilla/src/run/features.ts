@@ -1,3 +1,4 @@
+import { Brokers } from '../brokers/feature.ts';
 import { Jobs } from '../jobs/feature.ts';
 import { Messaging } from '../messaging/feature.ts';
 import { projections } from '../projections/feature.ts';
@@ -17,6 +18,7 @@ export const builtInFeatures: readonly FeatureFactory[] = [
 	(parts) => new Messaging(parts),
 	(parts) => new Streams(parts),
 	projections,
+	(parts) => new Brokers(parts),
 	(parts) => new Jobs(parts),
 	(parts) => new SagasFeature(parts),
 	processStatus,

@@ -3,6 +3,7 @@ import type { FabricOptions } from '../discovery/peers.ts';
 import { checkPolicies, type Policy } from '../discovery/policy.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
+import type { Broker } from '../host/broker.ts';
 import type { Database, Databases } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import type { LogLevel } from '../host/logs.ts';
@@ -42,6 +43,8 @@ export interface RunOptions {
 	readonly settings?: Readonly<Record<string, object>>;
 	/** Another database than embedded SQLite, such as `postgres({ url })`. */
 	readonly databases?: Databases;
+	/** The broker of the relays and feeds of the app, such as `nats({ servers })`. Without one they wait, and warn. */
+	readonly broker?: Broker;
 	/**
 	 * Where this process serves health, metrics and the requests of operators; a free port of the loopback
 	 * interface when absent, `false` for none. The file `operations.json` of the data folder has the address.
@@ -96,6 +99,7 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 			await closeDatabases(databases, folder);
 		};
 		const fleet = new RunningFleet({
+			broker: options.broker,
 			...{
 				app,
 				services,

@@ -10,6 +10,7 @@ import type { Migration } from '../database/migration.ts';
 import type { DatabaseRegistry } from '../discovery/database-registry.ts';
 import { type FabricOptions, Peers } from '../discovery/peers.ts';
 import type { Policy } from '../discovery/policy.ts';
+import type { Broker } from '../host/broker.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import type { Address } from '../host/network.ts';
@@ -35,6 +36,7 @@ interface RunningFleetParts {
 	/** The settings of services, by name of the service. */
 	readonly settings: ReadonlyMap<string, unknown>;
 	readonly fabric: FabricOptions | undefined;
+	readonly broker: Broker | undefined;
 	/** The registry on the database server, if there is one. The fleet closes it. */
 	readonly registry: DatabaseRegistry | undefined;
 	readonly policies: Readonly<Record<string, Partial<Policy>>>;
@@ -89,7 +91,8 @@ export class RunningFleet implements Fleet {
 		this.#serveCalls();
 		const units = new Map(services.flatMap((service) => this.#unitOf(service)));
 		const calls = this.#calls;
-		const given = { app, services, units, host, telemetry, peers: this.#peers, calls };
+		const { broker } = parts;
+		const given = { app, services, units, host, telemetry, peers: this.#peers, broker, calls };
 		this.#features = [...builtInFeatures, ...app.features].map(
 			(make): Feature => make(given as never),
 		);

@@ -127,7 +127,10 @@ export interface Delivery<C, N extends Needs = Readonly<Record<never, never>>> {
 	readonly emittedAtMs: number;
 	/** The principal of the emitting command. */
 	readonly principal: Principal | undefined;
-	/** The transaction that also records the event as seen, so that its effects happen exactly once. */
+	/**
+	 * The transaction that also records the event as seen, so that its effects happen exactly once. An event with
+	 * `reach: 'every instance'` has none: its subscriber may `read` and `call` instead.
+	 */
 	readonly t: Transaction<C, N>;
 	readonly log: Logger;
 }
@@ -204,7 +207,12 @@ type Subscribers<Emitter, C, N extends Needs> =
 				readonly [Name in keyof NonNullable<D['events']>]?: NonNullable<
 					D['events']
 				>[Name] extends infer E extends EventDefinition
-					? (data: OutputOf<E['data']>, delivery: Delivery<C, N>) => Promise<unknown> | unknown
+					? (
+							data: OutputOf<E['data']>,
+							delivery: E['reach'] extends 'every instance'
+								? Omit<Delivery<C, N>, 't'>
+								: Delivery<C, N>,
+						) => Promise<unknown> | unknown
 					: never;
 			}
 		: never;

@@ -3,6 +3,7 @@ import type { Contract } from '../contract/contract.ts';
 import type { Migration } from '../database/migration.ts';
 import type { Peers } from '../discovery/peers.ts';
 import type { PeerHandler } from '../fabric/handlers.ts';
+import type { Broker } from '../host/broker.ts';
 import type { Host } from '../host/host.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { CommandRunner } from '../work/command.ts';
@@ -99,6 +100,8 @@ export interface FeatureParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly peers: Peers;
+	/** The broker of relays and feeds, if one is configured. */
+	readonly broker?: Broker | undefined;
 	/** Runs calls, of services here and elsewhere. */
 	readonly calls: Pick<CallPipeline, 'invoke'>;
 }

@@ -1,5 +1,4 @@
-import { Cancellation } from '../context/cancellation.ts';
-import type { Context } from '../context/context.ts';
+import { backgroundContext } from '../context/background.ts';
 import { runInContext } from '../context/current.ts';
 import { TraceContext } from '../context/trace-context.ts';
 import type { Host } from '../host/host.ts';
@@ -53,15 +52,7 @@ export class Lifecycle implements Feature {
 	/** Runs a function of a service outside of any call, but so that it can read and call. */
 	async #run(work: (() => unknown) | undefined): Promise<void> {
 		if (work === undefined) return;
-		const context: Context = {
-			trace: TraceContext.root(this.#parts.host.random),
-			deadlineMs: Number.POSITIVE_INFINITY,
-			priority: 'background',
-			principal: undefined,
-			peer: undefined,
-			cancellation: new Cancellation(),
-			inTransaction: false,
-		};
+		const context = backgroundContext(TraceContext.root(this.#parts.host.random));
 		await runInContext(context, work, undefined, undefined);
 	}
 

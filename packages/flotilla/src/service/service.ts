@@ -19,6 +19,8 @@ export interface Service {
 	readonly keepEventsMs?: number | undefined;
 	/** The older versions of the contract that this service serves too; `app()` adds them. */
 	readonly olderVersions?: readonly OlderVersion[];
+	/** The topic and the addresses of the events that a `relay()` publishes. */
+	readonly relays?: { readonly topic: string; readonly events: readonly string[] };
 	/** Creates the handlers. Called once for each start of the service. */
 	readonly implement: (environment: never) => AnyImplementation;
 }
@@ -29,6 +31,8 @@ export interface AnyImplementation {
 	readonly commands?: Readonly<Record<string, AnyHandler>>;
 	readonly on?: Readonly<Record<string, Readonly<Record<string, AnySubscriber>> | undefined>>;
 	readonly every?: Readonly<Record<string, Timing | undefined>>;
+	/** Takes the events of a relay as they are stored. */
+	readonly publish?: (event: never) => Promise<void>;
 	readonly start?: () => unknown;
 	readonly stop?: () => unknown;
 }

@@ -54,12 +54,14 @@ export async function* streamEvents(
 /** The wanted events, by address. */
 function typesOf(
 	{ name: service, events }: Contract,
-	names: readonly string[] = [...events.keys()],
+	names: readonly string[] = [...events.keys()].filter(
+		(name) => events.get(name)?.reach === 'durable',
+	),
 ): ReadonlyMap<string, EventType> {
 	return new Map(
 		names.map((name) => {
 			const type = events.get(name);
-			if (type === undefined)
+			if (type?.reach !== 'durable')
 				throw new TypeError(`The log of '${service}' has no event '${name}'.`);
 			return [type.address, type];
 		}),

@@ -1,5 +1,5 @@
 import type { App } from 'flotilla';
-import type { Host } from 'flotilla/engine';
+import type { Broker, Host } from 'flotilla/engine';
 import type { Fleet, RunOptions } from 'flotilla/run';
 import type { OwnEngine } from '../database/embedded-storage.ts';
 import { messageOf } from '../kernel/assertions.ts';
@@ -13,6 +13,7 @@ export interface Program {
 	readonly settings: RunOptions['settings'];
 	/** Makes the host. It gets the embedded database engine of the process. */
 	readonly hostWith: (engine: OwnEngine) => Host;
+	readonly brokerWith: (host: Host) => Broker;
 	/** Whether the databases are on other machines. */
 	readonly isStateless: boolean;
 	readonly fabric: NonNullable<RunOptions['fabric']>;
@@ -41,6 +42,7 @@ export async function start(program: Program): Promise<Fleet> {
 		dataDir: DATA_FOLDER,
 		host,
 		fabric,
+		broker: program.brokerWith(host),
 		logLevel: 'warn',
 		rerunTransactions: RERUN_SHARE,
 		...(isStateless && { databases: host.databases }),

@@ -1,6 +1,7 @@
 import type { Client, Contract, Principal } from 'flotilla';
 import type { RandomSource } from 'flotilla/engine';
 import type { ReadRows } from '../kernel/assertions.ts';
+import type { BrokerOfWorld } from '../machine/simulated-broker.ts';
 import type { WebHandler } from '../machine/web-doubles.ts';
 
 /** A scenario: calls services in a simulated world, and asserts properties. */
@@ -42,6 +43,9 @@ export interface World {
 	 * });
 	 */
 	double(origin: string, handler: WebHandler): void;
+
+	/** The broker to which the relays of the app publish, and from which its feeds read. */
+	readonly broker: BrokerOfWorld;
 
 	/** Runs `work` `count` times concurrently, and waits for all of them. */
 	times(count: number, work: (index: number) => Promise<void>): Promise<void>;

@@ -19,6 +19,7 @@ import { LogBook, type SimulatedLogRecord } from '../machine/logs.ts';
 import type { Role } from '../machine/machine.ts';
 import { start } from '../machine/program.ts';
 import { formerInstance, registryViewOf } from '../machine/registry-view.ts';
+import { SimulatedBroker } from '../machine/simulated-broker.ts';
 import { WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
 import type { LoadOptions } from '../modules/incarnation.ts';
 import type { MessageRecord } from '../network/message-log.ts';
@@ -74,6 +75,7 @@ export class SimulatedWorld implements World {
 	readonly seed: number;
 	readonly random: World['random'];
 	readonly faults: FaultsByHand;
+	readonly broker: SimulatedBroker;
 	readonly #parts: WorldParts;
 	readonly #kernel: Kernel;
 	readonly #network: SimulatedNetwork;
@@ -113,6 +115,7 @@ export class SimulatedWorld implements World {
 			describeBytes: describeFrames,
 		});
 		this.#doubles = new WebDoubles(kernel, this.#network);
+		this.broker = new SimulatedBroker(this.#doubles, (ms) => this.sleep(ms));
 		this.#monitor = new CallMonitor(parts.app, (message) =>
 			this.fail('always', 'an answer belongs to its question', message),
 		);
@@ -191,6 +194,7 @@ export class SimulatedWorld implements World {
 			settings: options.settings,
 			isStateless: role === 'client' || options.instances !== 'one process',
 			hostWith: (engine) => this.#hardware.hostOf(process, role, engine),
+			brokerWith: ({ clock }) => this.broker.of(process, clock),
 			fabric: {
 				...(options.registry === undefined && {
 					registry: registryViewOf(this.#kernel, process, this.#registry),

@@ -1,7 +1,7 @@
 import { compareText } from '../order.ts';
 import type { JsonSchema } from '../schema.ts';
 import { type Difference, differencesOf, type Versions } from './differences.ts';
-import type { ContractsLock, LockedContract, LockedOperation } from './lock.ts';
+import type { ContractsLock, LockedContract, LockedEvent, LockedOperation } from './lock.ts';
 import type { Fit } from './rules.ts';
 
 /**
@@ -107,12 +107,16 @@ function* contractFindings({
 		if (before === undefined) yield isNew(name);
 		else if (after === undefined) yield gone(name, ['subscribers', 'stored events']);
 		else {
-			if (before.key !== after.key) {
-				yield breaking(name, `key ${before.key} → ${after.key}`, ['subscribers']);
-			}
+			yield* deliveryFindings(name, before, after);
 			yield* eventFindings({ old, now }, `${name}.data`, after.from === true);
 		}
 	}
+}
+
+function* deliveryFindings(name: string, old: LockedEvent, now: LockedEvent): Generator<Finding> {
+	if (old.key !== now.key) yield breaking(name, `key ${old.key} → ${now.key}`, ['subscribers']);
+	const [before, after] = [old, now].map(({ reach = 'durable' }) => reach);
+	if (before !== after) yield breaking(name, `reach ${before} → ${after}`, ['subscribers']);
 }
 
 function pairsOf<T>(

@@ -55,6 +55,8 @@ export interface LockedEvent {
 	readonly key: string;
 	/** The contract turns stored events of an earlier form into today's. */
 	readonly from?: true;
+	/** Absent for a durable event. */
+	readonly reach?: 'every instance';
 }
 
 /**
@@ -166,7 +168,10 @@ function membersOf({
 			[...operations].map(([name, one]) => [name, lockedOperation(one)]),
 		),
 		events: Object.fromEntries(
-			[...events].map(([name, { key, from }]) => [name, { key, ...(from && { from: true }) }]),
+			[...events].map(([name, { key, from, reach }]) => [
+				name,
+				{ key, ...(from && { from: true }), ...(reach !== 'durable' && { reach }) },
+			]),
 		),
 	};
 }

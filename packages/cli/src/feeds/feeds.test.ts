@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { app, contract, feed } from 'flotilla';
+import { type BrokerClient, type BrokerMessage, limits } from 'flotilla/engine';
+import { run } from 'flotilla/run';
+import { z } from 'zod';
+import { flotilla, inFolder } from '../sim/testing-command.ts';
+
+const Carrier = contract('carrier', {
+	version: 1,
+	events: { scanned: { data: z.object({ parcel: z.string() }), key: 'parcel' } },
+});
+
+test('a feed waits at its limit of rejected messages, until an operator retries or drops some', async () => {
+	const most = limits.feedMessagesRejected;
+	const messages = Array.from({ length: most + 1 }, (_, index) => ({
+		...{ cursor: `${index + 1}`, topic: 'scans', headers: {} },
+		body: new TextEncoder().encode(`p${index + 1}`),
+	}));
+	const [refused, taken] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+	const client: Omit<BrokerClient, 'publish'> = {
+		async *follow(_, { after }) {
+			if (after === undefined) yield messages.slice(0, most);
+			else refused.resolve();
+			if (after !== `${most + 1}`) yield messages.slice(most);
+			taken.resolve();
+		},
+		close: async () => {},
+	};
+	let mended = '';
+	const decode = ({ body }: BrokerMessage) => {
+		const parcel = new TextDecoder().decode(body);
+		return { type: 'scan', data: parcel === mended ? { parcel } : {} };
+	};
+	await inFolder({}, async (folder) => {
+		const feeds = (...args: readonly string[]) => flotilla(folder, 'feeds', ...args);
+		const carrier = feed(Carrier, { topic: 'scans', types: { scan: 'scanned' }, decode });
+		await using _ = await run(app('parcels', [carrier]), {
+			dataDir: join(folder, '.flotilla/parcels'),
+			broker: { open: () => client as BrokerClient },
+			logLevel: 'error',
+		});
+		await refused.promise;
+		const { stdout } = await feeds('rejected');
+		assert.match(
+			stdout,
+			/^FEED +CURSOR +ERROR\ncarrier +1 +Error: It is no carrier@1\/scanned: \/parcel/,
+		);
+		assert.equal(stdout.match(/^carrier/gm)?.length, most);
+		assert.match((await feeds('again', 'carrier', '1')).stdout, /^1 +rejected$/m);
+		mended = 'p2';
+		assert.match((await feeds('again', 'carrier', '2')).stdout, /^2 +emitted$/m);
+		await taken.promise;
+		assert.equal((await feeds('drop', 'carrier', 'all')).stdout.match(/dropped/g)?.length, most);
+		assert.match((await feeds('drop', 'carrier', '1')).stderr, /carrier has no such message here/);
+	});
+});

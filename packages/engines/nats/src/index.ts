@@ -1,0 +1,7 @@
+/**
+ * NATS JetStream as the broker of relays and feeds.
+ *
+ * @module
+ */
+
+export { type NatsOptions, nats } from './nats-broker.ts';

@@ -1,0 +1,124 @@
+import { type JetStreamManager, jetstreamManager, type StreamConfig } from '@nats-io/jetstream';
+import {
+	connect,
+	headers,
+	type NatsConnection,
+	type NodeConnectionOptions,
+} from '@nats-io/transport-node';
+import { FlotillaError } from 'flotilla';
+import type { Broker, BrokerClient, BrokerMessage, PublishedEvent } from 'flotilla/engine';
+import { follow } from './follow.ts';
+import { publishError, unlessMissing } from './nats-errors.ts';
+
+/** The servers, with the options of `connect()` of nats.js for credentials and TLS. */
+export interface NatsOptions
+	extends Pick<
+		NodeConnectionOptions,
+		'user' | 'pass' | 'token' | 'authenticator' | 'tls' | 'inboxPrefix'
+	> {
+	/** `nats://10.0.0.7:4222`, or several servers of one cluster. */
+	readonly servers: string | readonly string[];
+	/**
+	 * Streams to create if they are missing, by name: `{ SHOP: { subjects: ['shop.>'], max_bytes: 2 ** 30 } }`. An existing
+	 * stream stays as it is.
+	 */
+	readonly streams?: Readonly<Record<string, Partial<StreamConfig>>>;
+}
+
+/** The time for a connection to open, and between two pings. Three unanswered pings end a connection. */
+const PATIENCE_MS = 5_000;
+
+/**
+ * Describes NATS JetStream, 2.9 or newer, as the `broker` of `run()` and `flotilla.config.ts`. A process connects
+ * only if it runs a relay or a feed, and starts even while the servers are away.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: `servers` is missing, or contains credentials.
+ */
+export function nats(options: NatsOptions): Broker {
+	const servers = [options.servers].flat();
+	if (servers.length === 0 || !servers.every((one) => /^[^@\s]+$/.test(one ?? ''))) {
+		const message =
+			"nats() needs 'servers' such as 'nats://127.0.0.1:4222'. Give credentials as 'user' and 'pass', or as 'token'.";
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
+	return { open: (connected) => new NatsClient(options, connected) };
+}
+
+type Connected = Parameters<Broker['open']>[0];
+
+class NatsClient implements BrokerClient {
+	readonly #options: NatsOptions;
+	readonly #connected: Connected;
+	#connection: NatsConnection | undefined;
+	#opening: Promise<JetStreamManager> | undefined;
+	#closed = false;
+
+	constructor(options: NatsOptions, connected: Connected) {
+		this.#options = options;
+		this.#connected = connected;
+	}
+
+	async publish(topic: string, { id, type, json }: PublishedEvent): Promise<void> {
+		const manager = await this.#manager();
+		const subject = `${topic}.${type}`;
+		const head = headers();
+		head.set('Content-Type', 'application/cloudevents+json');
+		try {
+			// With the topic, because two relays may publish one event to one stream.
+			await manager.jetstream().publish(subject, json, { msgID: `${topic}/${id}`, headers: head });
+		} catch (cause) {
+			throw publishError(subject, cause);
+		}
+	}
+
+	async *follow(
+		...asked: Parameters<BrokerClient['follow']>
+	): AsyncIterable<readonly BrokerMessage[]> {
+		yield* follow(await this.#manager(), ...asked);
+	}
+
+	async close(): Promise<void> {
+		this.#closed = true;
+		await this.#connection?.close();
+	}
+
+	#manager(): Promise<JetStreamManager> {
+		this.#opening ??= this.#open().catch(async (error: unknown) => {
+			await this.#connection?.close();
+			// Thousands of waiting keys share one attempt.
+			setTimeout(() => this.#forget(), 250).unref();
+			throw error;
+		});
+		return this.#opening;
+	}
+
+	#forget(): void {
+		this.#opening = undefined;
+	}
+
+	async #open(): Promise<JetStreamManager> {
+		const { servers, streams = {}, ...access } = this.#options;
+		const connection = await connect({
+			...{ ...access, servers: [servers].flat(), name: 'flotilla' },
+			// A feed must check its cursor against each new server, so a lost connection has to fail its requests.
+			...{ reconnect: false, timeout: PATIENCE_MS, pingInterval: PATIENCE_MS },
+		}).catch((cause: unknown) => {
+			const message = `NATS at ${servers} gave no connection: ${cause}`;
+			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message, { cause });
+		});
+		this.#connection = connection;
+		if (this.#closed)
+			throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'The client of NATS is closed.');
+		const manager = await jetstreamManager(connection);
+		for (const [name, config] of Object.entries(streams)) {
+			const known = await unlessMissing(manager.streams.info(name));
+			if (known === undefined) await manager.streams.add({ ...config, name });
+		}
+		void connection.closed().then(() => this.#forget());
+		this.#connected({
+			broker: `NATS ${connection.info?.version} at ${connection.getServer()}`,
+			durability: 'JetStream acknowledges before fsync, unless its sync_interval is always',
+		});
+		return manager;
+	}
+}

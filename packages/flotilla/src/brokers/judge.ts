@@ -1,0 +1,43 @@
+import { storedJson } from '../contract/stored-json.ts';
+import { errorText } from '../errors/error-text.ts';
+import type { BrokerMessage } from '../host/broker.ts';
+import { limits } from '../limits.ts';
+import { fromCloudEvent } from './cloud-event.ts';
+import type { Feed } from './feed.ts';
+
+/** The fate of a message. `t.emit` and every database take an accepted one, so no message can block its feed. */
+export type Verdict =
+	| { readonly kind: 'skipped' }
+	| { readonly kind: 'rejected'; readonly error: string }
+	| {
+			readonly kind: 'accepted';
+			/** The name of the event. */
+			readonly name: string;
+			readonly data: unknown;
+			/** The same for all copies of the event. */
+			readonly identity: string;
+			readonly traceparent: string | undefined;
+	  };
+
+/** Decodes and validates a message of another system. Never throws. */
+export function judge({ types, decode = fromCloudEvent }: Feed, message: BrokerMessage): Verdict {
+	try {
+		const foreign = decode(message);
+		if (typeof foreign.type !== 'string') throw new Error("'decode' returned no type.");
+		const type = types.get(foreign.type);
+		if (type === undefined) return { kind: 'skipped' };
+		const { data, id, traceparent } = foreign;
+		const stored = storedJson(type.data, data, limits.eventLength);
+		if ('problem' in stored) throw new Error(`It is no ${type.address}: ${stored.problem}.`);
+		const key = (data as Record<string, string>)[type.key] as string;
+		if (key.length > limits.orderingKeyLength || key.includes('\0') || !key.isWellFormed()) {
+			const rule = `at most ${limits.orderingKeyLength} characters of Unicode, without NUL`;
+			throw new Error(`Its ordering key '${type.key}' must have ${rule}.`);
+		}
+		const identity = id === undefined ? `at ${message.cursor}` : `id ${id}`;
+		return { kind: 'accepted', name: type.name, data, identity, traceparent };
+	} catch (error) {
+		// Errors of parsers quote their input, which must reach neither a database nor a terminal as it is.
+		return { kind: 'rejected', error: errorText(error).replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ') };
+	}
+}

@@ -102,6 +102,8 @@ async function openTab(browser: Browser, url: string, options: TabOptions = {}):
 		viewport,
 		colorScheme: colourScheme,
 		reducedMotion: 'reduce',
+		// The certificates of tests come from an authority of their own.
+		ignoreHTTPSErrors: true,
 		serviceWorkers: 'block',
 		permissions: clipboard ? ['clipboard-read', 'clipboard-write'] : [],
 	});

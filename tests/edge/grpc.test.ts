@@ -13,7 +13,8 @@ import { app, contract, service, stream } from 'flotilla';
 import { knownFields } from 'flotilla/edge';
 import { type Fleet, run } from 'flotilla/run';
 import { z } from 'zod';
-import { ReflectingClient } from './testing-grpc.ts';
+import { capitalized } from '../../packages/gateway/src/grpc/contract-messages.ts';
+import { detailsOf, ReflectingClient } from './testing-grpc.ts';
 
 const Part = z
 	.object({
@@ -24,23 +25,26 @@ const Part = z
 	})
 	.meta({ id: 'Part' });
 
-const Everything = z.object({
-	text: z.string(),
-	flag: z.boolean(),
-	small: z.int().min(-10).max(1_000),
-	large: z.int(),
-	real: z.number(),
-	color: z.enum(['red', 'green']),
-	nothing: z.string().nullable(),
-	maybe: z.string().optional(),
-	counts: z.array(z.int()),
-	stock: z.record(z.string(), z.int()),
-	part: Part,
-	parts: z.record(z.string(), Part).optional(),
-	either: z.union([z.string(), z.object({ a: z.array(z.number()).nullable() })]),
-	nested: z.array(z.array(z.string())),
-	'odd-name': z.string().optional(),
-});
+const Everything = z
+	.object({
+		text: z.string(),
+		flag: z.boolean(),
+		small: z.int().min(-10).max(1_000),
+		large: z.int(),
+		real: z.number(),
+		color: z.enum(['red', 'green']),
+		nothing: z.string().nullable(),
+		maybe: z.string().optional(),
+		counts: z.array(z.int()),
+		stock: z.record(z.string(), z.int()),
+		part: Part,
+		parts: z.record(z.string(), Part).optional(),
+		either: z.union([z.string(), z.object({ a: z.array(z.number()).nullable() })]),
+		nested: z.array(z.array(z.string())),
+		'odd-name': z.string().optional(),
+	})
+	// Also the name of the service.
+	.meta({ id: 'AllKinds' });
 
 const Probe = contract('all-kinds', {
 	version: 2,
@@ -53,6 +57,16 @@ const Probe = contract('all-kinds', {
 			input: z.object({ id: z.string() }),
 			errors: { notFound: z.object({ id: z.string(), near: z.array(z.string()) }) },
 			auth: 'public',
+		},
+		keep: {
+			input: z.object({
+				text: z.string().optional(),
+				any: z.json().optional(),
+				names: z.array(z.string().max(1)),
+			}),
+			output: z.string(),
+			auth: 'public',
+			deprecated: { since: '2026-01-01', gone: '2099-01-01' },
 		},
 		inside: { output: z.string() },
 	},
@@ -82,6 +96,7 @@ const probe = service(Probe, { migrations }, ({ tx }) => ({
 		find: ({ id }, { errors }) => {
 			throw errors.notFound({ id, near: ['a', 'b'] });
 		},
+		keep: ({ text = '' }) => text,
 		inside: () => 'secret',
 	},
 	commands: {
@@ -180,36 +195,31 @@ test('a command runs once for each idempotency key', async () => {
 	await assert.rejects(client.call(`${SERVICE}/Add`, { by: 3 }, headers), refused(3, /key/));
 });
 
-test('a deadline and a client that leaves end the call', async () => {
+test('the deadline of a client ends the call', async () => {
 	const late = { deadline: Date.now() + 300 };
 	const stopped = Promise.withResolvers<void>();
 	cancelled = stopped.resolve;
 	const call = client.call(`${SERVICE}/Wait`, { name: 'late' }, {}, late);
 	await assert.rejects(call, (error: ServiceError) => error.code === 4);
 	await stopped.promise;
-	const left = Promise.withResolvers<void>();
-	cancelled = left.resolve;
-	const leaving = client.stream(`${SERVICE}/Wait`, { name: 'left' });
-	leaving.on('error', () => {});
-	setTimeout(() => leaving.cancel(), 100);
-	await left.promise;
 });
 
 test('an internal operation is no method', async () => {
 	assert.throws(() => client.stream(`${SERVICE}/Inside`, {}), /no method/);
 });
 
-/** Sends bytes as the body of a request of gRPC. Returns its status. */
-async function statusOf(url: string, path: string, body: Uint8Array): Promise<string> {
-	const session = connect(url);
-	const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' };
-	const sent = session.request({ ...headers, te: 'trailers' });
-	const trailers = once(sent, 'trailers');
-	sent.end(body);
-	sent.resume();
-	const [{ 'grpc-status': status }] = await trailers;
-	session.close();
-	return status;
+/** Sends bytes as the body of a request of gRPC. Returns the first headers, which have the status of a refusal. */
+async function headersOf(method: string, body: Uint8Array): Promise<Record<string, string>> {
+	const session = connect(edge.url);
+	const sent = session.request({
+		':method': 'POST',
+		':path': `/${SERVICE}/${method}`,
+		'content-type': 'application/grpc',
+		te: 'trailers',
+	});
+	const [headers] = await once(sent.end(body), 'response');
+	session.destroy();
+	return headers;
 }
 
 function framed(message: Uint8Array, isCompressed = false): Buffer {
@@ -225,7 +235,7 @@ test('malformed messages are refused', async () => {
 	for (const [name, method, body, status] of [
 		['compressed', 'Find', framed(gzipSync('x'), true), '12'],
 		['an endless message', 'Find', huge, '8'],
-		['a large body', 'Find', Buffer.alloc(3_000_000), '8'],
+		['a large body', 'Find', Buffer.alloc(5_000_000), '8'],
 		['no message', 'Find', Buffer.alloc(0), '3'],
 		['two messages', 'Find', Buffer.concat([empty, empty]), '3'],
 		['half a message', 'Find', framed(Buffer.from([10, 5, 65])), '3'],
@@ -233,17 +243,67 @@ test('malformed messages are refused', async () => {
 		['an unknown field', 'Find', framed(Buffer.from([0x7a, 1, 65])), '3'],
 		['a field twice', 'Find', framed(Buffer.from([10, 1, 65, 10, 1, 66])), '3'],
 		['more than 53 bits', 'Count', framed(Buffer.from([8, ...Array(8).fill(0xff), 0x7f])), '3'],
+		['NaN', 'Keep', framed(Buffer.from([18, 9, 17, ...Array(8).fill(0xff)])), '3'],
 		['an unknown method', 'Nothing', empty, '12'],
 	] as const) {
-		assert.equal(await statusOf(edge.url, `/${SERVICE}/${method}`, body), status, name);
+		assert.equal((await headersOf(method, body))['grpc-status'], status, name);
 	}
 });
 
+test('messages have up to 4 MiB, also many at once', async () => {
+	// The tag and the length of the field take five bytes.
+	const text = 'x'.repeat(4 * 2 ** 20 - 5);
+	const keep = async () => {
+		for (let count = 0; count < 2; count++) {
+			const { value } = (await client.call(`${SERVICE}/Keep`, { text })) as { value: string };
+			assert.equal(value.length, text.length);
+		}
+	};
+	await Promise.all(Array.from({ length: 5 }, keep));
+	await assert.rejects(
+		client.call(`${SERVICE}/Keep`, { text: `${text}x` }),
+		refused(8, /more than/),
+	);
+});
+
+test('a map may have as many entries as an object of JSON', async () => {
+	const keep = (length: number) =>
+		client.call(`${SERVICE}/Keep`, {
+			any: Object.fromEntries(Array.from({ length }, (_, key) => [key, 0])),
+		});
+	await keep(9_999);
+	await assert.rejects(keep(10_000), refused(3, /too many/));
+});
+
+test('an error fits the 8 KiB of metadata that clients take', async () => {
+	for (const [method, input, detail] of [
+		['Find', { id: 'ü'.repeat(50_000) }, 'google.rpc.ErrorInfo'],
+		['Keep', { names: Array(500).fill('long') }, 'google.rpc.BadRequest'],
+	] as const) {
+		await assert.rejects(client.call(`${SERVICE}/${method}`, input), (error: ServiceError) => {
+			assert.ok(JSON.stringify([error.details, error.metadata.toHttp2Headers()]).length < 7_000);
+			return detailsOf(error).has(detail);
+		});
+	}
+});
+
+test('metrics count a failed call as failed', async () => {
+	await assert.rejects(client.call(`${SERVICE}/Find`, { id: 'x' }));
+	await client.call(`${SERVICE}/Keep`, {});
+	const lines = fleet.telemetry.metrics.prometheusText().split('\n');
+	assert.ok(lines.some((line) => line.includes('/Find"') && line.includes('status_code="404"')));
+});
+
+test('clients learn that an operation is deprecated', async () => {
+	const { deprecation, sunset } = await headersOf('Keep', framed(Buffer.alloc(0)));
+	assert.deepEqual([deprecation, sunset], ['@1767225600', 'Thu, 01 Jan 2099 00:00:00 GMT']);
+});
+
 test('the same methods take JSON, as Connect sends it', async () => {
-	const post = async (method: string, body: unknown) => {
+	const post = async (method: string, body: unknown, more = {}) => {
 		const response = await fetch(`${edge.url}/${SERVICE}/${method}`, {
 			method: 'POST',
-			headers: { 'content-type': 'application/json', 'connect-protocol-version': '1' },
+			headers: { 'content-type': 'application/json', 'connect-protocol-version': '1', ...more },
 			body: JSON.stringify(body),
 		});
 		return [response.status, (await response.json()) as { code?: string }] as const;
@@ -260,6 +320,17 @@ test('the same methods take JSON, as Connect sends it', async () => {
 	assert.deepEqual((await post('Find', { id: 'x' }))[1].code, 'not_found');
 	assert.deepEqual((await post('Find', { id: 'x', other: 1 }))[1].code, 'invalid_argument');
 	assert.deepEqual((await post('Who', {}))[1].code, 'unauthenticated');
+	assert.equal((await post('Find', {}))[0], 400);
+	assert.equal((await post('Find', null))[0], 400);
+	assert.equal((await post('Count', { to: 1 }))[0], 501);
+	for (const [timeout, status] of [
+		['20', 504],
+		['0', 504],
+		['-5', 400],
+		['soon', 400],
+	]) {
+		assert.equal((await post('Wait', { name: '' }, { 'connect-timeout-ms': timeout }))[0], status);
+	}
 });
 
 test('health tells of each service, and of a gateway that closes', async () => {
@@ -313,7 +384,7 @@ test('a forgotten field is refused by every operation of the shop', async () => 
 		for (const operation of reachable) {
 			const fields = [...knownFields(operation.input?.json ?? {})];
 			const needed = fields.filter(([, { required }]) => required);
-			if (needed.length === 0 || operation.streaming) continue;
+			if (needed.length === 0) continue;
 			const authorization = 'Bearer the-token-for-all-0123456789';
 			const call = caller.call(`${service}/${capitalized(operation.name)}`, {}, { authorization });
 			await assert.rejects(call, refused(3, /./), operation.address);
@@ -322,7 +393,3 @@ test('a forgotten field is refused by every operation of the shop', async () => 
 	}
 	assert.ok(asked > 5, `only ${asked} operations have required fields`);
 });
-
-function capitalized(name: string): string {
-	return name.charAt(0).toUpperCase() + name.slice(1);
-}

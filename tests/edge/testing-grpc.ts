@@ -47,14 +47,23 @@ export class ReflectingClient implements Disposable {
 		name: string,
 		input: JsonValue,
 		headers: Readonly<Record<string, string>> = {},
-		options: CallOptions = {},
+		{ signal, ...options }: CallOptions & { readonly signal?: AbortSignal } = {},
 	): Promise<JsonValue> {
 		const { path, encode, decode } = this.#method(name);
 		return new Promise((resolve, reject) => {
 			const settle = (error: ServiceError | null, answer?: JsonValue): void =>
 				error ? reject(error) : resolve(answer as JsonValue);
 			const sent = metadataOf(headers);
-			this.#client.makeUnaryRequest(path, encode, decode, input, sent, options, settle);
+			const call = this.#client.makeUnaryRequest(
+				path,
+				encode,
+				decode,
+				input,
+				sent,
+				options,
+				settle,
+			);
+			signal?.addEventListener('abort', () => call.cancel());
 		});
 	}
 
@@ -112,15 +121,38 @@ async function reflected(client: Client, symbol: string) {
 	call.write(Buffer.from(asked));
 	const [answer] = (await once(call, 'data')) as [Buffer];
 	call.end();
-	const reader = new BinaryReader(answer);
+	const [file] = fieldsOf(answer, 4).flatMap((files) => fieldsOf(files, 1));
+	if (file === undefined) throw new Error(`reflection does not know ${symbol}`);
+	return fromBinary(FileDescriptorProtoSchema, file);
+}
+
+/** The details of an error, by the names of their types. */
+export function detailsOf({ metadata }: ServiceError): ReadonlyMap<string, Buffer> {
+	const details = metadata
+		.get('grpc-status-details-bin')
+		.flatMap((status) => fieldsOf(status as Buffer, 3));
+	return new Map(
+		details.map((any) => [
+			String(fieldsOf(any, 1)).replace(/.*\//, ''),
+			Buffer.concat(fieldsOf(any, 2)),
+		]),
+	);
+}
+
+/** Reads a `google.rpc.ErrorInfo`. */
+export function errorInfoOf(info: Buffer): { code: string; effect: string } {
+	const effect = fieldsOf(info, 3).find((entry) => String(fieldsOf(entry, 1)) === 'effect');
+	return { code: String(fieldsOf(info, 1)), effect: String(effect && fieldsOf(effect, 2)) };
+}
+
+/** The texts or messages that have this number in a message. */
+function fieldsOf(message: Buffer, wanted: number): Buffer[] {
+	const reader = new BinaryReader(message);
+	const found: Buffer[] = [];
 	while (reader.pos < reader.len) {
 		const [number, wire] = reader.tag();
-		if (number !== 4) reader.skip(wire);
-		else {
-			const files = new BinaryReader(reader.bytes());
-			files.tag();
-			return fromBinary(FileDescriptorProtoSchema, files.bytes());
-		}
+		if (number === wanted) found.push(Buffer.from(reader.bytes()));
+		else reader.skip(wire);
 	}
-	throw new Error(`reflection does not know ${symbol}`);
+	return found;
 }

@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http';
+import type { Deprecation } from 'flotilla';
 import type { Operation } from 'flotilla/edge';
 
 /**
@@ -8,8 +9,23 @@ import type { Operation } from 'flotilla/edge';
  */
 export function tellDeprecation({ deprecated }: Operation, response: ServerResponse): void {
 	if (deprecated === undefined) return;
-	const { since, gone, see } = deprecated;
-	response.setHeader('deprecation', `@${Date.parse(since) / 1_000}`);
-	if (gone !== undefined) response.setHeader('sunset', new Date(gone).toUTCString());
-	if (see !== undefined) response.setHeader('link', `<${see}>; rel="deprecation"`);
+	for (const [name, value] of Object.entries(deprecationHeaders(deprecated)))
+		response.setHeader(name, value);
+}
+
+export function deprecationHeaders({
+	since,
+	gone,
+	see,
+}: Deprecation): Readonly<Record<string, string>> {
+	return {
+		deprecation: `@${Date.parse(since) / 1_000}`,
+		...(gone !== undefined && { sunset: new Date(gone).toUTCString() }),
+		...(see !== undefined && { link: `<${see}>; rel="deprecation"` }),
+	};
+}
+
+/** The reason of `@deprecated` in GraphQL, where one response may answer many operations. */
+export function deprecationInWords({ since, gone, see }: Deprecation): string {
+	return `Since ${since}.${gone ? ` Gone on ${gone}.` : ''}${see ? ` See ${see}` : ''}`;
 }

@@ -77,7 +77,6 @@ export class EdgeServer {
 		this.#bodies = new RequestBodies(limits.bodiesBytes);
 		this.#grpc = options.grpc?.({
 			...{ fleet, limits, pipeline: this.pipeline, bodies: this.#bodies },
-			isClosing: () => this.#closing,
 			problemOf: (error, context) => this.#problemOf(error, context),
 		});
 		this.#edgeRoutes = new EdgeRoutes(options.routes, { ...options, pipeline: this.pipeline });
@@ -155,6 +154,7 @@ export class EdgeServer {
 	beginClosing(): void {
 		this.#closing = true;
 		this.connections.beginDraining();
+		this.#grpc?.health.beginClosing();
 	}
 
 	async close(): Promise<void> {

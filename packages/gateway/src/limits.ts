@@ -4,6 +4,8 @@ import { FlotillaError } from 'flotilla';
 export interface GatewayLimits {
 	/** Bytes of a body, where the schema of the operation has no smaller bound; a larger one gets 413. */
 	readonly bodyBytes: number;
+	/** Bytes of a request of gRPC, where the schema of the operation has no smaller bound; a larger one gets RESOURCE_EXHAUSTED. */
+	readonly grpcMessageBytes: number;
 	/** Bytes of the bodies of all requests in progress. Beyond it, the slowest senders get 503. */
 	readonly bodiesBytes: number;
 	/** Bytes of the request line and headers together; larger ones get 431. */
@@ -62,6 +64,7 @@ export const limitRanges: {
 	};
 } = {
 	bodyBytes: { min: 1_024, standard: 1_048_576, max: 67_108_864 },
+	grpcMessageBytes: { min: 1_024, standard: 4_194_304, max: 67_108_864 },
 	bodiesBytes: { min: 1_024, standard: 67_108_864, max: 4_294_967_296 },
 	headerBytes: { min: 1_024, standard: 16_384, max: 131_072 },
 	queryLength: { min: 128, standard: 8_192, max: 65_536 },
@@ -172,9 +175,15 @@ export const fixedLimits = {
 	connectionWaitMs: 30_000,
 	/** Requests in progress on one HTTP/2 connection; further ones are refused and can be sent again. */
 	requestsPerConnection: 100,
+	/** Bytes of the text of an error of gRPC; a longer one is cut. Many clients take only 8 KiB of metadata. */
+	grpcErrorTextBytes: 512,
+	/** Bytes of the details of an error of gRPC; those that do not fit are omitted. */
+	grpcErrorDetailsBytes: 3_072,
+	/** How often the health is checked while clients of gRPC watch it. */
+	healthWatchMs: 1_000,
 	/** Invalid frames and refused requests of one HTTP/2 connection; then it is closed. */
 	invalidFrames: 100,
-	/** Settings, pings and cancelled requests on one HTTP/2 connection in ten seconds; then it is closed. */
+	/** Settings, pings that follow no data, and cancelled requests on one HTTP/2 connection in ten seconds; then it is closed. */
 	controlFrames: 1_000,
 } as const;
 

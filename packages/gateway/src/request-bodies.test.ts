@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect, createServer } from 'node:http2';
+import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { RequestBodies } from './request-bodies.ts';
 import { openTestEdge, type RawConnection, type TestEdge } from './testing-edge.ts';
 
 const head = (path: string, length: number): string =>
@@ -57,4 +61,29 @@ const json = { 'content-type': 'application/json' };
 
 async function write(edge: TestEdge, body: string): Promise<number> {
 	return (await edge.fetch('/v1/things', { method: 'POST', headers: json, body })).status;
+}
+
+for (const moment of ['before', 'while']) {
+	test(`a body is refused when its client cancels ${moment} it is read, on HTTP/2`, {
+		timeout: 30_000,
+	}, async (t) => {
+		const server = createServer().listen(0, '127.0.0.1');
+		await once(server, 'listening');
+		const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+		t.after(() => {
+			session.destroy();
+			server.close();
+		});
+		const leaving = new AbortController();
+		session
+			.request({ ':method': 'POST' }, { signal: leaving.signal })
+			.on('error', () => {})
+			.write('the first half');
+		const [request, response] = await once(server, 'request');
+		leaving.abort();
+		if (moment === 'before') await once(request, 'end');
+		await assert.rejects(new RequestBodies(1_024).receive(request, response, 1_024), {
+			code: 'FLOTILLA_CANCELLED',
+		});
+	});
 }

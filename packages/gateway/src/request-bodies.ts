@@ -1,6 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Effect, FlotillaError } from 'flotilla';
 
+const empty = Buffer.alloc(0);
+
 /** A body that is being received. */
 interface Arriving {
 	/** Gives its memory back and refuses it. */
@@ -27,11 +29,14 @@ export class RequestBodies {
 	 *
 	 * @param bytesMax The largest body that is accepted here.
 	 * @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`; `FLOTILLA_OVERLOADED`: there is no room for it.
+	 *   `FLOTILLA_CANCELLED`: the client has left.
 	 */
 	receive(request: IncomingMessage, response: ServerResponse, bytesMax: number): Promise<Buffer> {
+		// The client may have left while its credentials were checked. No event would come to free its place.
+		if (request.aborted) return Promise.reject(cancelled());
 		const received = Promise.withResolvers<Buffer>();
 		// The sender's chunks may be tiny, and each would cost far more memory than it has bytes.
-		let buffer = Buffer.alloc(0);
+		let buffer = empty;
 		let length = 0;
 		const settle = (): void => {
 			this.#arriving.delete(arriving);
@@ -40,7 +45,7 @@ export class RequestBodies {
 		const free = (): void => {
 			settle();
 			this.#bytes -= buffer.length;
-			buffer = Buffer.alloc(0);
+			buffer = empty;
 		};
 		const arriving: Arriving = {
 			refuse: (error) => {
@@ -51,7 +56,7 @@ export class RequestBodies {
 		const take = (chunk: Buffer): void => {
 			const needed = length + chunk.length;
 			if (needed > buffer.length) {
-				const size = Math.min(Math.max(2 * buffer.length, needed, 512), bytesMax);
+				const size = Math.min(Math.max(2 * buffer.length, needed), bytesMax);
 				const error = needed > bytesMax ? tooLarge(bytesMax) : this.#makeRoom(size, arriving);
 				if (error !== undefined) {
 					arriving.refuse(error);
@@ -66,11 +71,13 @@ export class RequestBodies {
 			length = needed;
 		};
 		this.#arriving.add(arriving);
-		response.once('close', free);
-		request.once('error', arriving.refuse);
+		response.on('close', free);
+		request.on('error', arriving.refuse);
 		if (Number(request.headers['content-length']) > bytesMax) arriving.refuse(tooLarge(bytesMax));
 		else request.on('data', take);
-		request.once('end', () => {
+		request.on('end', () => {
+			// In HTTP/2, the half of a cancelled body ends like a whole one.
+			if (request.aborted) return arriving.refuse(cancelled());
 			settle();
 			received.resolve(buffer.subarray(0, length));
 		});
@@ -91,6 +98,10 @@ export class RequestBodies {
 export function tooLarge(bytesMax: number, effect: Effect = 'none'): FlotillaError {
 	const message = `The body has more than ${bytesMax} bytes, which is the limit here.`;
 	return new FlotillaError('FLOTILLA_BODY_TOO_LARGE', message, { effect });
+}
+
+function cancelled(): FlotillaError {
+	return new FlotillaError('FLOTILLA_CANCELLED', 'The client has left.', { effect: 'none' });
 }
 
 function noRoom(): FlotillaError {

@@ -248,7 +248,7 @@ function jobs(handlers: Handlers): ReturnType<typeof service> {
 }
 
 /** Verifies tokens of tests: `user-token-ada` is ada with the scope `user`, `guest-…` has no scope. */
-const testTokens: Verifier = async (token) => {
+export const testTokens: Verifier = async (token) => {
 	const [, scope = '', subject = ''] = /^(user|guest)-token-([a-z]+)$/.exec(token) ?? [];
 	if (subject === '') return undefined;
 	return { subject, issuer: 'test', scopes: scope === 'user' ? ['user'] : [] };

@@ -10,6 +10,11 @@ export const Settings = z.object({
 		.default(8080)
 		.describe('Where it listens; 0 lets the operating system choose.'),
 	host: z.string().min(1).default('127.0.0.1').describe('The address it listens on.'),
+	tls: z
+		.string()
+		.min(1)
+		.optional()
+		.describe('A PEM file with a certificate and its key, with which it speaks HTTPS.'),
 	trustedProxies: z
 		.string()
 		.default('')

@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { bearerToken, credentials, type EdgeListener, gateway, listen } from '@flotilla/gateway';
 import { fallback, folder as storefront } from '@shop/storefront';
@@ -11,6 +12,7 @@ import { openMailCatcher } from './mail-catcher.ts';
 import { type OperatorToken, operatorToken } from './operator-token.ts';
 import type { Settings } from './settings.ts';
 
+const lockFile = new URL('../contracts.lock.json', import.meta.url);
 const operatorPrincipal = { subject: 'operator', issuer: tokenIssuer, scopes: ['operator'] };
 
 /** The running shop with its gateway. */
@@ -63,7 +65,8 @@ export async function openShop(settings: Settings, processId: number): Promise<O
 				{ by: 'address', requests: settings.requestsPerMinute, perSeconds: 60 },
 				{ by: 'principal', requests: Math.ceil(settings.requestsPerMinute / 2), perSeconds: 60 },
 			],
-			grpc: true,
+			grpc: { lock: JSON.parse(await readFile(lockFile, 'utf8')) },
+			...(settings.tls && { tls: { certificate: settings.tls, privateKey: settings.tls } }),
 			trustedProxies: settings.trustedProxies.split(',').filter((proxy) => proxy !== ''),
 		}),
 	);

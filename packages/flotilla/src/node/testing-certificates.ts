@@ -1,7 +1,7 @@
 /**
  * X.509 certificates for tests, generated on demand: nothing to install, nothing that expires, and
  * no private key in the repository. Encodes DER (X.690) directly, with the necessary parts of RFC
- * 5280, and signs with Ed25519 (RFC 8410).
+ * 5280, and signs with ECDSA (RFC 5758), because browsers refuse Ed25519.
  */
 import { generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 
@@ -18,14 +18,14 @@ export interface TestAuthority {
 }
 
 export function testAuthority(): TestAuthority {
-	const { privateKey, publicKey } = generateKeyPairSync('ed25519');
+	const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
 	const subject = commonName('Flotilla test authority');
 	const isAuthority = extension('2.5.29.19', sequence(der(0x01, Buffer.of(0xff))), true);
 	const issuer = { issuer: subject, issuerKey: privateKey };
 	return {
 		authority: certify({ ...issuer, subject, publicKey, extensions: [isAuthority] }),
 		issue(...names) {
-			const keys = generateKeyPairSync('ed25519');
+			const keys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
 			return {
 				certificate: certify({
 					...issuer,
@@ -48,7 +48,7 @@ interface Certification {
 }
 
 const dayMs = 86_400_000;
-const ed25519 = sequence(objectIdentifier('1.3.101.112'));
+const ecdsaWithSha256 = sequence(objectIdentifier('1.2.840.10045.4.3.2'));
 
 function certify({ issuer, issuerKey, subject, publicKey, extensions }: Certification): string {
 	const serial = randomBytes(8);
@@ -56,15 +56,15 @@ function certify({ issuer, issuerKey, subject, publicKey, extensions }: Certific
 	const content = sequence(
 		der(0xa0, der(0x02, Buffer.of(2))),
 		der(0x02, serial),
-		ed25519,
+		ecdsaWithSha256,
 		issuer,
 		sequence(time(Date.now() - dayMs), time(Date.now() + dayMs)),
 		subject,
 		publicKey.export({ type: 'spki', format: 'der' }),
 		der(0xa3, sequence(...extensions)),
 	);
-	const signature = der(0x03, Buffer.of(0), sign(null, content, issuerKey));
-	const base64 = sequence(content, ed25519, signature).toString('base64');
+	const signature = der(0x03, Buffer.of(0), sign('sha256', content, issuerKey));
+	const base64 = sequence(content, ecdsaWithSha256, signature).toString('base64');
 	const lines = base64.match(/.{1,64}/g) ?? [];
 	return `-----BEGIN CERTIFICATE-----\n${lines.join('\n')}\n-----END CERTIFICATE-----\n`;
 }

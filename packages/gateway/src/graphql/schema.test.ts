@@ -147,3 +147,21 @@ test('an app without queries has no schema', () => {
 	const Pings = contract('pings', { version: 1, commands: { ping: { auth, idempotent: true } } });
 	assert.throws(() => graphqlSchema([Pings], []), { code: 'FLOTILLA_CONFIGURATION' });
 });
+
+test('a deprecated operation says since when and until when', () => {
+	const deprecated = { since: '2026-01-01', gone: '2099-01-01' };
+	const Old = contract('old', { version: 1, deprecated, queries: { get: { auth } } });
+	assert.equal(
+		typesOf([Old]).get('Query'),
+		'oldGet: Boolean @deprecated(reason: "Since 2026-01-01. Gone on 2099-01-01.")',
+	);
+});
+
+test('an argument whose name GraphQL does not allow is refused by name', () => {
+	const input = z.object({ 'odd-name': z.string() });
+	const Odd = contract('odd', { version: 1, queries: { get: { input, auth } } });
+	assert.throws(() => typesOf([Odd]), {
+		code: 'FLOTILLA_CONFIGURATION',
+		message: /odd-name/,
+	});
+});

@@ -2,13 +2,16 @@ import { type Contract, FlotillaError } from 'flotilla';
 import type { Operation } from 'flotilla/edge';
 import {
 	GraphQLBoolean,
+	GraphQLError,
 	type GraphQLFieldConfig,
 	type GraphQLFieldConfigArgumentMap,
 	type GraphQLFieldConfigMap,
 	GraphQLObjectType,
 	GraphQLSchema,
+	type GraphQLSchemaConfig,
 	validateSchema,
 } from 'graphql';
+import { deprecationInWords } from '../deprecation.ts';
 import { reachableOperations } from '../pipeline/operation-pipeline.ts';
 import { inputOf } from './input.ts';
 import type { Link } from './link.ts';
@@ -47,11 +50,21 @@ export function graphqlSchema(
 			? undefined
 			: new GraphQLObjectType({ name, fields }),
 	);
-	const schema = new GraphQLSchema({ query, mutation, subscription });
+	const schema = assembled({ query, mutation, subscription });
 	linkFields.refuseUnused();
 	const [problem] = validateSchema(schema);
 	if (problem !== undefined) refuse(`its contracts make no GraphQL schema: ${problem.message}`);
 	return schema;
+}
+
+/** The library throws for a name that GraphQL does not allow. */
+function assembled(config: GraphQLSchemaConfig): GraphQLSchema {
+	try {
+		return new GraphQLSchema(config);
+	} catch (error) {
+		if (!(error instanceof GraphQLError)) throw error;
+		return refuse(`its contracts make no GraphQL schema: ${error.message}`);
+	}
 }
 
 function nameOf({ service, name, version }: Operation): string {
@@ -74,7 +87,8 @@ function fieldOf(operation: Operation, types: SchemaTypes): Field {
 					place,
 					version,
 				});
-	const common = { description, args, type: answerOf(operation, types) };
+	const deprecationReason = operation.deprecated && deprecationInWords(operation.deprecated);
+	const common = { description, deprecationReason, args, type: answerOf(operation, types) };
 	if (streaming) {
 		return {
 			...common,

@@ -52,10 +52,12 @@ export class ContractMessages {
 		return type;
 	}
 
-	/** `PlaceInputAddress` for `place.input.address`; a name that an author gave stays. */
+	/** `PlaceInputAddress` for `place.input.address`; a name that an author gave stays, unless the service has it. */
 	#messageName(name: string): string {
 		const joined = name.split('.').map(capitalized).join('').replaceAll(/\W/g, '_');
-		return name !== joined && joined in this.#root.$defs ? `${joined}_` : joined;
+		const service = capitalized(this.#contract.replace(/\.v\d+$/, ''));
+		const isTaken = joined === service || (name !== joined && joined in this.#root.$defs);
+		return isTaken ? `${joined}_` : joined;
 	}
 
 	#kindOf(located: Located): Pick<Field, 'type' | 'shape'> & { readonly isNullable: boolean } {

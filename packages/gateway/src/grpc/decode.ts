@@ -11,7 +11,7 @@ import {
 
 /**
  * Decodes a message to an object as JSON has it. As strict as the parser of JSON: refuses unknown and repeated fields,
- * invalid UTF-8 and integers that JSON cannot hold.
+ * invalid UTF-8 and numbers that JSON cannot hold.
  *
  * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`
  */
@@ -43,6 +43,8 @@ const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const struct = messageType('google.protobuf.Struct', { 1: ['fields', 'value', 'map'] });
 const listValue = messageType('google.protobuf.ListValue', { 1: ['values', 'value', 'list'] });
 
+const MAP_ENTRY = 'an entry of a map';
+
 const wireTypes = {
 	string: WireType.LengthDelimited,
 	bytes: WireType.LengthDelimited,
@@ -69,6 +71,8 @@ class Decoder {
 			const [number, wire] = reader.tag();
 			const field = type.fields.get(number);
 			if (field === undefined) throw new Malformed(`${type.name} has no field ${number}`);
+			// An entry of a map counts once, as in JSON.
+			if (type.name !== MAP_ENTRY) this.#count();
 			this.#field(value, field, reader, wire, depth);
 		}
 		for (const field of type.fields.values()) {
@@ -85,7 +89,6 @@ class Decoder {
 		wire: WireType,
 		depth: number,
 	): void {
-		this.#count();
 		if (shape === 'single') {
 			if (Object.hasOwn(value, name)) throw new Malformed(`it has the field ${name} twice`);
 			value[name] = this.#value(type, reader, wire, depth);
@@ -115,7 +118,7 @@ class Decoder {
 		depth: number,
 	): void {
 		if (wire !== WireType.LengthDelimited) throw new Malformed('a map has the wrong wire type');
-		const entry = messageType('an entry of a map', {
+		const entry = messageType(MAP_ENTRY, {
 			1: ['key', 'string'],
 			2: ['value', type],
 		});
@@ -135,8 +138,11 @@ class Decoder {
 				return reader.bytes();
 			case 'bool':
 				return reader.bool();
-			case 'double':
-				return reader.double();
+			case 'double': {
+				const number = reader.double();
+				if (!Number.isFinite(number)) throw new Malformed('a number is not finite');
+				return number;
+			}
 			case 'int32':
 			case 'int64': {
 				const number = Number(reader.int64());
@@ -144,7 +150,7 @@ class Decoder {
 				return number;
 			}
 			case 'value':
-				return this.#json(reader.bytes(), depth + 1);
+				return this.#json(reader.bytes(), depth);
 			default:
 				return this.message(type, reader.bytes(), depth + 1);
 		}

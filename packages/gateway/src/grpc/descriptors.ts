@@ -18,6 +18,7 @@ export interface DescribedMethod {
 	readonly request: MessageType;
 	readonly response: MessageType;
 	readonly isStreaming: boolean;
+	readonly isDeprecated: boolean;
 }
 
 export interface DescribedService {
@@ -58,11 +59,12 @@ export function describeService(service: DescribedService): DescribedFile {
 		service: [
 			{
 				name: service.name,
-				method: methods.map(({ name, request, response, isStreaming }) => ({
+				method: methods.map(({ name, request, response, isStreaming, isDeprecated }) => ({
 					name,
 					inputType: `.${request.name}`,
 					outputType: `.${response.name}`,
 					serverStreaming: isStreaming,
+					...(isDeprecated && { options: { deprecated: true } }),
 				})),
 			},
 		],

@@ -1,11 +1,18 @@
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import type { FieldType, MessageType } from './message-type.ts';
 
+/** The writer of the last small message: a new buffer costs more than encoding one. */
+let spare: BinaryWriter | undefined;
+const SPARE_BYTES = 65_536;
+
 /** Encodes an object whose JSON fits the type. Leaves out fields that the type does not have. */
 export function encodeMessage(type: MessageType, value: unknown): Uint8Array {
-	const writer = new BinaryWriter();
+	const writer = spare ?? new BinaryWriter();
+	spare = undefined;
 	writeMessage(writer, type, value as Readonly<Record<string, unknown>>);
-	return writer.finish();
+	const bytes = writer.finish();
+	if (bytes.length <= SPARE_BYTES) spare = writer;
+	return bytes;
 }
 
 function writeMessage(

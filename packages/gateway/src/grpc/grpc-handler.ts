@@ -1,7 +1,6 @@
-import { FlotillaError, isDeclaredError } from 'flotilla';
+import { FlotillaError, isDeclaredError, isFlotillaError } from 'flotilla';
 import type { ContractsLock, Operation } from 'flotilla/edge';
 import type { Fleet } from 'flotilla/run';
-import { largestBody } from '../body-size.ts';
 import { drained } from '../event-stream.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
 import type { GatewayLimits } from '../limits.ts';
@@ -10,6 +9,7 @@ import {
 	type OperationPipeline,
 	recordsAnswers,
 } from '../pipeline/operation-pipeline.ts';
+import { preferredWaitSeconds } from '../prefer.ts';
 import type { Problem } from '../problem.ts';
 import type { RequestBodies } from '../request-bodies.ts';
 import type { HttpRequest, RequestContext } from '../request-context.ts';
@@ -18,13 +18,14 @@ import { parseStrictJson } from '../strict-json.ts';
 import type { SchemaMessage } from './contract-messages.ts';
 import { decodeMessage } from './decode.ts';
 import { encodeMessage } from './encode.ts';
-import { FRAME_HEAD_BYTES, framed, messagesOf, onlyMessage } from './frames.ts';
+import { FRAME_HEAD_BYTES, messagesOf, onlyMessage } from './frames.ts';
 import { type GrpcMethod, type GrpcServices, grpcServices } from './grpc-methods.ts';
-import { grpcTimeoutMs } from './grpc-timeout.ts';
-import { checkHealth, healthPath } from './health.ts';
+import { connectTimeoutMs, grpcTimeoutMs } from './grpc-timeout.ts';
+import { describeHealth, GrpcHealth, healthService } from './health.ts';
 import { messageOfJson } from './message-json.ts';
 import { Reflection, reflectionPaths } from './reflection.ts';
-import { connectCode, type GrpcStatus, statusOf, trailersOf } from './status.ts';
+import { begin, end, endWithJson, refuseWithJson, send } from './responses.ts';
+import { type GrpcStatus, statusOf } from './status.ts';
 
 export interface GrpcParts {
 	readonly fleet: Fleet;
@@ -32,7 +33,6 @@ export interface GrpcParts {
 	readonly pipeline: OperationPipeline;
 	readonly bodies: RequestBodies;
 	readonly lock: ContractsLock | undefined;
-	readonly isClosing: () => boolean;
 	readonly problemOf: (error: unknown, context: RequestContext) => Problem;
 }
 
@@ -41,14 +41,20 @@ const OWN_REQUEST_BYTES = 4_096;
 
 /** Serves operations over gRPC: translates between its messages and the pipeline. */
 export class GrpcHandler {
+	readonly health: GrpcHealth;
 	readonly #parts: GrpcParts;
 	readonly #services: GrpcServices;
 	readonly #reflection: Reflection;
 
 	constructor(parts: GrpcParts) {
 		this.#parts = parts;
-		this.#services = grpcServices(parts.fleet.contracts, parts.lock);
-		this.#reflection = new Reflection(this.#services.names, this.#services.files);
+		this.#services = grpcServices(parts.fleet.contracts, parts.lock, parts.limits);
+		const { contracts, files } = this.#services;
+		this.health = new GrpcHealth(parts.fleet, contracts, parts.limits);
+		this.#reflection = new Reflection(
+			[...contracts.keys(), healthService],
+			[...files, describeHealth()],
+		);
 	}
 
 	/** Whether a request speaks gRPC, or calls one of its methods with JSON as Connect does. */
@@ -72,36 +78,43 @@ export class GrpcHandler {
 				const message = 'The gateway has no method of this name.';
 				throw new FlotillaError('FLOTILLA_ROUTE_UNKNOWN', message);
 			}
-			if (!isJson) this.#end(context);
+			if (!isJson) end(context);
 		} catch (error) {
-			const problem = this.#parts.problemOf(error, context);
-			const type = isDeclaredError(error) ? method?.errors.get(error.code) : undefined;
-			const data = type && { type: type.type, value: wrapped(type, problem.data) };
-			// Clients tell by the status of 501 that a server lacks a method.
-			const isUnknown = method === undefined && context.route === '';
-			const status = statusOf(isUnknown ? { ...problem, status: 501 } : problem, data);
-			if (isJson) refuseWithJson(context, problem.status, status);
-			else this.#end(context, status);
+			const status = this.#statusOf(error, context, method);
+			if (isJson) refuseWithJson(context, status);
+			else end(context, status);
 		}
 	}
 
+	#statusOf(error: unknown, context: RequestContext, method: GrpcMethod | undefined): GrpcStatus {
+		const problem = this.#parts.problemOf(error, context);
+		// The status on the wire is 200 even now. Metrics and logs must show the failure, as for REST.
+		if (!context.response.headersSent) context.status = problem.status;
+		const type = isDeclaredError(error) ? method?.errors.get(error.code) : undefined;
+		const data = type && { type: type.type, value: wrapped(type, problem.data) };
+		const { retryAfterMs } = isFlotillaError(error) ? error.details : {};
+		// Clients tell by the status of 501 that a server lacks a method.
+		const shown = context.route === '' ? { ...problem, status: 501 } : problem;
+		return statusOf(shown, data, retryAfterMs as number | undefined);
+	}
+
 	async #call(method: GrpcMethod, context: RequestContext): Promise<void> {
-		const { operation, request } = method;
+		const { operation, request, largestRequest: size } = method;
 		const timeoutMs = grpcTimeoutMs(context.request.headers['grpc-timeout'] as string | undefined);
 		const admission = await this.#admit(operation, context, timeoutMs);
-		const size = largestBody(operation.input?.json, this.#parts.limits);
 		const body = await this.#receive(context, size.bytes + FRAME_HEAD_BYTES);
 		const decoded = decodeMessage(request.type, onlyMessage(body, size.bytes), size);
 		const input = inputOf(method, decoded);
 		if (operation.streaming) return this.#stream(method, input, admission, context);
 		const answer = await this.#parts.pipeline.invoke(operation, input, admission);
-		this.#begin(context);
-		context.response.write(messageOf(method.response, answer));
+		send(context, messageOf(method.response, answer));
 	}
 
 	async #callWithJson(method: GrpcMethod, context: RequestContext): Promise<void> {
-		const { operation, request, response } = method;
-		const timeoutMs = Number(context.request.headers['connect-timeout-ms']) || undefined;
+		const { operation, request, response, largestRequest: size } = method;
+		const timeoutMs = connectTimeoutMs(
+			context.request.headers['connect-timeout-ms'] as string | undefined,
+		);
 		const admission = await this.#admit(operation, context, timeoutMs);
 		const unsupported = operation.streaming
 			? 'A streaming result needs gRPC.'
@@ -109,13 +122,10 @@ export class GrpcHandler {
 		if (unsupported !== undefined) {
 			throw new FlotillaError('FLOTILLA_CONTENT_TYPE_UNSUPPORTED', unsupported);
 		}
-		const size = largestBody(operation.input?.json, this.#parts.limits);
-		const body = await this.#receive(context, size.bytes);
+		const body = await this.#receive(context, Math.min(size.bytes, this.#parts.limits.bodyBytes));
 		const input = inputOf(method, messageOfJson(request.type, parseStrictJson(body, size)));
 		const answer = await this.#parts.pipeline.invoke(operation, input, admission);
-		context.response
-			.writeHead(200, { ...headersOf(context), 'content-type': 'application/json' })
-			.end(JSON.stringify(wrapped(response, answer)));
+		endWithJson(context, wrapped(response, answer));
 	}
 
 	#admit(
@@ -126,7 +136,9 @@ export class GrpcHandler {
 		context.operation = operation;
 		const key = context.request.headers['idempotency-key'] as string | undefined;
 		const idempotencyKey = recordsAnswers(operation) ? idempotencyKeyOf(key) : undefined;
-		const request = context.edgeRequest({ idempotencyKey, timeoutMs });
+		const seconds = preferredWaitSeconds(context.request.headers.prefer as string | undefined);
+		const waitMs = seconds && seconds * 1_000;
+		const request = context.edgeRequest({ idempotencyKey, timeoutMs, waitMs });
 		return this.#parts.pipeline.admit(operation, request);
 	}
 
@@ -141,7 +153,7 @@ export class GrpcHandler {
 		context: RequestContext,
 	): Promise<void> {
 		const stream = await this.#parts.pipeline.stream(operation, input, admission);
-		this.#begin(context);
+		begin(context);
 		try {
 			for await (const value of stream) {
 				if (!(await this.#write(context, messageOf(type, value)))) return;
@@ -153,74 +165,41 @@ export class GrpcHandler {
 
 	/** Answers health checks and reflection. Returns false when the path is neither. */
 	async #serveOwn(path: string, context: RequestContext): Promise<boolean> {
-		const isHealth = path === healthPath;
+		const isHealth = path === `/${healthService}/Check` || path === `/${healthService}/Watch`;
 		if (!isHealth && !reflectionPaths.includes(path)) return false;
 		context.route = path;
 		context.quiet = true;
+		if (isHealth) {
+			const body = await this.#receive(context, OWN_REQUEST_BYTES + FRAME_HEAD_BYTES);
+			const message = onlyMessage(body, OWN_REQUEST_BYTES);
+			if (path.endsWith('/Check')) send(context, await this.health.check(message));
+			else
+				await this.health.watch(message, context.edgeRequest(), (status) => send(context, status));
+			return true;
+		}
 		for await (const message of messagesOf(context.request, OWN_REQUEST_BYTES)) {
-			const answer = isHealth
-				? await checkHealth(message, { ...this.#parts, services: this.#services.names })
-				: this.#reflection.answer(message);
-			this.#begin(context);
-			if (!(await this.#write(context, framed(answer)))) break;
+			if (!(await this.#write(context, this.#reflection.answer(message)))) break;
 		}
 		return true;
 	}
 
 	/** Whether the client takes more. */
-	async #write({ response }: RequestContext, bytes: Buffer): Promise<boolean> {
+	async #write(context: RequestContext, message: Uint8Array): Promise<boolean> {
 		const { fleet, limits } = this.#parts;
-		if (response.destroyed) return false;
-		return response.write(bytes) || drained(response, fleet.host.clock, limits.stallTimeoutMs);
+		if (!begin(context)) return false;
+		return (
+			send(context, message) || drained(context.response, fleet.host.clock, limits.stallTimeoutMs)
+		);
 	}
-
-	#begin(context: RequestContext): void {
-		if (context.response.headersSent) return;
-		const headers = { ...headersOf(context), 'content-type': 'application/grpc' };
-		context.response.writeHead(200, headers);
-	}
-
-	#end(context: RequestContext, status?: GrpcStatus): void {
-		const { response } = context;
-		if (response.destroyed) return;
-		this.#begin(context);
-		response.addTrailers(trailersOf(status));
-		response.end();
-	}
-}
-
-function headersOf({ headers, isReplay }: RequestContext): Readonly<Record<string, string>> {
-	return isReplay ? { ...headers, 'idempotency-replayed': 'true' } : headers;
-}
-
-/** Reports a problem as Connect does. */
-function refuseWithJson(
-	context: RequestContext,
-	httpStatus: number,
-	{ code, message, details }: GrpcStatus,
-): void {
-	const { response } = context;
-	if (response.destroyed) return;
-	const body = {
-		code: connectCode(code),
-		message,
-		details: details.map(({ type, value }) => ({
-			type,
-			value: Buffer.from(value).toString('base64').replace(/=+$/, ''),
-		})),
-	};
-	response
-		.writeHead(httpStatus, { ...headersOf(context), 'content-type': 'application/json' })
-		.end(JSON.stringify(body));
 }
 
 function inputOf({ operation, request }: GrpcMethod, message: unknown): unknown {
 	if (operation.input === undefined) return undefined;
-	return request.isWrapped ? (message as { readonly value?: unknown }).value : message;
+	return request.isWrapped ? (message as { readonly value?: unknown } | null)?.value : message;
 }
 
-function messageOf(type: SchemaMessage, value: unknown): Buffer {
-	return framed(encodeMessage(type.type, wrapped(type, value)));
+function messageOf(type: SchemaMessage, value: unknown): Uint8Array {
+	return encodeMessage(type.type, wrapped(type, value));
 }
 
 function wrapped({ isWrapped }: SchemaMessage, value: unknown): unknown {

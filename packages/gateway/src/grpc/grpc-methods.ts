@@ -1,5 +1,7 @@
 import type { Contract } from 'flotilla';
 import { type ContractsLock, lockContracts, type Operation } from 'flotilla/edge';
+import { type BodySize, largestBody } from '../body-size.ts';
+import type { GatewayLimits } from '../limits.ts';
 import { reachableOperations } from '../pipeline/operation-pipeline.ts';
 import {
 	ContractMessages,
@@ -13,6 +15,7 @@ import { type DescribedFile, describeService } from './descriptors.ts';
 export interface GrpcMethod {
 	readonly operation: Operation;
 	readonly request: SchemaMessage;
+	readonly largestRequest: BodySize;
 	readonly response: SchemaMessage;
 	/** The data of its declared errors, by their codes. */
 	readonly errors: ReadonlyMap<string, SchemaMessage>;
@@ -21,8 +24,8 @@ export interface GrpcMethod {
 export interface GrpcServices {
 	/** By path: `/orders.v1.Orders/Place`. */
 	readonly methods: ReadonlyMap<string, GrpcMethod>;
-	/** The full names: `orders.v1.Orders`. */
-	readonly names: readonly string[];
+	/** By full name: `orders.v1.Orders`. */
+	readonly contracts: ReadonlyMap<string, Contract>;
 	readonly files: readonly DescribedFile[];
 }
 
@@ -34,39 +37,49 @@ export interface GrpcServices {
 export function grpcServices(
 	contracts: readonly Contract[],
 	lock: ContractsLock | undefined,
+	limits: GatewayLimits,
 ): GrpcServices {
 	const locked = lockContracts(contracts, lock);
 	const methods = new Map<string, GrpcMethod>();
-	const names: string[] = [];
+	const served = new Map<string, Contract>();
 	const files: DescribedFile[] = [];
 	for (const contract of contracts) {
 		const operations = reachableOperations(contract);
 		if (operations.length === 0) continue;
 		const key = `${contract.name}.v${contract.version}`;
 		const messages = new ContractMessages(locked, key);
-		const own = operations.map((operation) => methodOf(operation, messages));
+		const own = operations.map((operation) => methodOf(operation, messages, limits));
 		const name = capitalized(contract.name);
 		const described = own.map(({ operation, request, response }) => ({
 			name: capitalized(operation.name),
 			request: request.type,
 			response: response.type,
 			isStreaming: operation.streaming,
+			isDeprecated: operation.deprecated !== undefined,
 		}));
 		const service = { package: packageOf(key), name, methods: described, types: messages.types };
 		files.push(describeService(service));
-		names.push(`${service.package}.${name}`);
+		served.set(`${service.package}.${name}`, contract);
 		for (const method of own) {
 			methods.set(`/${service.package}.${name}/${capitalized(method.operation.name)}`, method);
 		}
 	}
-	return { methods, names, files };
+	return { methods, contracts: served, files };
 }
 
-function methodOf(operation: Operation, messages: ContractMessages): GrpcMethod {
+function methodOf(
+	operation: Operation,
+	messages: ContractMessages,
+	limits: GatewayLimits,
+): GrpcMethod {
 	const { name, errors } = operation;
 	return {
 		operation,
 		request: messages.of(`${name}.input`),
+		largestRequest: largestBody(operation.input?.json, {
+			...limits,
+			bodyBytes: limits.grpcMessageBytes,
+		}),
 		response: messages.of(`${name}.output`),
 		errors: new Map(
 			[...errors.keys()].map((code) => [code, messages.of(`${name}.errors.${code}`)]),

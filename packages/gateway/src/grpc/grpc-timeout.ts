@@ -20,7 +20,20 @@ export function grpcTimeoutMs(header: string | undefined): number | undefined {
 	if (count === undefined) {
 		throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', 'The header grpc-timeout is invalid.');
 	}
-	const timeoutMs = Math.ceil(Number(count) * (unitsMs[unit] ?? 0));
+	return unexpired(Math.ceil(Number(count) * (unitsMs[unit] ?? 0)));
+}
+
+/** The same for the header `connect-timeout-ms`. */
+export function connectTimeoutMs(header: string | undefined): number | undefined {
+	if (header === undefined) return undefined;
+	if (/^\d{1,10}$/.test(header)) return unexpired(Number(header));
+	throw new FlotillaError(
+		'FLOTILLA_REQUEST_MALFORMED',
+		'The header connect-timeout-ms is invalid.',
+	);
+}
+
+function unexpired(timeoutMs: number): number {
 	if (timeoutMs > 0) return timeoutMs;
 	const message = 'The request allows no time.';
 	throw new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', message, { effect: 'none' });

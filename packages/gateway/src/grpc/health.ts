@@ -1,37 +1,167 @@
-import { FlotillaError } from 'flotilla';
-import type { Fleet } from 'flotilla/run';
+import { create, toBinary } from '@bufbuild/protobuf';
+import {
+	FileDescriptorProtoSchema,
+	FieldDescriptorProto_Label as Label,
+	FieldDescriptorProto_Type as Type,
+} from '@bufbuild/protobuf/wkt';
+import { type Contract, FlotillaError } from 'flotilla';
+import type { Timer } from 'flotilla/engine';
+import type { Fleet, Health } from 'flotilla/run';
+import { fixedLimits, type GatewayLimits } from '../limits.ts';
+import type { EdgeRequest } from '../pipeline/operation-pipeline.ts';
+import { Shares } from '../shares.ts';
 import { decodeMessage } from './decode.ts';
+import type { DescribedFile } from './descriptors.ts';
 import { encodeMessage } from './encode.ts';
 import { messageType } from './message-type.ts';
 
-export const healthPath = '/grpc.health.v1.Health/Check';
+export const healthService = 'grpc.health.v1.Health';
 
 const request = messageType('grpc.health.v1.HealthCheckRequest', { 1: ['service', 'string'] });
 const response = messageType('grpc.health.v1.HealthCheckResponse', { 1: ['status', 'int32'] });
-const SERVING = 1;
-const NOT_SERVING = 2;
-
-interface HealthParts {
-	readonly fleet: Fleet;
-	readonly isClosing: () => boolean;
-	/** Their full names: `orders.v1.Orders`. */
-	readonly services: readonly string[];
-}
+const statuses = { UNKNOWN: 0, SERVING: 1, NOT_SERVING: 2, SERVICE_UNKNOWN: 3 } as const;
+const closing: Health = { ready: false, parts: [] };
 
 /**
- * Tells load balancers whether the gateway serves a service; all of them when the request names none.
+ * Tells load balancers whether the gateway serves a service; whether it is ready when they name none.
  *
- * @throws {FlotillaError} `FLOTILLA_ROUTE_UNKNOWN`: there is no such service.
+ * @see https://github.com/grpc/grpc/blob/master/doc/health-checking.md
  */
-export async function checkHealth(
-	message: Uint8Array,
-	{ fleet, isClosing, services }: HealthParts,
-): Promise<Uint8Array> {
-	const size = { bytes: message.length, entries: 1, depth: 1 };
-	const { service = '' } = decodeMessage(request, message, size) as { readonly service?: string };
-	if (service !== '' && !services.includes(service)) {
+export class GrpcHealth {
+	readonly #fleet: Fleet;
+	readonly #services: ReadonlyMap<string, Contract>;
+	readonly #watchers = new Set<(health: Health) => void>();
+	readonly #watchersMax: number;
+	readonly #ofAddresses: Shares;
+	#timer: Timer | undefined;
+	#isClosing = false;
+
+	/** @param services By their full names: `orders.v1.Orders`. */
+	constructor(fleet: Fleet, services: ReadonlyMap<string, Contract>, limits: GatewayLimits) {
+		this.#fleet = fleet;
+		this.#services = services;
+		// Clients watch once on each connection. Under the limit of streams, a busy gateway would look dead.
+		this.#watchersMax = limits.connections;
+		this.#ofAddresses = new Shares(limits.connectionsPerAddress);
+	}
+
+	/** @throws {FlotillaError} `FLOTILLA_ROUTE_UNKNOWN`: there is no such service. */
+	async check(message: Uint8Array): Promise<Uint8Array> {
+		const status = this.#statusOf(serviceOf(message), await this.#health());
+		if (status !== statuses.SERVICE_UNKNOWN) return encodeMessage(response, { status });
 		throw new FlotillaError('FLOTILLA_ROUTE_UNKNOWN', 'The gateway has no service of this name.');
 	}
-	const isServing = !isClosing() && (await fleet.health()).ready;
-	return encodeMessage(response, { status: isServing ? SERVING : NOT_SERVING });
+
+	/**
+	 * Sends the status, then each change of it, until the client leaves.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`: the gateway closes. `FLOTILLA_OVERLOADED`: too many clients watch.
+	 */
+	async watch(
+		message: Uint8Array,
+		{ address, signal }: EdgeRequest,
+		send: (message: Uint8Array) => void,
+	): Promise<void> {
+		const service = serviceOf(message);
+		const first = await this.#health();
+		if (signal.aborted) return;
+		if (this.#watchers.size >= this.#watchersMax || !this.#ofAddresses.take(address)) {
+			throw new FlotillaError('FLOTILLA_OVERLOADED', 'Too many clients watch the health.');
+		}
+		const ended = Promise.withResolvers<unknown>();
+		let told: number | undefined;
+		const tell = (health: Health): void => {
+			const status = this.#statusOf(service, health);
+			if (status !== told) send(encodeMessage(response, { status }));
+			told = status;
+			if (this.#isClosing)
+				ended.reject(new FlotillaError('FLOTILLA_UNAVAILABLE', 'The gateway is closing.'));
+		};
+		signal.addEventListener('abort', ended.resolve);
+		this.#watchers.add(tell);
+		tell(first);
+		this.#checkLater();
+		await ended.promise.finally(() => {
+			this.#watchers.delete(tell);
+			this.#ofAddresses.release(address);
+		});
+	}
+
+	/** Reports NOT_SERVING from now on, and ends each watch with it. */
+	beginClosing(): void {
+		this.#isClosing = true;
+		this.#timer?.cancel();
+		for (const tell of this.#watchers) tell(closing);
+	}
+
+	/** One check serves all watchers. */
+	#checkLater(): void {
+		if (this.#isClosing || this.#watchers.size === 0) return;
+		this.#timer ??= this.#fleet.host.clock.setTimer(fixedLimits.healthWatchMs, async () => {
+			const health = await this.#health();
+			for (const tell of this.#watchers) tell(health);
+			this.#timer = undefined;
+			this.#checkLater();
+		});
+	}
+
+	async #health(): Promise<Health> {
+		return this.#isClosing ? closing : this.#fleet.health();
+	}
+
+	#statusOf(service: string, { ready, parts }: Health): number {
+		const contract = this.#services.get(service);
+		if (contract === undefined && service !== '') return statuses.SERVICE_UNKNOWN;
+		const part = contract && `service ${contract.name}@${contract.version}`;
+		const isReached = parts.every(({ name, ok }) => ok || name !== part);
+		return ready && isReached && !this.#isClosing ? statuses.SERVING : statuses.NOT_SERVING;
+	}
+}
+
+function serviceOf(message: Uint8Array): string {
+	const size = { bytes: message.length, entries: 1, depth: 1 };
+	return (decodeMessage(request, message, size) as { readonly service?: string }).service ?? '';
+}
+
+/** Describes the service for clients that ask by reflection. */
+export function describeHealth(): DescribedFile {
+	const name = 'grpc/health/v1/health.proto';
+	const field = { number: 1, label: Label.OPTIONAL };
+	const method = { inputType: `.${request.name}`, outputType: `.${response.name}` };
+	const value = Object.entries(statuses).map(([name, number]) => ({ name, number }));
+	const descriptor = create(FileDescriptorProtoSchema, {
+		name,
+		package: 'grpc.health.v1',
+		syntax: 'proto3',
+		messageType: [
+			{
+				name: 'HealthCheckRequest',
+				field: [{ ...field, name: 'service', jsonName: 'service', type: Type.STRING }],
+			},
+			{
+				name: 'HealthCheckResponse',
+				field: [
+					{
+						...field,
+						name: 'status',
+						jsonName: 'status',
+						type: Type.ENUM,
+						typeName: `.${response.name}.ServingStatus`,
+					},
+				],
+				enumType: [{ name: 'ServingStatus', value }],
+			},
+		],
+		service: [
+			{
+				name: 'Health',
+				method: [
+					{ ...method, name: 'Check' },
+					{ ...method, name: 'Watch', serverStreaming: true },
+				],
+			},
+		],
+	});
+	const symbols = [healthService, request.name, response.name];
+	return { name, symbols, bytes: toBinary(FileDescriptorProtoSchema, descriptor) };
 }

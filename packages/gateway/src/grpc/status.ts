@@ -1,3 +1,4 @@
+import { fixedLimits } from '../limits.ts';
 import type { Problem } from '../problem.ts';
 import { encodeMessage } from './encode.ts';
 import { type MessageType, messageType } from './message-type.ts';
@@ -5,7 +6,6 @@ import { type MessageType, messageType } from './message-type.ts';
 /** The codes of gRPC that the gateway answers with. */
 export const statusCodes = {
 	ok: 0,
-	cancelled: 1,
 	unknown: 2,
 	invalidArgument: 3,
 	deadlineExceeded: 4,
@@ -67,6 +67,8 @@ const badRequest = messageType('google.rpc.BadRequest', {
 export interface GrpcStatus {
 	readonly code: number;
 	readonly message: string;
+	/** The time until a rate allows the call. */
+	readonly retryAfterMs: number | undefined;
 	/** Messages for programs. */
 	readonly details: readonly { readonly type: string; readonly value: Uint8Array }[];
 }
@@ -75,6 +77,7 @@ export interface GrpcStatus {
 export function statusOf(
 	{ status: httpStatus, detail, code, effect, requestId, errors }: Problem,
 	data: { readonly type: MessageType; readonly value: unknown } | undefined,
+	retryAfterMs: number | undefined,
 ): GrpcStatus {
 	const pack = (type: MessageType, value: unknown) => ({
 		type: type.name,
@@ -86,24 +89,57 @@ export function statusOf(
 	];
 	if (errors !== undefined) {
 		const violations = errors.map(({ path, message }) => ({ field: path, description: message }));
-		details.push(pack(badRequest, { fieldViolations: violations }));
+		const packed = () => pack(badRequest, { fieldViolations: violations });
+		while (
+			violations.length > 1 &&
+			bytesOf([...details, packed()]) > fixedLimits.grpcErrorDetailsBytes
+		) {
+			violations.length = Math.floor(violations.length / 2);
+		}
+		details.push(packed());
 	}
 	const other = httpStatus < 500 ? statusCodes.failedPrecondition : statusCodes.unknown;
-	return { code: ofHttp[httpStatus] ?? other, message: detail, details };
+	return { code: ofHttp[httpStatus] ?? other, message: detail, details, retryAfterMs };
+}
+
+function bytesOf(details: GrpcStatus['details']): number {
+	return details.reduce((sum, { type, value }) => sum + type.length + value.length, 0);
+}
+
+/** The HTTP statuses of Connect, at the index of their codes. */
+const connectStatuses = [
+	200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401,
+];
+
+/** @see https://connectrpc.com/docs/protocol#error-end-stream */
+export function connectErrorOf({ code, message, details }: GrpcStatus): {
+	readonly httpStatus: number;
+	readonly body: unknown;
+} {
+	const encoded = details.map(({ type, value }) => ({
+		type,
+		value: Buffer.from(value).toString('base64').replace(/=+$/, ''),
+	}));
+	return {
+		httpStatus: connectStatuses[code] ?? 500,
+		body: { code: connectCode(code), message, details: encoded },
+	};
 }
 
 /** The name of a code in Connect: `not_found`. */
-export function connectCode(code: number): string {
+function connectCode(code: number): string {
 	const [name = 'unknown'] = Object.entries(statusCodes).find(([, one]) => one === code) ?? [];
-	if (code === statusCodes.cancelled) return 'canceled';
 	return name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 
 /** The trailers of a response; without a status, it has succeeded. */
 export function trailersOf(given?: GrpcStatus): Readonly<Record<string, string>> {
 	if (given === undefined) return { 'grpc-status': String(statusCodes.ok) };
-	const { code, message } = given;
-	const details = given.details.map(({ type, value }) => ({
+	const { code, retryAfterMs } = given;
+	const message = Buffer.from(given.message).toString('utf8', 0, fixedLimits.grpcErrorTextBytes);
+	const fitting = [...given.details];
+	while (bytesOf(fitting) > fixedLimits.grpcErrorDetailsBytes) fitting.pop();
+	const details = fitting.map(({ type, value }) => ({
 		typeUrl: `type.googleapis.com/${type}`,
 		value,
 	}));
@@ -112,6 +148,9 @@ export function trailersOf(given?: GrpcStatus): Readonly<Record<string, string>>
 		'grpc-status': String(code),
 		'grpc-message': percentEncoded(message),
 		'grpc-status-details-bin': Buffer.from(bytes).toString('base64'),
+		...(retryAfterMs !== undefined && {
+			'grpc-retry-pushback-ms': String(Math.ceil(retryAfterMs)),
+		}),
 	};
 }
 

@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { Server } from 'node:http';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
+import { type AddressInfo, createServer } from 'node:net';
 import { after, before, test } from 'node:test';
+import { promisify } from 'node:util';
+import { nodeHost } from 'flotilla/engine';
+import { completeLimits, fixedLimits } from '../limits.ts';
 import { openTestEdge, type TestEdge } from '../testing-edge.ts';
+import { Http2Sessions } from './http2-sessions.ts';
 
 let edge: TestEdge;
 before(async () => {
@@ -109,8 +115,48 @@ test('a closing gateway answers what is in progress, and leaves no connection', 
 	await closing.handlers.begun('last');
 	const left = once(session, 'close');
 	const closed = closing.edge.close();
-	await once(session, 'goaway');
+	const [, lastStream] = await once(session, 'goaway');
+	assert.equal(lastStream, 1, 'it promises to answer requests that it will ignore');
 	closing.handlers.release('last');
 	assert.deepEqual(await held, [200, { name: 'last' }]);
 	await Promise.all([left, closed]);
+});
+
+test('a ping after data is no flood: clients of gRPC measure the bandwidth so', async (t) => {
+	const target = new Server();
+	// The clock stands still, so that the allowance does not grow on a slow machine.
+	const clock = Object.assign(nodeHost().clock, { monotonicMs: () => 0 });
+	const sessions = new Http2Sessions(target, clock, completeLimits());
+	const server = createServer({ noDelay: true }, (socket) => sessions.accept(socket));
+	await once(server.listen(0, '127.0.0.1'), 'listening');
+	const session = open(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+	t.after(() => {
+		session.destroy();
+		server.close();
+	});
+	const stream = session.request().on('error', () => {});
+	const [, response] = await once(target, 'request');
+	const ping = promisify(session.ping.bind(session, Buffer.alloc(8)));
+	for (let count = 0; count < fixedLimits.controlFrames + 10; count++) {
+		response.write('x');
+		await once(stream, 'data');
+		await ping();
+	}
+	await assert.rejects(async () => {
+		for (let count = 0; count < fixedLimits.controlFrames + 10; count++) await ping();
+	});
+});
+
+test('the 101st request at once on a connection is refused', async () => {
+	await using own = await openTestEdge();
+	using connection = await own.connect();
+	const path = Buffer.from('/v1/held/many');
+	const held = (_: unknown, index: number) =>
+		frame(1, 5, 2 * index + 1, [0x82, 0x86, 4, path.length, ...path, 1, 1, 0x61]);
+	connection.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+	connection.write(Buffer.concat([settings, ...Array.from({ length: 101 }, held)]));
+	await connection.until(
+		frame(3, 0, 201, [0, 0, 0, constants.NGHTTP2_REFUSED_STREAM]).toString('latin1'),
+	);
+	assert.equal(own.handlers.ran.length, 100);
 });

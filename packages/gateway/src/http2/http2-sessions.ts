@@ -13,8 +13,7 @@ import { RateLimiter } from 'flotilla/edge';
 import type { Clock, Timer } from 'flotilla/engine';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 
-/** Tells clients that later requests belong on another connection, while those on their way still count. */
-const LAST_STREAM_ID = 2 ** 31 - 1;
+const PING_FRAME_BYTES = 17;
 
 /**
  * The HTTP/2 connections of a gateway. Their requests become requests of its HTTP/1.1 server, so that both have the
@@ -61,7 +60,8 @@ export class Http2Sessions {
 	/** Asks clients to send further requests elsewhere. New connections may still ask for health. */
 	beginDraining(): void {
 		for (const session of this.#open) {
-			if (!session.closed) session.goaway(constants.NGHTTP2_NO_ERROR, LAST_STREAM_ID);
+			// node:http2 ignores all requests after a GOAWAY. So it names the last one that counts, and clients repeat the others.
+			if (!session.closed) session.goaway();
 		}
 	}
 
@@ -80,10 +80,16 @@ export class Http2Sessions {
 			session.destroy();
 		};
 		session.on('remoteSettings', count);
-		session.on('ping', count);
+		// Clients of gRPC measure the bandwidth with a ping whenever data arrives.
+		let pingedAtBytes = 0;
+		session.on('ping', () => {
+			const { bytesWritten } = session.socket;
+			if (bytesWritten - pingedAtBytes <= PING_FRAME_BYTES) count();
+			pingedAtBytes = bytesWritten;
+		});
 		session.on('stream', (stream) => {
 			idle.began();
-			stream.once('close', () => {
+			stream.on('close', () => {
 				idle.ended();
 				if (stream.rstCode !== constants.NGHTTP2_NO_ERROR) count();
 			});
@@ -106,10 +112,10 @@ export class Http2Sessions {
 			const message = 'The request arrived too slowly.';
 			request.destroy(new FlotillaError('FLOTILLA_REQUEST_TIMEOUT', message));
 		});
-		request.once('end', () => timer.cancel());
-		response.once('close', () => timer.cancel());
+		request.on('end', () => timer.cancel());
+		response.on('close', () => timer.cancel());
 		// Drop the rest of a refused body for a while: closing at once could overtake the response.
-		stream.once('finish', () => {
+		stream.on('finish', () => {
 			if (request.complete) return;
 			request.resume();
 			const patience = this.#clock.setTimer(fixedLimits.refusedBodyMs, () => {
@@ -122,18 +128,27 @@ export class Http2Sessions {
 
 /** A response that code for HTTP/1.1 can write. */
 class Response extends Http2ServerResponse {
-	constructor(stream: ConstructorParameters<typeof Http2ServerResponse>[0]) {
-		super(stream);
-		this.on('timeout', () => this.stream.close(constants.NGHTTP2_CANCEL));
-		// A cancelled stream calls itself finished.
-		const isFinished = (): boolean =>
-			this.writableEnded &&
-			stream.writableFinished &&
-			stream.rstCode === constants.NGHTTP2_NO_ERROR;
-		Object.defineProperties(this, {
-			destroyed: { get: () => stream.destroyed },
-			writableFinished: { get: isFinished },
+	static {
+		// On the prototype: accessors on each response would make all of them slow.
+		Object.defineProperties(Response.prototype, {
+			destroyed: {
+				get(this: Response) {
+					return this.stream.destroyed;
+				},
+			},
+			// A cancelled stream calls itself finished.
+			writableFinished: {
+				get(this: Response) {
+					const { writableFinished, rstCode } = this.stream;
+					return this.writableEnded && writableFinished && rstCode === constants.NGHTTP2_NO_ERROR;
+				},
+			},
 		});
+	}
+
+	/** Cancels the stream after this time without progress. */
+	override setTimeout(timeoutMs: number): void {
+		super.setTimeout(timeoutMs, () => this.stream.close(constants.NGHTTP2_CANCEL));
 	}
 
 	/** Leaves out `Connection`, which HTTP/2 does not have. */

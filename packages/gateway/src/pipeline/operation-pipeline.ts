@@ -97,12 +97,13 @@ export class OperationPipeline {
 		if (auth === undefined) throw new TypeError(`${address} is internal, because it has no auth.`);
 		await this.#rates.countAddress(operation, request);
 		const sender = await request.credentials.sender(this.#verify);
-		await this.#rates.countCaller(operation, sender, request.record);
 		checkScope(auth, sender);
 		const { principal, expiresAtMs = Infinity, hasExpired = false } = sender ?? {};
 		// Only a command with a key can have been answered before its token expired.
 		const mayRepeat = recordsAnswers(operation) && request.idempotencyKey !== undefined;
 		if (hasExpired && !mayRepeat) throw unauthenticated('The bearer token has expired.');
+		// After the checks, so that strangers cannot use up the rate of an operation that they may not call.
+		await this.#rates.countCaller(operation, sender, request.record);
 		return { request, principal, expiresAtMs, hasExpired };
 	}
 

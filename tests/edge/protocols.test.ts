@@ -1,0 +1,174 @@
+// One list of behaviours for all protocols of the gateway.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { after, before, describe, test } from 'node:test';
+import { gateway } from '@flotilla/gateway';
+import type { Operation } from 'flotilla/edge';
+import {
+	openTestEdge,
+	type TestEdge,
+	testTokens,
+} from '../../packages/gateway/src/testing-edge.ts';
+import {
+	type CallOptions,
+	type ProtocolClient,
+	protocols,
+	type Result,
+	type Texts,
+} from './testing-protocols.ts';
+
+const served = { port: 0, docs: false, grpc: true, graphql: true, auth: testTokens } as const;
+const as = (token: string, more: Texts = {}) => ({
+	headers: { authorization: `Bearer ${token}`, ...more },
+});
+const ada = (more?: Texts) => as('user-token-ada', more);
+const refusal = (code: string) => ({ code, effect: 'none', tellsWait: false });
+
+function operationOf({ fleet }: TestEdge, name: string): Operation {
+	return fleet.contracts.flatMap(({ operations }) => operations.get(name) ?? [])[0] as Operation;
+}
+
+type Call = (name: string, input: Texts, options?: CallOptions) => Promise<Result>;
+
+const behaviours: Readonly<Record<string, (call: Call, edge: TestEdge) => Promise<void>>> = {
+	async 'credentials name the principal, and wrong ones never count as none'(call) {
+		assert.equal((await call('member', {}, ada())).value?.subject, 'ada');
+		assert.deepEqual(await call('member', {}), refusal('FLOTILLA_UNAUTHENTICATED'));
+		assert.deepEqual(
+			await call('member', {}, as('guest-token-bob')),
+			refusal('FLOTILLA_FORBIDDEN'),
+		);
+		assert.deepEqual(
+			await call('find', { id: 'a' }, as('forged')),
+			refusal('FLOTILLA_UNAUTHENTICATED'),
+		);
+	},
+
+	async 'an error has its code and its effect'(call) {
+		assert.deepEqual(await call('find', { id: 'missing' }), refusal('notFound'));
+		assert.deepEqual(await call('find', { id: 'x'.repeat(21) }), refusal('FLOTILLA_INPUT_INVALID'));
+		assert.equal((await call('broken', {})).code, 'FLOTILLA_HANDLER_FAILED');
+	},
+
+	async 'a command runs once for each idempotency key'(call) {
+		const options = ada({ 'idempotency-key': 'one' });
+		const first = await call('start', { id: 'once' }, options);
+		assert.equal(first.value?.status, 'pending');
+		assert.deepEqual(await call('start', { id: 'once' }, options), first);
+		assert.match((await call('start', { id: 'other' }, options)).code ?? '', /KEY_REUSED/);
+		assert.deepEqual(await call('start', { id: 'once' }, ada()), refusal('taken'));
+	},
+
+	async 'a client may wait for the outcome of a command'(call, edge) {
+		const ran = edge.handlers.ran.length;
+		const waiting = call('start', { id: 'slow' }, ada({ prefer: 'wait=30' }));
+		while (!edge.handlers.ran.includes('start', ran)) await call('find', { id: 'a' });
+		// A call that does not wait has ended before this later one.
+		await call('start', { id: 'later' }, ada());
+		await edge.advance('slow', true);
+		assert.equal((await waiting).value?.status, 'done');
+	},
+
+	async 'a deadline ends the call'(call, { handlers }) {
+		assert.equal((await call('hurried', { name: 'late' })).code, 'FLOTILLA_DEADLINE_EXCEEDED');
+		assert.ok((await handlers.begun('late')).aborted);
+	},
+
+	async 'a client that leaves cancels the call'(call, { handlers }) {
+		const leaving = new AbortController();
+		const left = assert.rejects(call('held', { name: 'left' }, { signal: leaving.signal }));
+		const signal = await handlers.begun('left');
+		leaving.abort();
+		await Promise.all([once(signal, 'abort'), left]);
+		assert.equal(signal.reason.code, 'FLOTILLA_CANCELLED');
+	},
+
+	async 'the call continues the trace of the client'(call, { fleet }) {
+		const id = 'ab'.repeat(16);
+		await call('find', { id: 'a' }, ada({ traceparent: `00-${id}-${'cd'.repeat(8)}-01` }));
+		const span = fleet.telemetry.spans.list().findLast(({ name }) => name === 'probe@1/find');
+		assert.equal(span?.trace.traceId, id);
+	},
+
+	async 'a rate is exact, and callers without the scope do not use it up'(call, { handlers }) {
+		const many = (options?: CallOptions) =>
+			Promise.all(Array.from({ length: 16 }, () => call('member', {}, options)));
+		await many();
+		const refused = (await many(ada())).find(({ code }) => code !== undefined);
+		assert.deepEqual(refused, { ...refusal('FLOTILLA_RATE_LIMITED'), tellsWait: true });
+		assert.equal(handlers.ran.filter((name) => name === 'member').length, 10);
+	},
+};
+
+for (const [protocol, open] of Object.entries(protocols)) {
+	describe(protocol, () => {
+		const opened = new AsyncDisposableStack();
+		let edge: TestEdge;
+		let client: ProtocolClient;
+		before(async () => {
+			const rate = {
+				by: 'operation',
+				requests: 10,
+				perSeconds: 86_400,
+				operations: ['probe.member'],
+			} as const;
+			edge = opened.use(await openTestEdge({ ...served, rates: [rate] }));
+			client = opened.use(await open(edge.edge.url));
+		});
+		after(() => opened.disposeAsync());
+		const call: Call = (name, input, options = {}) =>
+			client.call(operationOf(edge, name), input, options);
+		for (const [name, check] of Object.entries(behaviours)) test(name, () => check(call, edge));
+	});
+}
+
+/** A load balancer for TCP: it sends each new connection to the next port. */
+async function openBalancer(nextPort: () => number): Promise<Disposable & { url: string }> {
+	const options = { allowHalfOpen: true, noDelay: true };
+	const server = createServer(options, (near) => {
+		const far = connect({ ...options, host: '127.0.0.1', port: nextPort() });
+		near.on('error', () => far.destroy()).pipe(far);
+		far.on('error', () => near.destroy()).pipe(near);
+	});
+	await once(server.listen(0, '127.0.0.1'), 'listening');
+	const { port } = server.address() as AddressInfo;
+	return { url: `http://127.0.0.1:${port}`, [Symbol.dispose]: () => server.close() };
+}
+
+test('a rolling restart of the gateways under load over all protocols loses nothing', async (t) => {
+	await using opened = new AsyncDisposableStack();
+	const edge = opened.use(await openTestEdge(served));
+	const start = async () => opened.use(await gateway(edge.fleet, served));
+	const gateways = [edge.edge, await start()];
+	let turn = 0;
+	const { url } = opened.use(
+		await openBalancer(() => gateways[turn++ % gateways.length]?.address.port ?? 0),
+	);
+	let sent = 0;
+	let isOver = false;
+	const failures: unknown[] = [];
+	const load = async (protocol: string, client: ProtocolClient): Promise<void> => {
+		while (!isOver && failures.length === 0) {
+			const id = `job-${sent++}`;
+			const result = await client
+				.call(operationOf(edge, 'start'), { id }, ada())
+				.catch((error): Result => ({ code: String(error) }));
+			if (result.value?.id !== id) failures.push({ protocol, result });
+		}
+	};
+	const loads: Promise<void>[] = [];
+	for (const [protocol, open] of Object.entries(protocols)) {
+		const client = opened.use(await open(url));
+		loads.push(...Array.from({ length: 4 }, () => load(protocol, client)));
+	}
+	for (let restarts = 0; restarts < 6; restarts++) {
+		await gateways.shift()?.close();
+		gateways.push(await start());
+	}
+	isOver = true;
+	await Promise.all(loads);
+	assert.deepEqual(failures, []);
+	assert.equal(edge.handlers.ran.length, sent);
+	t.diagnostic(`${sent} commands`);
+});

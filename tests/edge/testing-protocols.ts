@@ -1,0 +1,175 @@
+/**
+ * Clients of every protocol behind one interface. None of them repeats a request that the server may have seen.
+ *
+ * @module
+ */
+
+import { once } from 'node:events';
+import { connect, constants } from 'node:http2';
+import { text } from 'node:stream/consumers';
+import type { ServiceError } from '@grpc/grpc-js';
+import { knownFields, type Operation } from 'flotilla/edge';
+import { Agent, request } from 'undici';
+import { capitalized } from '../../packages/gateway/src/grpc/contract-messages.ts';
+import { detailsOf, errorInfoOf, ReflectingClient } from './testing-grpc.ts';
+
+export type Texts = Readonly<Record<string, string>>;
+
+export interface CallOptions {
+	readonly headers?: Texts;
+	readonly signal?: AbortSignal;
+}
+
+/** Either the answer, or the error. */
+export interface Result {
+	readonly value?: Readonly<Record<string, unknown>>;
+	readonly code?: string;
+	readonly effect?: string;
+	/** Whether the error says how long to wait. */
+	readonly tellsWait?: boolean;
+}
+
+export interface ProtocolClient extends Disposable {
+	call(operation: Operation, input: Texts, options: CallOptions): Promise<Result>;
+}
+
+interface Transport extends Disposable {
+	/** Sends GET without a body, else POST. */
+	send(
+		path: string,
+		body: string | undefined,
+		options: CallOptions,
+	): Promise<{ isOk: boolean; tellsWait: boolean; text: string }>;
+}
+
+const json = { 'content-type': 'application/json' };
+
+function http1(url: string): Transport {
+	const dispatcher = new Agent();
+	return {
+		async send(path, body, options) {
+			const response = await request(`${url}${path}`, {
+				...options,
+				dispatcher,
+				headers: { ...json, ...options.headers },
+				...(body && { method: 'POST', body }),
+			});
+			return {
+				isOk: response.statusCode < 300,
+				tellsWait: 'retry-after' in response.headers,
+				text: await response.body.text(),
+			};
+		},
+		[Symbol.dispose]: () => void dispatcher.destroy(),
+	};
+}
+
+function http2(url: string): Transport {
+	let session = connect(url);
+	return {
+		async send(path, body, options) {
+			const { headers, signal } = options;
+			if (session.closed) session = connect(url);
+			const stream = session.request(
+				{ ...json, ...headers, ':path': path, ':method': body ? 'POST' : 'GET' },
+				{ signal },
+			);
+			const [head] = await once(stream.end(body), 'response').catch((error) =>
+				stream.rstCode === constants.NGHTTP2_REFUSED_STREAM ? [] : Promise.reject(error),
+			);
+			// The request has crossed a GOAWAY, so the server has not seen it (RFC 9113, section 8.7).
+			if (head === undefined) return this.send(path, body, options);
+			return {
+				isOk: head[':status'] < 300,
+				tellsWait: 'retry-after' in head,
+				text: await text(stream),
+			};
+		},
+		[Symbol.dispose]: () => session.close(),
+	};
+}
+
+function rest(transport: Transport): ProtocolClient {
+	return {
+		...transport,
+		async call({ http, kind }, input, options) {
+			const path = http?.path.replace(/\{(\w+)\}/, (_, name) => input[name] ?? '') ?? '';
+			const query = http?.pathFields.length === 0 ? new URLSearchParams(input) : '';
+			const { isOk, tellsWait, text } = await (kind === 'query'
+				? transport.send(`${path}?${query}`, undefined, options)
+				: transport.send(path, JSON.stringify(input), options));
+			const value = JSON.parse(text);
+			return isOk ? { value } : { code: value.code, effect: value.effect, tellsWait };
+		},
+	};
+}
+
+function graphql(transport: Transport): ProtocolClient {
+	return {
+		...transport,
+		async call({ service, name, kind, output }, input, options) {
+			const args = Object.entries(input)
+				.map(([key, value]) => `${key}: "${value}"`)
+				.join();
+			const selection = output ? `{ ${[...knownFields(output.json).keys()]} }` : '';
+			const field = `${service}${capitalized(name)}${args && `(${args})`}`;
+			const query = `${kind === 'query' ? kind : 'mutation'} { value: ${field} ${selection} }`;
+			const { text } = await transport.send('/graphql', JSON.stringify({ query }), options);
+			const { data, errors } = JSON.parse(text);
+			if (errors === undefined) return data;
+			const { code, effect, retryAfterMs } = errors[0].extensions;
+			return { code, effect, tellsWait: retryAfterMs > 0 };
+		},
+	};
+}
+
+function methodOf({ service, version, name }: Operation): string {
+	return `${service}.v${version}.${capitalized(service)}/${capitalized(name)}`;
+}
+
+function connectJson(transport: Transport): ProtocolClient {
+	return {
+		...transport,
+		async call(operation, input, options) {
+			const { isOk, tellsWait, text } = await transport.send(
+				`/${methodOf(operation)}`,
+				JSON.stringify(input),
+				options,
+			);
+			const value = JSON.parse(text);
+			return isOk
+				? { value }
+				: { ...errorInfoOf(Buffer.from(value.details[0].value, 'base64')), tellsWait };
+		},
+	};
+}
+
+async function grpc(url: string): Promise<ProtocolClient> {
+	const client = await ReflectingClient.open(url, ['probe.v1.Probe', 'jobs.v1.Jobs']);
+	return {
+		call: (operation, input, { headers, ...options }) =>
+			client.call(methodOf(operation), input, headers, options).then(
+				(value) => ({ value: value as Texts }),
+				(error: ServiceError) => {
+					const info = detailsOf(error).get('google.rpc.ErrorInfo');
+					if (info === undefined) throw error;
+					return {
+						...errorInfoOf(info),
+						tellsWait: error.metadata.get('grpc-retry-pushback-ms').length > 0,
+					};
+				},
+			),
+		[Symbol.dispose]: () => client[Symbol.dispose](),
+	};
+}
+
+/** Each opens a client for the services of `openTestEdge`. */
+export const protocols: Readonly<
+	Record<string, (url: string) => ProtocolClient | Promise<ProtocolClient>>
+> = {
+	'REST on HTTP/1.1': (url) => rest(http1(url)),
+	'REST on HTTP/2': (url) => rest(http2(url)),
+	GraphQL: (url) => graphql(http1(url)),
+	gRPC: grpc,
+	Connect: (url) => connectJson(http1(url)),
+};

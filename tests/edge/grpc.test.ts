@@ -10,11 +10,11 @@ import { bearerToken, type Gateway, gateway } from '@flotilla/gateway';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { shop } from '@shop/app';
 import { app, contract, service, stream } from 'flotilla';
-import { knownFields } from 'flotilla/edge';
+import { allowedTypes, knownFields } from 'flotilla/edge';
 import { type Fleet, run } from 'flotilla/run';
 import { z } from 'zod';
 import { capitalized } from '../../packages/gateway/src/grpc/contract-messages.ts';
-import { detailsOf, ReflectingClient } from './testing-grpc.ts';
+import { detailsOf, fieldsOf, ReflectingClient } from './testing-grpc.ts';
 
 const Part = z
 	.object({
@@ -387,9 +387,30 @@ test('a forgotten field is refused by every operation of the shop', async () => 
 			if (needed.length === 0) continue;
 			const authorization = 'Bearer the-token-for-all-0123456789';
 			const call = caller.call(`${service}/${capitalized(operation.name)}`, {}, { authorization });
-			await assert.rejects(call, refused(3, /./), operation.address);
+			const missing = refusedFields(
+				await call.then(
+					() => assert.fail(operation.address),
+					(error) => error,
+				),
+			);
+			for (const [field, { schemas }] of needed) {
+				const types = allowedTypes(schemas, operation.input?.json ?? {});
+				// An absent list is an empty one.
+				assert.ok(
+					types?.has('array') || missing.includes(`/${field}`),
+					`${operation.address} ${field}`,
+				);
+			}
 			asked++;
 		}
 	}
 	assert.ok(asked > 5, `only ${asked} operations have required fields`);
 });
+
+/** The fields that an error names. */
+function refusedFields(error: ServiceError): string[] {
+	assert.equal(error.code, 3);
+	return fieldsOf(detailsOf(error).get('google.rpc.BadRequest') as Buffer, 1).map((violation) =>
+		String(fieldsOf(violation, 1)),
+	);
+}

@@ -146,7 +146,7 @@ export function errorInfoOf(info: Buffer): { code: string; effect: string } {
 }
 
 /** The texts or messages that have this number in a message. */
-function fieldsOf(message: Buffer, wanted: number): Buffer[] {
+export function fieldsOf(message: Buffer, wanted: number): Buffer[] {
 	const reader = new BinaryReader(message);
 	const found: Buffer[] = [];
 	while (reader.pos < reader.len) {

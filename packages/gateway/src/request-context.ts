@@ -47,6 +47,8 @@ export class RequestContext implements RequestRecord {
 	isReplay = false;
 	/** The rates that it has used. */
 	rates: UsedRates | undefined = undefined;
+	/** Whether its next call has been counted for its address already. */
+	isPrepaid = false;
 	/** The largest body of the operation; that of the gateway when absent. */
 	bodyBytes: number | undefined = undefined;
 	/** Whether a successful request is logged only at the level `debug`, such as a health probe. */

@@ -155,6 +155,16 @@ test('each call of a request counts for its rates', async () => {
 	assert.ok(retryAfterMs > 0);
 });
 
+test('documents that call nothing count for their address too', async () => {
+	const rates = [{ by: 'address', requests: 2, perSeconds: 3_600 }] as const;
+	await using limited = await openTestEdge({ graphql: true, rates });
+	assert.equal((await ask(limited, '{ __schema { types { name } } }')).errors, undefined);
+	assert.equal((await ask(limited, '{ nothing }')).errors?.length, 1);
+	const refused = await post(limited, { query: '{ __typename }' });
+	assert.equal(refused.status, 429);
+	assert.ok(refused.headers.has('retry-after'));
+});
+
 test('only POST changes anything', async () => {
 	const query = encodeURIComponent('mutation { probePing }');
 	const response = await edge.fetch(`/graphql?query=${query}`);

@@ -67,6 +67,8 @@ export class GraphqlHandler {
 		reply: FastifyReply,
 	): Promise<void> {
 		if (isBrowser(request)) return void reply.redirect('docs/#graphql', 303);
+		// Introspection and wrong documents call no operation, and cost more than most calls.
+		await this.#parts.pipeline.prepay(context.edgeRequest());
 		const graphqlRequest = this.#read(context, request);
 		const result = await this.#run(context, graphqlRequest);
 		if (Symbol.asyncIterator in result) {

@@ -85,8 +85,12 @@ export function statusOf(
 	});
 	const details = [
 		pack(errorInfo, { reason: code, domain: 'flotilla', metadata: { effect, requestId } }),
-		...(data === undefined ? [] : [pack(data.type, data.value)]),
 	];
+	try {
+		if (data !== undefined) details.push(pack(data.type, data.value));
+	} catch {
+		// An idempotency record may keep data of an older contract. The code of the error still counts.
+	}
 	if (errors !== undefined) {
 		const violations = errors.map(({ path, message }) => ({ field: path, description: message }));
 		const packed = () => pack(badRequest, { fieldViolations: violations });

@@ -45,6 +45,8 @@ export interface RequestRecord {
 	isReplay: boolean;
 	/** The rates that the request has used; `undefined` for none. */
 	rates: UsedRates | undefined;
+	/** Whether its next call has been counted for its address already. */
+	isPrepaid?: boolean;
 }
 
 /** A request that may call an operation. */
@@ -105,6 +107,16 @@ export class OperationPipeline {
 		// After the checks, so that strangers cannot use up the rate of an operation that they may not call.
 		await this.#rates.countCaller(operation, sender, request.record);
 		return { request, principal, expiresAtMs, hasExpired };
+	}
+
+	/**
+	 * Counts a request for its address before its operations are known, in place of the first one.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_RATE_LIMITED`
+	 */
+	async prepay(request: EdgeRequest): Promise<void> {
+		await this.#rates.countAddress({ address: '', auth: 'public' }, request);
+		request.record.isPrepaid = true;
 	}
 
 	/**

@@ -25,7 +25,12 @@ export class Rates {
 	 * @throws {FlotillaError} `FLOTILLA_RATE_LIMITED`: `details.retryAfterMs` says how long to wait.
 	 */
 	async countAddress(operation: Reachable, { address, record }: EdgeRequest): Promise<void> {
-		for (const rate of this.#ofAddresses) await this.#count(rate, operation, address, record);
+		const { isPrepaid } = record;
+		record.isPrepaid = false;
+		for (const rate of this.#ofAddresses) {
+			if (isPrepaid && rate.operations === undefined) continue;
+			await this.#count(rate, operation, address, record);
+		}
 	}
 
 	/**

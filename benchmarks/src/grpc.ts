@@ -9,7 +9,7 @@ function servedBy(module: string): Pick<BenchSubject, 'load' | 'missing'> {
 	return {
 		load: async () => {
 			const { grpcSubject } = await import(peer);
-			return { start: () => grpcSubject(module) };
+			return { start: ({ trials }) => grpcSubject(module, trials > 1 ? 20_000 : 0) };
 		},
 		missing: () => noPeers('grpc'),
 	};
@@ -28,7 +28,7 @@ export const bench: Bench = {
 	],
 	unit: 'requests/s',
 	concurrencies,
-	plan: { rounds: 5, warmUpMs: 2_000 },
+	plan: { rounds: 9, roundMs: 1_000 },
 	engines: ['grpc-peers'],
 	subjects: [
 		{

@@ -26,11 +26,15 @@ export async function serve() {
  *
  * @returns {Promise<import('../../harness/subject.ts').Subject>}
  */
-export async function grpcSubject(module) {
+export async function grpcSubject(module, warmUpCalls) {
 	const server = await ServerChild.start(module, 'grpc');
 	const client = new QuoteService(`127.0.0.1:${server.port}`, credentials.createInsecure());
 	const ask = promisify(client.quote.bind(client));
 	const inputOf = (n) => ({ sku: `SKU-${n}`, quantity: 1 + (n % 97), currency: 'EUR' });
+	// The client is slow: a warm-up by time would end while the server still compiles.
+	for (let n = 0; n < warmUpCalls; n += 50) {
+		await Promise.all(Array.from({ length: 50 }, () => ask(inputOf(n))));
+	}
 	return {
 		operate: (n) => ask(inputOf(n)),
 		isRight: (n, { sku, totalMinor }) =>

@@ -86,6 +86,47 @@ export const pausedTrips: Simulation = simulation(
 /** Longer than the lease of an instance, and shorter than the deadlines of its calls. */
 const PAUSE_MS = 9_000;
 
+/** The process of a saga dies after every write to its journal: at once, or during the call that follows. */
+export const crashingTrips: Simulation = simulation(
+	'a trip survives a crash at every write to its journal',
+	app,
+	{ instances: 1, faults: 'none', forMs: 0, settleMs: 600_000 },
+	async (world) => {
+		const booked = new Map<string, number>();
+		agree(world, booked, ['back', 'out']);
+		const crashes = crashAtJournalWrites(world);
+		// A purse has enough for the cheap trip only.
+		const amount = world.random.next() < 0.5 ? 300 : 1_300;
+		const trip = { id: 'trip', traveller: 'ada', amount };
+		const { ok } = await world.insist(() =>
+			world.client(Trips).try.book(trip, { idempotencyKey: trip.id }),
+		);
+		if (ok) booked.set(trip.id, amount);
+		assert.equal(ok, amount === 300);
+		await Promise.all(crashes);
+		// The beginning, three calls and the end; and the record, or the decision and two undos.
+		assert.equal(crashes.length, ok ? 6 : 8);
+	},
+);
+
+/** Returns a list that grows by a promise for each crash, which resolves after the restart. */
+function crashAtJournalWrites(world: World): readonly Promise<void>[] {
+	const crashes: Promise<void>[] = [];
+	const crash = async (): Promise<void> => {
+		await world.sleep(world.random.next() < 0.5 ? 0 : world.random.next() * 20);
+		world.faults.crash('trips-1');
+		world.faults.restart('trips-1');
+	};
+	let last = '[]';
+	world.always('a crash follows each write to the journal', 'trips', (rows) => {
+		const journal = JSON.stringify(rows`
+			select id, state from flotilla_sagas union select step, state from flotilla_saga_steps`);
+		if (journal !== last) crashes.push(crash());
+		last = journal;
+	});
+	return crashes;
+}
+
 /** Says that seats, payments and trips agree with the answers in the end. */
 function agree(world: World, booked: ReadonlyMap<string, number>, legs: readonly string[]): void {
 	world.always('a trip is recorded once', 'trips', (rows) => {

@@ -323,32 +323,21 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'optimistic version check dropped',
 		story: 'The update no longer asks whether somebody else has changed the row.',
-		file: 'examples/shop/products/src/stock.ts',
-		changes: [[' and version = $', ' and version >= $']],
+		file: 'packages/flotilla/src/database/versioned-rows.ts',
+		changes: [['version !== expect', 'version < expect']],
 		simulations: [warehouse],
 	},
 	{
 		name: 'cached read across instances',
 		story: 'Each instance keeps the stock that it has read, and forgets it when it writes itself.',
-		file: 'examples/shop/products/src/stock.ts',
+		file: 'examples/shop/products/src/service.ts',
 		changes: [
+			['export const products =', 'const cached = new Map();\n\nexport const products ='],
 			[
-				'export function findStock(t: Reader, sku: string): Promise<Stock | undefined> {\n	return',
-				`const cached = new Map<string, Promise<Stock | undefined>>();
-
-export function findStock(t: Reader, sku: string): Promise<Stock | undefined> {
-	const known = cached.get(sku) ?? readStock(t, sku);
-	cached.set(sku, known);
-	return known;
-}
-
-function readStock(t: Reader, sku: string): Promise<Stock | undefined> {
-	return`,
+				'await read((t) => stocks.find(t, sku));',
+				'cached.get(sku) ?? (await read((t) => stocks.find(t, sku)));\ncached.set(sku, stock);',
 			],
-			[
-				'	const { sku, onHand, reserved, version } = stock;\n',
-				'	const { sku, onHand, reserved, version } = stock;\n	cached.delete(sku);\n',
-			],
+			['const change = await', 'cached.delete(sku);\nconst change = await'],
 		],
 		simulations: [warehouse],
 	},
@@ -394,8 +383,8 @@ function readStock(t: Reader, sku: string): Promise<Stock | undefined> {
 		file: 'examples/shop/products/src/stock.ts',
 		changes: [
 			[
-				'	for (const { sku, quantity } of lines) await changeReserved(t, stocks.get(sku), -quantity);\n',
-				'	for (const { sku } of lines) await changeReserved(t, stocks.get(sku), 0);\n',
+				'	for (const { sku, quantity } of lines) await changeReserved(t, sku, -quantity);\n',
+				'	for (const { sku } of lines) await changeReserved(t, sku, 0);\n',
 			],
 		],
 		simulations: [fleet],

@@ -41,6 +41,12 @@ export type { Principal } from './context/principal.ts';
 export type { Migration } from './database/migration.ts';
 export type { Reader, Writer } from './database/session.ts';
 export { json, list, type Sql, sql } from './database/sql.ts';
+export {
+	type RowChange,
+	type RowChanges,
+	type VersionedRows,
+	versionedRows,
+} from './database/versioned-rows.ts';
 export type { Cryptography, KeyPair, PrivateKey, PublicKey } from './host/cryptography.ts';
 export { type App, app } from './service/app.ts';
 export type { Call, Delivery, Environment, Implementation } from './service/environment.ts';

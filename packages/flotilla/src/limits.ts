@@ -48,6 +48,8 @@ export const limits = {
 	orderingKeyLength: 255,
 	/** Rows that one `t.all` returns. */
 	rowsPerQuery: 10_000,
+	/** Tries of one change of a versioned row in one run of a transaction; then `FLOTILLA_DATABASE_CONTENTION`. */
+	rowChangeTries: 10,
 	/** Events that get their positions in one transaction, on a database of several processes. */
 	eventsNumberedAtOnce: 512,
 	/** Events that one statement reads from the log. */

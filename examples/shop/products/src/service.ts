@@ -1,8 +1,8 @@
-import { euros, Orders, type Product, Products, Sku } from '@shop/contracts';
+import { euros, Orders, type Product, Products, Sku, type Stock } from '@shop/contracts';
 import { list, type Sql, service, sql } from 'flotilla';
 import { z } from 'zod';
 import { migrations } from './migrations.ts';
-import { findStock, release, reserve, updateStock } from './stock.ts';
+import { release, reserve, stocks } from './stock.ts';
 
 const ProductRow = z.object({
 	sku: z.string(),
@@ -57,7 +57,7 @@ export const products = service(
 			},
 
 			stock: async ({ sku }, { errors }) => {
-				const stock = await read((t) => findStock(t, sku));
+				const stock = await read((t) => stocks.find(t, sku));
 				if (stock === undefined) throw errors.notFound({ sku });
 				return stock;
 			},
@@ -77,14 +77,14 @@ export const products = service(
 		commands: {
 			adjustStock: ({ sku, onHand, version }, { errors }) =>
 				tx(async (t) => {
-					const stock = await findStock(t, sku);
-					if (stock === undefined) throw errors.notFound({ sku });
-					if (onHand < stock.reserved) throw errors.belowReserved(stock);
-					// The version comes from the caller, so the update fails if the stock has changed since
-					// the caller read it.
-					const adjusted = await updateStock(t, { ...stock, onHand, version });
-					if (adjusted === undefined) throw errors.stale(stock);
-					return adjusted;
+					const correct = (stock: Stock) => {
+						if (onHand < stock.reserved) throw errors.belowReserved(stock);
+						return { onHand };
+					};
+					const change = await stocks.change(t, sku, correct, { expect: version });
+					if (change.outcome === 'missing') throw errors.notFound({ sku });
+					if (change.outcome === 'stale') throw errors.stale(change.row);
+					return change.row;
 				}),
 
 			reserve: ({ orderId, lines }, { errors }) =>

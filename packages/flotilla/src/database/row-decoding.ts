@@ -167,7 +167,8 @@ function typeOf(value: unknown): string {
 	return Array.isArray(value) ? 'array' : typeof value;
 }
 
-function snakeCase(property: string): string {
+/** The name of the column for a property: `created_at` for `createdAt`. */
+export function snakeCase(property: string): string {
 	return property.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 

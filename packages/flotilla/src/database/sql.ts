@@ -56,6 +56,18 @@ export function list(values: readonly SqlValue[]): Sql {
 /** Cached by length, because lists of the same length are the same piece. */
 const listStrings: (readonly string[] | undefined)[] = [];
 
+/**
+ * Makes a piece of SQL that names a table or a column.
+ *
+ * @throws {TypeError} The name has other characters than small letters, digits and `_`.
+ */
+export function identifier(name: string): Sql {
+	if (!/^[a-z_][a-z0-9_]*$/.test(name)) {
+		throw new TypeError(`'${name}' cannot name a table or a column: use a-z, 0-9 and '_'.`);
+	}
+	return { [brand]: true, strings: [`"${name}"`], values: [] };
+}
+
 /** Makes a parameter for a JSON column. */
 export function json(value: unknown): SqlJson {
 	return { json: JSON.stringify(value) ?? 'null' };

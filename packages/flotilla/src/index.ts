@@ -51,7 +51,7 @@ export type { Cryptography, KeyPair, PrivateKey, PublicKey } from './host/crypto
 export { type App, app } from './service/app.ts';
 export type { Call, Delivery, Environment, Implementation } from './service/environment.ts';
 export { type OlderVersion, olderVersion } from './service/older-version.ts';
-export type { Saga } from './service/saga.ts';
+export type { Saga, SagaTimeline } from './service/saga.ts';
 export { type Service, type ServiceOptions, service } from './service/service.ts';
 export type { Needs, Transaction } from './service/transaction.ts';
 

@@ -18,7 +18,7 @@ import { run } from '../run/run.ts';
 import { app } from '../service/app.ts';
 import type { Call, Environment } from '../service/environment.ts';
 import type { FeatureFactory, FeatureParts } from '../service/feature.ts';
-import type { Saga } from '../service/saga.ts';
+import type { Saga, SagaTimeline } from '../service/saga.ts';
 import { service } from '../service/service.ts';
 import { sagaOperations } from './administration.ts';
 
@@ -254,6 +254,30 @@ test('a saga sleeps and waits across restarts, and goes on when it is told', asy
 	assert.deepEqual(answer, { text: 'bob undefined' });
 	assert.ok(world.clock.wallMs() - startMs >= 1_860_000);
 	assert.deepEqual(world.seats, ['hold 0']);
+});
+
+test('a step that a deploy renames while its saga sleeps is a new one, and the old one blocks an undo', async () => {
+	let name = 'old';
+	let timeline = async (): Promise<SagaTimeline | undefined> => undefined;
+	await using world = await openWorld(async (s, trip, parts) => {
+		timeline = () => parts.timelineOf(parts.of.commandId);
+		await hold(s, parts, name);
+		await s.sleep(60_000);
+		throw parts.of.errors.declined(trip);
+	});
+	const reaches = async (wanted: RegExp): Promise<void> => {
+		for (let text = ''; !wanted.test(text); await setImmediate()) {
+			const { state, steps = [] } = (await timeline()) ?? {};
+			text = `${state}: ${steps.map((step) => `${step.name} ${step.state}`).join(', ')}`;
+		}
+	};
+	await world.during(world.trips().bookLater({ id: 'ada' }));
+	await world.during(reaches(/^running: hold old done, sleep waits$/));
+	name = 'new';
+	timeline = async () => undefined;
+	await world.restart();
+	await world.during(reaches(/^blocked: hold old done, hold new done, sleep done$/), 10_000);
+	assert.deepEqual(world.seats, ['hold 0', 'hold 1']);
 });
 
 test('a job whose command is a saga ends when the saga has begun', async () => {

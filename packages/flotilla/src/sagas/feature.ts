@@ -23,6 +23,7 @@ import { SagaKeeper } from './saga-keeper.ts';
 import { SagaRunner } from './saga-runner.ts';
 import { findLiving } from './saga-store.ts';
 import { Signalling, sagasMessage } from './signalling.ts';
+import { readTimeline } from './timeline.ts';
 
 /** The sagas of one service. */
 interface Sagas {
@@ -79,6 +80,10 @@ export class SagasFeature implements Feature {
 				answer.catch(() => {});
 				return answer;
 			},
+			timelineOf: async (id: string) =>
+				requireDatabase(sagas?.unit, name).database.snapshot((session) =>
+					readTimeline(session, id),
+				),
 		};
 	}
 

@@ -1,6 +1,7 @@
 import { CallContext } from '../call/call-context.ts';
 import { digestOf } from '../call/input-digest.ts';
 import type { Logger } from '../call/logger.ts';
+import { madeKeys } from '../call/made-keys.ts';
 import { Cancellation } from '../context/cancellation.ts';
 import { runInContext } from '../context/current.ts';
 import { readOrigin } from '../context/origin.ts';
@@ -13,7 +14,7 @@ import type { AnyHandler } from '../service/service.ts';
 import { recordOfAnswer, recordOfRefusal } from '../work/command.ts';
 import { commandKey } from '../work/idempotency-key.ts';
 import type { IdempotencyRecord, RecordKey } from '../work/idempotency-store.ts';
-import { undone } from '../work/later-answers.ts';
+import { answeredLater, undone } from '../work/later-answers.ts';
 import type { Refusal } from './saga.ts';
 import type { BegunSaga } from './saga-store.ts';
 
@@ -92,6 +93,10 @@ export class SagaCalls {
 	/** @throws {FlotillaError} The data of the error does not match the contract. */
 	refusal(refusal: Refusal): IdempotencyRecord {
 		const inputDigest = this.#inputDigest;
+		// A job has succeeded when its saga has begun. Repeated after a crash, it must not be parked.
+		if (this.#saga.idempotencyKey.startsWith(madeKeys.job)) {
+			return { inputDigest, outcome: answeredLater, value: undefined };
+		}
 		if ('reason' in refusal) return { inputDigest, outcome: undone, value: refusal.reason };
 		const { code, data } = refusal;
 		return recordOfRefusal(

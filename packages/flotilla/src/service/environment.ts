@@ -14,7 +14,7 @@ import type { InputOf, OutputOf, Schema } from '../contract/schema.ts';
 import type { Reader } from '../database/session.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import type { EventSource } from './event-stream.ts';
-import type { Saga } from './saga.ts';
+import type { Saga, SagaTimeline } from './saga.ts';
 import type { Needs, Transaction } from './transaction.ts';
 
 /** The environment of a service, and its only access to anything outside. It lives as long as the service. */
@@ -64,6 +64,14 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 		work: (t: Reader) => Promise<T> | T,
 		options?: { readonly after?: string | readonly string[] | undefined },
 	): Promise<T>;
+
+	/**
+	 * Reads how far a saga of this service is; `undefined` before its beginning, and 7 days after its end. It cannot
+	 * be used inside a transaction.
+	 *
+	 * @param id The `commandId` of the command that is a saga.
+	 */
+	timelineOf(id: string): Promise<SagaTimeline | undefined>;
 
 	/**
 	 * Streams the result of `work`: now, and again after each change. It runs after this service has

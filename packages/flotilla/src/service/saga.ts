@@ -54,3 +54,17 @@ export interface Saga<C, N extends Needs> {
 	/** Waits for some milliseconds, at most 10 years. */
 	sleep(ms: number): Promise<void>;
 }
+
+/** How far a saga is. It has no inputs, results or errors, so a service may show it to its users. */
+export interface SagaTimeline {
+	/** `running` includes waits and pauses before a retry; `blocked` needs an operator. */
+	readonly state: 'running' | 'undoing' | 'blocked' | 'ended';
+	/** In the order in which they got their outcome. An undone step keeps its place. */
+	readonly steps: readonly {
+		readonly name: string;
+		/** `begun`: the outcome is not known yet. `refused`: it ended with a declared error. */
+		readonly state: 'begun' | 'waits' | 'done' | 'refused' | 'undone';
+		/** When the journal recorded this state, in milliseconds since 1970. */
+		readonly atMs: number;
+	}[];
+}

@@ -15,6 +15,7 @@ interface HandledCall {
 	readonly principal: Principal | undefined;
 	/** The calling service; `undefined` for a client of the scenario. */
 	readonly peer: string | undefined;
+	readonly remainingMs: number;
 }
 
 /** An input of an operation from one caller, and the responses of handlers to it. */
@@ -100,12 +101,13 @@ export class CallMonitor {
 		};
 	}
 
-	#watchedHandler({ address, streaming }: Operation, handler: Handler): Handler {
+	#watchedHandler({ address, kind, streaming }: Operation, handler: Handler): Handler {
 		return (input, call) => {
 			this.#runs.set(address, (this.#runs.get(address) ?? 0) + 1);
 			if (call.peer !== undefined) return handler(input, call);
 			const question = this.#question(address, call.input, call.principal);
-			question.handled++;
+			// Only an attempt of a saga runs a command without a deadline, and it repeats no call.
+			if (kind !== 'command' || call.remainingMs !== Infinity) question.handled++;
 			question.unanswered++;
 			const result = handler(input, call);
 			const answered = (answer: unknown): void => void question.answers.add(JSON.stringify(answer));

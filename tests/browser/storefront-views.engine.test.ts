@@ -1,4 +1,6 @@
 import { test } from 'node:test';
+import { GiftCards } from '@shop/contracts';
+import { httpClient } from 'flotilla/client';
 import { colourSchemes, noBrowser, openBrowser, type Tab, viewports } from './testing-browser.ts';
 import { openTestedShop, registered, type TestedShop, Visit } from './testing-storefront.ts';
 
@@ -81,6 +83,10 @@ async function walk(
 	await visit.putIntoBasket('COF-011');
 	await visit.order('The payment was declined');
 	await visit.sees('The shop accepts at most');
+	await page
+		.getByRole('listitem')
+		.filter({ hasText: /Reserve the products\s*undone/ })
+		.waitFor();
 	await look('order-declined');
 	await visit.putIntoBasket('COF-008', 2);
 	await visit.order('Your order is confirmed');
@@ -95,6 +101,15 @@ async function walk(
 	await visit.link('Orders');
 	await page.getByRole('listitem').filter({ hasText: 'Cancelled' }).waitFor();
 	await look('orders');
+	await visit.link('Your wallet');
+	const cards = httpClient(GiftCards, { baseUrl: shop.url, token: () => shop.operatorToken });
+	const { code } = await cards.issue({ amountMinor: 2_500 });
+	for (const outcome of ['€25.00', 'This gift card does not exist, or was redeemed.']) {
+		await page.getByLabel('Gift card code').fill(code);
+		await visit.press('Redeem');
+		await visit.sees(outcome);
+	}
+	await look('wallet');
 	await page.goto(`${shop.url}/no/such/page`);
 	await visit.heading('Page not found');
 	await look('unknown');

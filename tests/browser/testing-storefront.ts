@@ -9,6 +9,7 @@ import type { Page } from 'playwright-core';
 /** The real shop on SQLite, with a temporary data folder. */
 export interface TestedShop extends AsyncDisposable {
 	readonly url: string;
+	readonly operatorToken: string;
 	/** Closes the shop, as SIGTERM does. */
 	close(): Promise<void>;
 	/** Opens the shop again with the same data and address. */
@@ -26,13 +27,14 @@ export async function openTestedShop(): Promise<TestedShop> {
 	const open = (port: number): Promise<OpenShop> =>
 		openShop(Settings.parse({ port, data, logLevel: 'error' }), process.pid);
 	let shop: OpenShop | undefined = await open(0);
-	const { url } = shop;
+	const { url, operator } = shop;
 	const close = async (): Promise<void> => {
 		await shop?.[Symbol.asyncDispose]();
 		shop = undefined;
 	};
 	return {
 		url,
+		operatorToken: operator.token,
 		close,
 		reopen: async () => {
 			shop = await open(Number(new URL(url).port));

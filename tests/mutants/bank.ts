@@ -1,6 +1,7 @@
 import type { Mutant } from './mutant.ts';
 
 const fleet = 'customers order, pay and cancel';
+const choreography = 'the checkout is a choreography';
 const oneProcess = 'the same in one process';
 const warehouse = 'clerks correct the stock';
 const quiet = 'a day without faults';
@@ -128,7 +129,7 @@ export const bank: readonly Mutant[] = [
 				'	issue(session, sql`update flotilla_log set position = entry where position is null`);\n	return [];\n}\n\n/** Appends an event with',
 			],
 		],
-		simulations: [fleet],
+		simulations: [choreography],
 	},
 	{
 		name: 'failed delivery dropped',
@@ -147,7 +148,7 @@ export const bank: readonly Mutant[] = [
 				'		return false;',
 			],
 		],
-		simulations: [fleet],
+		simulations: [choreography],
 	},
 	{
 		name: 'retry without idempotency key',
@@ -283,6 +284,13 @@ export const bank: readonly Mutant[] = [
 		simulations: [trips],
 	},
 	{
+		name: 'a repeated job gets the refusal of its saga',
+		story: 'A repeated command gets the recorded answer, and a job is a command like any other.',
+		file: 'packages/flotilla/src/sagas/saga-calls.ts',
+		changes: [['.startsWith(madeKeys.job)', " === ''"]],
+		simulations: [fleet],
+	},
+	{
 		name: 'deadline ignored',
 		story: 'A call waits for its answer as long as it takes.',
 		file: 'packages/flotilla/src/call/call-pipeline.ts',
@@ -299,7 +307,7 @@ export const bank: readonly Mutant[] = [
 				'	start(): void {\n		this.#turning = this.#turn().then(() => this.#held && this.#schedule());',
 			],
 		],
-		simulations: [fleet],
+		simulations: [choreography],
 	},
 	{
 		name: 'order per key broken',
@@ -311,7 +319,7 @@ export const bank: readonly Mutant[] = [
 				'const queue = this.#queues.get(event.id);',
 			],
 		],
-		simulations: [fleet],
+		simulations: [choreography],
 	},
 	{
 		name: 'sync skipped',
@@ -351,7 +359,7 @@ export const bank: readonly Mutant[] = [
 				'					t.emit.stockReserved({ orderId, userId, total });\n					if (!(await reserve(t, orderId, lines))) t.emit.stockRefused({ orderId });',
 			],
 		],
-		simulations: [fleet],
+		simulations: [choreography],
 	},
 	{
 		name: 'cancellation that comes first is forgotten',
@@ -363,7 +371,7 @@ export const bank: readonly Mutant[] = [
 				'	if (state === undefined) return undefined;\n	return state',
 			],
 		],
-		simulations: [fleet],
+		simulations: [choreography],
 	},
 	{
 		name: 'late news overwrites a cancellation',
@@ -455,8 +463,8 @@ export const bank: readonly Mutant[] = [
 		file: 'examples/shop/orders/src/service.ts',
 		changes: [
 			[
-				"					if (order.status === 'rejected') {",
-				"					if (order.status === 'rejected' && order.lines.length === 0) {",
+				"if (order.status === 'rejected') {",
+				"if (order.status === 'rejected' && order.lines.length === 0) {",
 			],
 		],
 		simulations: [fleet],
@@ -466,12 +474,9 @@ export const bank: readonly Mutant[] = [
 		story: 'An order that was confirmed is final, so it need not be read again.',
 		file: 'examples/shop/orders/src/service.ts',
 		changes: [
+			['export function orders(', 'const remembered = new Map();\n\nexport function orders('],
 			[
-				'export const orders: Service = service(',
-				'const remembered = new Map();\n\nexport const orders: Service = service(',
-			],
-			[
-				'				const order = await read((t) => findOrder(t, userOf(principal), id));\n',
+				'const order = await read((t) => findOrder(t, userOf(principal), id));\n',
 				"				const order = remembered.get(id) ?? (await read((t) => findOrder(t, userOf(principal), id)));\n				if (order?.status === 'confirmed') remembered.set(id, order);\n",
 			],
 		],
@@ -605,9 +610,9 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'a declined payment is called out of stock',
 		story: 'The two refusals look the same to the customer.',
-		file: 'examples/shop/orders/src/service.ts',
+		file: 'examples/shop/orders/src/choreography.ts',
 		changes: [["report(t, orderId, 'declined')", "report(t, orderId, 'outOfStock')"]],
-		simulations: [fleet],
+		simulations: [choreography],
 	},
 	{
 		name: 'commit told before it is decided',

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { bearerToken, credentials, gateway, jwt } from '@flotilla/gateway';
 import { postgres } from '@flotilla/postgres';
-import { shop } from '@shop/app';
+import { smallShop } from '@shop/app';
 import { Users } from '@shop/contracts';
 import { tokenIssuer } from '@shop/users';
 import { isFlotillaError } from 'flotilla';
@@ -18,6 +18,7 @@ await main(async ({ environment }) => {
 	const services = ['users', 'products', 'orders', 'payments'];
 	const serve = names.filter((name) => name !== 'gateway');
 	const url = environment.STORE_DATABASE;
+	const shop = smallShop({ checkout: environment.STORE_CHECKOUT === 'saga' ? 'saga' : 'events' });
 	const fleet = opened.use(
 		await run(shop, {
 			serve,

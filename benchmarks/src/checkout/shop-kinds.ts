@@ -37,6 +37,10 @@ export const flotillaOneProcess: ShopKind = {
 	environment: () => ({ STORE_FLEET_TOKEN: fleetToken }),
 	resumesAfterMs: PARKED_PAUSE_MS,
 };
+export const flotillaSaga: ShopKind = {
+	...flotillaOneProcess,
+	environment: () => ({ STORE_FLEET_TOKEN: fleetToken, STORE_CHECKOUT: 'saga' }),
+};
 export const flotillaProcesses: ShopKind = { ...flotillaOneProcess, processes: processEach };
 
 export const flotillaPostgres: ShopKind = onPostgres(flotillaProcesses);

@@ -4,6 +4,11 @@ import { products } from '@shop/products';
 import { users } from '@shop/users';
 import { type App, app } from 'flotilla';
 
-/** The whole shop, without a limit of payments. */
-const shop: App = app('shop', [users, products, orders, payments({ declineAboveMinor: 10 ** 9 })]);
+/** The services of an order as a choreography, without a limit of payments. */
+const shop: App = app('shop', [
+	users,
+	products,
+	orders({ checkout: 'events' }),
+	payments({ declineAboveMinor: 10 ** 9 }),
+]);
 export default shop;

@@ -1,6 +1,6 @@
 import type { App } from 'flotilla';
-import { configuredShop, defaultOptions } from './app.ts';
+import { smallShop } from './app.ts';
 
-/** The shop whose checkout is a saga. */
-const shopBySaga: App = configuredShop({ ...defaultOptions, checkout: 'saga' });
-export default shopBySaga;
+/** The services of an order, whose checkout is a saga. */
+const shop: App = smallShop({ checkout: 'saga' });
+export default shop;

@@ -1,26 +1,19 @@
 import assert from 'node:assert/strict';
 import { type Simulation, simulation } from '@flotilla/simulator';
 import { Orders } from '@shop/contracts';
-import { busyDay, principalOf } from './testing-customers.ts';
-import { neverWrong } from './testing-rules.ts';
+import { principalOf } from './testing-customers.ts';
+import { checkoutsEnd, neverWrong } from './testing-rules.ts';
 
 const app = import.meta.resolve('./app-by-saga.ts');
 
-/** The same customers, the same rules, and another way to check out. */
-export const checkout: Simulation = simulation(
-	'the checkout is a saga',
-	app,
-	{ instances: 3 },
-	(world) => busyDay(world, 'patient'),
-);
-
-/** Customers find their orders in the list, and cancel them while the checkout goes on. */
+/** Customers cancel their orders while the checkout goes on. */
 export const hasty: Simulation = simulation(
 	'orders are cancelled during their checkout',
 	app,
 	{ instances: 2, forMs: 10_000 },
 	async (world) => {
 		neverWrong(world);
+		checkoutsEnd(world);
 		world.eventually('nothing is reserved or paid for a cancelled order', () => {
 			for (const { id } of world.rows(
 				'orders',
@@ -40,27 +33,13 @@ export const hasty: Simulation = simulation(
 		await world.times(6, async (number) => {
 			const principal = principalOf(`customer-${number}`, 'user');
 			const orders = world.client(Orders, { principal });
-			let isPlaced = false;
-			const placing = world
-				.insist(() =>
-					orders.place(
-						{ lines: [{ sku: 'COF-001', quantity: 1 }] },
-						{ idempotencyKey: `order ${number}` },
-					),
-				)
-				.finally(() => {
-					isPlaced = true;
-				});
-			while (!isPlaced) {
-				await world.sleep(world.random.next() * 40);
-				const { items } = await world.insist(() => orders.list({ limit: 10 }));
-				const pending = items.find(({ status }) => status === 'pending');
-				if (pending === undefined) continue;
-				await world.insist(() => orders.cancel({ id: pending.id }));
-				world.sometimes('an order is cancelled during its checkout');
-				break;
-			}
-			await placing;
+			const lines = [{ sku: 'COF-001', quantity: 1 }];
+			const idempotencyKey = `order ${number}`;
+			const { id } = await world.insist(() => orders.place({ lines }, { idempotencyKey }));
+			await world.sleep(world.random.next() * 200);
+			await world.insist(() => orders.cancel({ id }));
+			const { isOver } = await world.insist(() => orders.timeline({ id }));
+			world.sometimes('an order is cancelled during its checkout', !isOver);
 		});
 	},
 );

@@ -40,6 +40,16 @@ export const orderScenarios: Readonly<Record<string, (shop: TestShop) => Promise
 		assert.equal(await shop.cashMinor(), 0);
 	},
 
+	'the timeline of a declined order shows the refusal and the undone steps': async (shop) => {
+		const ada = shop.customer('ada');
+		const { id } = await ada.order('COF-011', 1);
+		await eventually(async () => assert.ok((await ada.timeline({ id })).isOver));
+		assert.deepEqual(
+			(await ada.timeline({ id })).steps.map(({ name, state }) => `${name} ${state}`),
+			['begin undone', 'reserve undone', 'charge refused', 'settle done'],
+		);
+	},
+
 	'cancelling a confirmed order pays it back and releases its pieces': async (shop) => {
 		const ada = shop.customer('ada');
 		const { id } = await ada.order('COF-001', 3);
@@ -80,6 +90,7 @@ export const orderScenarios: Readonly<Record<string, (shop: TestShop) => Promise
 		for (const attempt of [
 			() => eve.get({ id }),
 			() => eve.cancel({ id }),
+			() => eve.timeline({ id }),
 			() => eve.decided(id),
 		]) {
 			await assert.rejects(attempt, (error) => isDeclaredError(error, 'notFound'));

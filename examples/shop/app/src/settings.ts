@@ -37,7 +37,7 @@ export const Settings = z.object({
 		.describe('The mail server that gets the receipts, instead of a page that shows them.'),
 	checkout: z
 		.enum(['events', 'saga'])
-		.default('events')
+		.default(defaultOptions.checkout)
 		.describe('How an order is settled: by events between the services, or by one saga.'),
 	logLevel: z
 		.enum(['debug', 'info', 'warn', 'error'])

@@ -4,13 +4,18 @@ import { postgres } from '@flotilla/postgres';
 import { orderScenarios } from './order-scenarios.ts';
 import { openTestShop } from './testing-shop.ts';
 import { userScenarios } from './user-scenarios.ts';
+import { walletScenarios } from './wallet-scenarios.ts';
 
 const url = process.env.FLOTILLA_POSTGRES_URL;
 
 if (url === undefined) {
 	test('the shop on PostgreSQL', { skip: 'FLOTILLA_POSTGRES_URL is not set' }, () => {});
 } else {
-	for (const [promise, check] of Object.entries({ ...userScenarios, ...orderScenarios })) {
+	for (const [promise, check] of Object.entries({
+		...userScenarios,
+		...orderScenarios,
+		...walletScenarios,
+	})) {
 		test(`${promise} (PostgreSQL)`, async () => {
 			await using schemas = freshSchemas(url);
 			await using shop = await openTestShop({ databases: schemas.databases });
@@ -29,7 +34,7 @@ function freshSchemas(
 		databases,
 		[Symbol.asyncDispose]: async () => {
 			const broom = await databases.open('broom', { folder: '' });
-			const names = ['users', 'products', 'orders', 'payments', 'broom'];
+			const names = ['users', 'products', 'orders', 'payments', 'cards', 'wallets', 'broom'];
 			const drops = names.map((name) => `drop schema if exists ${prefix}${name} cascade`);
 			await broom.exclusive((session) => session.script(drops.join(';')));
 			await broom.close();

@@ -9,7 +9,7 @@ import { history, type Simulation, simulation } from '@flotilla/simulator';
 import { Products } from '@shop/contracts';
 import { busyDay, principalOf } from './testing-customers.ts';
 
-const app = import.meta.resolve('./app.ts');
+const app = import.meta.resolve('./app-by-saga.ts');
 
 /**
  * Customers place and cancel orders while machines crash and the network fails. The ledger must
@@ -18,6 +18,14 @@ const app = import.meta.resolve('./app.ts');
 export const fleet: Simulation = simulation(
 	'customers order, pay and cancel',
 	app,
+	{ instances: 3 },
+	(world) => busyDay(world, 'patient'),
+);
+
+/** The same customers and the same rules, but the services react to each other's events. */
+export const choreography: Simulation = simulation(
+	'the checkout is a choreography',
+	import.meta.resolve('./app-by-events.ts'),
 	{ instances: 3 },
 	(world) => busyDay(world, 'patient'),
 );

@@ -69,15 +69,25 @@ function onlyAllowed(
 	return known;
 }
 
+export function checkoutsEnd(world: World): void {
+	world.eventually('no checkout is left for an operator', () => {
+		const left = world.rows('orders')`
+			select id, state, error from flotilla_sagas where state <> 'ended'
+			union all select id, state, error from flotilla_jobs`;
+		assert.deepEqual(left, []);
+	});
+}
+
 /** Checks the final state, after all faults are repaired and all events have arrived. */
 export function rightInTheEnd(world: World, records: Records): void {
+	checkoutsEnd(world);
 	world.eventually('every event has taken effect', () => {
 		for (const service of ['orders', 'products', 'payments']) {
 			const behind = world.rows(service)`
 				select reader from flotilla_parked
 				union all select id from flotilla_log where position is null
 				union all select reader from flotilla_readers
-				where position < (select coalesce(max(position), 0) from flotilla_log)`;
+				where events is not '{}' and position < (select coalesce(max(position), 0) from flotilla_log)`;
 			assert.deepEqual(behind, []);
 		}
 	});

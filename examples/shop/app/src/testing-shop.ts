@@ -2,7 +2,15 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type NewOrder, type Order, Orders, Payments, Products, type Stock } from '@shop/contracts';
+import {
+	type NewOrder,
+	type Order,
+	Orders,
+	Payments,
+	Products,
+	type Stock,
+	Wallets,
+} from '@shop/contracts';
 import type { Client } from 'flotilla';
 import { type Fleet, type RunOptions, run } from 'flotilla/run';
 import shop from './app.ts';
@@ -20,7 +28,9 @@ export interface TestShop extends AsyncDisposable {
 	putOnShelf(sku: string, onHand: number): Promise<void>;
 }
 
-export interface Customer extends Pick<Client<typeof Orders>, 'get' | 'cancel' | 'list'> {
+export interface Customer
+	extends Pick<Client<typeof Orders>, 'get' | 'cancel' | 'list' | 'timeline'> {
+	readonly wallet: Client<typeof Wallets>;
 	place(lines: NewOrder['lines'], idempotencyKey?: string): Promise<Order>;
 	/** Places an order and waits until it is decided. */
 	order(sku: string, quantity: number): Promise<Order>;
@@ -76,6 +86,8 @@ function customerOf(fleet: Fleet, subject: string): Customer {
 		get: orders.get,
 		cancel: orders.cancel,
 		list: orders.list,
+		timeline: orders.timeline,
+		wallet: fleet.client(Wallets, { principal }),
 	};
 }
 

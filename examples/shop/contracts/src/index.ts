@@ -9,8 +9,11 @@ export {
 	OrderStatus,
 	Orders,
 	RejectionReason,
+	Timeline,
 } from './orders.ts';
 export { Account, Payments } from './payments.ts';
 export { Price, Product, Products, Sku, Stock } from './products.ts';
 export { Recommendations } from './recommendations.ts';
+export { userOf } from './user-of.ts';
 export { Credentials, NewUser, Session, User, Users, VerificationKey } from './users.ts';
+export { GiftCards, Wallets } from './wallets.ts';

@@ -48,7 +48,27 @@ export const Order = z
 	.meta({ id: 'Order' });
 export type Order = z.infer<typeof Order>;
 
+export const Timeline = z
+	.object({
+		isOver: z.boolean().describe('Whether the steps can no longer change.'),
+		steps: z.array(
+			z.object({
+				name: z.string(),
+				state: z.enum(['begun', 'waits', 'done', 'refused', 'undone']),
+				at: z.iso.datetime(),
+			}),
+		),
+	})
+	.meta({ id: 'Timeline' });
+export type Timeline = z.infer<typeof Timeline>;
+
 const AboutOrder = z.object({ orderId: z.string() });
+
+const Placed = AboutOrder.extend({
+	userId: z.string(),
+	lines: z.array(z.object({ sku: z.string(), quantity: z.int().min(1) })),
+	total: Money,
+});
 
 export const Orders = contract('orders', {
 	version: 1,
@@ -79,6 +99,14 @@ export const Orders = contract('orders', {
 			http: 'GET /orders/{id}/events',
 			auth: 'user',
 		},
+		timeline: {
+			description: 'Returns the steps of the checkout of one of your orders, for 7 days.',
+			input: ById,
+			output: Timeline,
+			errors: { notFound: ById },
+			http: 'GET /orders/{id}/timeline',
+			auth: 'user',
+		},
 	},
 	commands: {
 		place: {
@@ -104,15 +132,17 @@ export const Orders = contract('orders', {
 			http: 'POST /orders/{id}/cancel',
 			auth: 'user',
 		},
+		checkOut: {
+			description: 'Reserves, charges and settles an order: a saga, which `place` begins.',
+			input: Placed,
+			errors: { notConfirmed: AboutOrder },
+		},
 	},
 	events: {
 		placed: {
 			description: 'A customer placed an order. Nothing is reserved or paid yet.',
-			data: z.object({
-				orderId: z.string(),
-				userId: z.string(),
-				lines: z.array(z.object({ sku: z.string(), quantity: z.int().min(1) })),
-				total: Money,
+			data: Placed.extend({
+				hasSaga: z.boolean().optional().describe('Whether a saga reserves and charges.'),
 			}),
 			key: 'orderId',
 		},

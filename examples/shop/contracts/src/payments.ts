@@ -8,6 +8,7 @@ export const Account = z.object({
 });
 
 const AboutOrder = z.object({ orderId: z.string() });
+const AboutUser = z.object({ userId: z.string() });
 
 export const Payments = contract('payments', {
 	version: 2,
@@ -25,12 +26,23 @@ export const Payments = contract('payments', {
 			http: 'GET /ledger',
 			auth: 'operator',
 		},
+		credit: { description: 'Returns the credit of a customer.', input: AboutUser, output: Money },
 	},
 	commands: {
 		charge: {
 			description: 'Charges an order once. For a checkout by a saga.',
-			input: AboutOrder.extend({ total: Money }),
+			input: AboutOrder.extend({
+				total: Money,
+				userId: z.string().optional().describe('The customer whose credit pays first.'),
+			}),
 			errors: { declined: AboutOrder },
+		},
+		refund: { description: 'Pays an order back, if it was paid.', input: AboutOrder },
+		deposit: {
+			description: 'Adds to the credit of a customer, and returns the sum.',
+			input: AboutUser.extend({ amount: Money }),
+			output: Money,
+			errors: { walletFull: z.object({ limit: Money }) },
 		},
 	},
 	events: {

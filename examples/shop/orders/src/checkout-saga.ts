@@ -1,52 +1,58 @@
-import { Orders } from '@shop/contracts';
-import { type Service, service } from 'flotilla';
-import { migrations } from './migrations.ts';
-import { addedUp, pendingOrder } from './new-order.ts';
-import { findOrder, insertOrder } from './order-rows.ts';
-import { choreography, needs, report, userOf } from './service.ts';
+import type { Order, Timeline } from '@shop/contracts';
+import { isDeclaredError } from 'flotilla';
+import { z } from 'zod';
+import type { Handlers, OrdersEnvironment } from './needs.ts';
+import { cancel, report } from './order-rows.ts';
+import type { News } from './status.ts';
 
 /**
- * The same service, but its checkout is a saga: one function directs the other services, and the customer gets the
- * final order at once. Everything else is that of `orders`. A cancelled or rejected order is still an event, after
- * which the others undo their part.
+ * The checkout as a saga: one function directs the other services. Unless the order ends confirmed, the platform
+ * undoes the steps, the last one first.
  */
-export const ordersBySaga: Service = service(Orders, { needs, migrations }, (environment) => {
-	const { call, saga } = environment;
-	const { queries, commands } = choreography(environment);
+export function checkOut({ call, saga }: OrdersEnvironment): Handlers['commands']['checkOut'] {
+	return ({ orderId, userId, lines, total }, { commandId, errors }) =>
+		saga(async (s) => {
+			await s.tx(
+				'begin',
+				(t) => t.run`insert into checkouts (order_id, saga_id) values (${orderId}, ${commandId})`,
+				// When an operator undoes the saga, the order must not stay pending.
+				{ undo: (_, t) => cancel(t, orderId) },
+			);
+			let news: News = 'captured';
+			try {
+				await s.step('reserve', () => call.products.reserve({ orderId, lines }), {
+					undo: () => call.products.release({ orderId }),
+				});
+				await s.step('charge', () => call.payments.charge({ orderId, userId, total }), {
+					undo: () => call.payments.refund({ orderId }),
+				});
+			} catch (refusal) {
+				// Only a declared error rejects a step. After any other one it runs again.
+				news = isDeclaredError(refusal, 'outOfStock') ? 'outOfStock' : 'declined';
+			}
+			// The customer may have cancelled the order meanwhile.
+			const status = await s.tx('settle', (t) => report(t, orderId, news));
+			if (status !== 'confirmed') throw errors.notConfirmed({ orderId });
+		});
+}
+
+const CheckoutRow = z.object({ sagaId: z.string() });
+
+/** Returns the steps of the saga of an order; none if it has no saga, not yet or no longer. */
+export async function checkoutOf(
+	{ read, timelineOf }: OrdersEnvironment,
+	{ id, status }: Order,
+): Promise<Timeline> {
+	const row = await read(
+		(t) => t.first(CheckoutRow)`select saga_id from checkouts where order_id = ${id}`,
+	);
+	const timeline = row && (await timelineOf(row.sagaId));
+	if (timeline === undefined) return { isOver: status !== 'pending', steps: [] };
 	return {
-		queries,
-		commands: {
-			...commands,
-			place: (newOrder, { principal, errors }) =>
-				saga(async (s) => {
-					const userId = userOf(principal);
-					const lines = addedUp(newOrder);
-					const skus = lines.map(({ sku }) => sku);
-					const quote = await s.step('quote', () => call.products.try.quote({ skus }));
-					if (!quote.ok) throw errors.unknownProduct(quote.error.data);
-					const { id: orderId, total } = await s.tx('place', async (t) => {
-						const order = pendingOrder(lines, quote.value.prices);
-						await insertOrder(t, userId, order);
-						return order;
-					});
-					const held = await s.step('reserve', () => call.products.try.reserve({ orderId, lines }));
-					const paid =
-						held.ok &&
-						(await s.step('charge', async () => {
-							const { ok } = await call.payments.try.charge({ orderId, total });
-							return ok;
-						}));
-					const order = await s.tx('settle', async (t) => {
-						await report(t, orderId, !held.ok ? 'outOfStock' : paid ? 'captured' : 'declined');
-						return findOrder(t, userId, orderId);
-					});
-					if (order === undefined) throw new Error(`the order ${orderId} is gone`);
-					// The customer may have cancelled it before the stock was reserved.
-					if (order.status === 'cancelled') {
-						await s.step('release', () => call.products.release({ orderId }));
-					}
-					return order;
-				}),
-		},
+		isOver: timeline.state === 'ended',
+		steps: timeline.steps.map(({ atMs, ...step }) => ({
+			...step,
+			at: new Date(atMs).toISOString(),
+		})),
 	};
-});
+}

@@ -1,3 +1,2 @@
-export { ordersBySaga } from './checkout-saga.ts';
-export { orders } from './service.ts';
+export { type OrdersOptions, orders } from './service.ts';
 export { isFinal, type News, type Verdict, whenReported } from './status.ts';

@@ -18,4 +18,8 @@ export const migrations: readonly Migration[] = [
 			create index orders_of_user on orders (user_id, created_at_ms, id);
 		`,
 	},
+	{
+		name: '0002-checkouts',
+		sql: 'create table checkouts (order_id text primary key, saga_id text not null);',
+	},
 ];

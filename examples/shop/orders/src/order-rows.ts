@@ -1,7 +1,15 @@
-import { euros, type Order, OrderLine, OrderStatus, RejectionReason } from '@shop/contracts';
-import { json, type Reader, sql, type Writer } from 'flotilla';
+import {
+	euros,
+	type Order,
+	OrderLine,
+	OrderStatus,
+	type Orders,
+	RejectionReason,
+} from '@shop/contracts';
+import { json, type Reader, sql, type Transaction, type Writer } from 'flotilla';
 import { z } from 'zod';
 import type { Place } from './cursor.ts';
+import { isFinal, type News, whenReported } from './status.ts';
 
 const OrderRow = z.object({
 	id: z.string(),
@@ -47,11 +55,37 @@ export async function insertOrder(t: Writer, userId: string, order: Order): Prom
 			${order.total.amountMinor}, ${Date.parse(order.createdAt)})`;
 }
 
-export async function statusOf(t: Reader, id: string): Promise<OrderStatus> {
+/** Changes an order after some news, and tells the other services. Returns its status. */
+export async function report(
+	t: Transaction<typeof Orders>,
+	orderId: string,
+	news: News,
+): Promise<OrderStatus> {
+	const status = await statusOf(t, orderId);
+	const verdict = whenReported(status, news);
+	if (verdict === undefined) return status;
+	if (verdict.status === 'confirmed') {
+		await setStatus(t, orderId, 'confirmed');
+		t.emit.confirmed({ orderId });
+	} else {
+		await setStatus(t, orderId, 'rejected', verdict.reason);
+		t.emit.rejected({ orderId, reason: verdict.reason });
+	}
+	return verdict.status;
+}
+
+/** Cancels an order, unless its status is final. */
+export async function cancel(t: Transaction<typeof Orders>, orderId: string): Promise<void> {
+	if (isFinal(await statusOf(t, orderId))) return;
+	await setStatus(t, orderId, 'cancelled');
+	t.emit.cancelled({ orderId });
+}
+
+async function statusOf(t: Reader, id: string): Promise<OrderStatus> {
 	return (await t.one(StatusRow)`select status from orders where id = ${id}`).status;
 }
 
-export async function setStatus(
+async function setStatus(
 	t: Writer,
 	id: string,
 	status: OrderStatus,

@@ -21,4 +21,18 @@ export const migrations: readonly Migration[] = [
 			);
 		`,
 	},
+	{
+		name: '0002-credits',
+		sql: `
+			create table credits (
+				user_id text primary key,
+				balance_minor bigint not null check (balance_minor >= 0)
+			);
+			create table spent_credits (
+				order_id text primary key,
+				user_id text not null,
+				amount_minor bigint not null
+			);
+		`,
+	},
 ];

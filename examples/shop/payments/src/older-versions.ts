@@ -15,7 +15,7 @@ export const PaymentsV1 = contract('payments', {
 		limit: queries.limit,
 		ledger: { ...queries.ledger, output: z.object({ accounts: z.array(AccountV1) }) },
 	},
-	commands,
+	commands: { charge: commands.charge },
 });
 
 export const payments1: OlderVersion = olderVersion(PaymentsV1, Payments, {

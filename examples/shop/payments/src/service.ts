@@ -1,12 +1,19 @@
-import { euros, Orders, Payments, Products } from '@shop/contracts';
+import { euros, type Money, Orders, Payments, Products } from '@shop/contracts';
 import { type Reader, type Service, service, type Writer } from 'flotilla';
 import { z } from 'zod';
+import { addCredit, CREDIT_MAX_MINOR, creditOf, restoreCredit, spendCredit } from './credit.ts';
 import { migrations } from './migrations.ts';
 import { PaymentState, whenCancelled, whenReserved } from './payment.ts';
 
 export interface PaymentsOptions {
 	/** Declines larger payments, to demonstrate failures. In cents. */
 	readonly declineAboveMinor: number;
+}
+
+interface Bill {
+	readonly orderId: string;
+	readonly userId?: string | undefined;
+	readonly total: Money;
 }
 
 const PaymentRow = z.object({ state: PaymentState, amountMinor: z.int() });
@@ -20,6 +27,8 @@ export function payments({ declineAboveMinor }: PaymentsOptions): Service {
 	return service(Payments, { needs, migrations }, ({ read, tx }) => ({
 		queries: {
 			limit: () => ({ limit: euros(declineAboveMinor) }),
+
+			credit: async ({ userId }) => euros(await read((t) => creditOf(t, userId))),
 
 			ledger: async () => {
 				const balances = await read(
@@ -38,29 +47,33 @@ export function payments({ declineAboveMinor }: PaymentsOptions): Service {
 		},
 
 		commands: {
-			charge: ({ orderId, total: { amountMinor } }, { errors }) =>
+			charge: (bill, { errors }) =>
 				tx(async (t) => {
-					const state = await pay(t, orderId, amountMinor, declineAboveMinor);
-					if (state !== 'captured') throw errors.declined({ orderId });
+					const state = await pay(t, bill, declineAboveMinor);
+					if (state !== 'captured') throw errors.declined({ orderId: bill.orderId });
+				}),
+
+			refund: ({ orderId }) => tx((t) => refund(t, orderId)),
+
+			deposit: ({ userId, amount }, { errors }) =>
+				tx(async (t) => {
+					const sumMinor = await addCredit(t, userId, amount.amountMinor);
+					if (sumMinor > CREDIT_MAX_MINOR)
+						throw errors.walletFull({ limit: euros(CREDIT_MAX_MINOR) });
+					return euros(sumMinor);
 				}),
 		},
 
 		on: {
 			products: {
-				stockReserved: async ({ orderId, total }, { t }) => {
-					const state = await pay(t, orderId, total.amountMinor, declineAboveMinor);
+				stockReserved: async ({ orderId, userId, total }, { t }) => {
+					const state = await pay(t, { orderId, userId, total }, declineAboveMinor);
 					if (state === 'declined') t.emit.declined({ orderId });
 					if (state === 'captured') t.emit.captured({ orderId });
 				},
 			},
 			orders: {
-				cancelled: async ({ orderId }, { t }) => {
-					const payment = await find(t, orderId);
-					const next = whenCancelled(payment?.state);
-					if (next === undefined) return;
-					await save(t, orderId, next, payment?.amountMinor ?? 0);
-					if (payment !== undefined) await book(t, orderId, 'refund', -payment.amountMinor);
-				},
+				cancelled: ({ orderId }, { t }) => refund(t, orderId),
 			},
 		},
 	}));
@@ -73,8 +86,7 @@ function find(t: Reader, orderId: string): Promise<z.infer<typeof PaymentRow> | 
 /** Takes the money for an order. Returns `undefined`, and does nothing, if the order has a payment already. */
 async function pay(
 	t: Writer,
-	orderId: string,
-	amountMinor: number,
+	{ orderId, userId, total: { amountMinor } }: Bill,
 	declineAboveMinor: number,
 ): Promise<'captured' | 'declined' | undefined> {
 	const state = whenReserved(amountMinor, declineAboveMinor);
@@ -83,8 +95,22 @@ async function pay(
 		insert into payments (order_id, state, amount_minor)
 		values (${orderId}, ${state}, ${amountMinor}) on conflict (order_id) do nothing`;
 	if (changes === 0) return undefined;
-	if (state === 'captured') await book(t, orderId, 'capture', amountMinor);
+	if (state === 'declined') return state;
+	const creditMinor =
+		userId === undefined ? 0 : await spendCredit(t, { orderId, userId, amountMinor });
+	await book(t, orderId, { booking: 'capture', amountMinor, creditMinor });
 	return state;
+}
+
+/** Pays an order back. If it has no payment yet, it will get none. */
+async function refund(t: Writer, orderId: string): Promise<void> {
+	const payment = await find(t, orderId);
+	const next = whenCancelled(payment?.state);
+	if (next === undefined) return;
+	await save(t, orderId, next, payment?.amountMinor ?? 0);
+	if (payment === undefined) return;
+	const creditMinor = -(await restoreCredit(t, orderId));
+	await book(t, orderId, { booking: 'refund', amountMinor: -payment.amountMinor, creditMinor });
 }
 
 async function save(
@@ -99,16 +125,27 @@ async function save(
 		on conflict (order_id) do update set state = ${state}`;
 }
 
-/** Books an amount from one account to another, so the ledger always adds up to zero. */
+interface Booking {
+	readonly booking: 'capture' | 'refund';
+	readonly amountMinor: number;
+	/** The part of the amount that is credit instead of cash. */
+	readonly creditMinor: number;
+}
+
+/** Books an amount from one account to others, so the ledger always adds up to zero. */
 async function book(
 	t: Writer,
 	orderId: string,
-	booking: 'capture' | 'refund',
-	amountMinor: number,
+	{ booking, amountMinor, creditMinor }: Booking,
 ): Promise<void> {
 	const now = Date.now();
 	await t.run`
 		insert into entries (order_id, booking, account, amount_minor, booked_at_ms) values
-			(${orderId}, ${booking}, 'cash', ${amountMinor}, ${now}),
+			(${orderId}, ${booking}, 'cash', ${amountMinor - creditMinor}, ${now}),
 			(${orderId}, ${booking}, 'sales', ${-amountMinor}, ${now})`;
+	if (creditMinor === 0) return;
+	await t.run`insert into accounts (name) values ('credit') on conflict (name) do nothing`;
+	await t.run`
+		insert into entries (order_id, booking, account, amount_minor, booked_at_ms)
+		values (${orderId}, ${booking}, 'credit', ${creditMinor}, ${now})`;
 }

@@ -98,7 +98,8 @@ export const products = service(
 		// All three events come from orders and have the order as their key, so they arrive in order.
 		on: {
 			orders: {
-				placed: async ({ orderId, userId, lines, total }, { t }) => {
+				placed: async ({ orderId, userId, lines, total, hasSaga }, { t }) => {
+					if (hasSaga) return;
 					if (await reserve(t, orderId, lines)) t.emit.stockReserved({ orderId, userId, total });
 					else t.emit.stockRefused({ orderId });
 				},

@@ -1,8 +1,8 @@
-import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { newKey } from '../basket/place-order.ts';
 import { users } from '../connection/clients.ts';
 import { type Failure, failureOf } from '../connection/failure.ts';
+import { Field } from '../design/field.tsx';
 import { FailureNotice, Notice } from '../design/notice.tsx';
 import { address, go } from '../layout/navigation.ts';
 import { Page } from '../layout/page.tsx';
@@ -85,25 +85,5 @@ function Account({ isNew, next }: { readonly isNew: boolean; readonly next: stri
 				</a>
 			</p>
 		</Page>
-	);
-}
-
-type FieldProps = JSX.IntrinsicElements['input'] & {
-	readonly id: string;
-	readonly label: string;
-	readonly failure: Failure | undefined;
-};
-
-function Field({ label, failure, ...input }: FieldProps) {
-	const problem = failure?.fields?.[input.id];
-	const problemId = `${input.id}-problem`;
-	return (
-		<div class="field">
-			<label for={input.id}>{label}</label>
-			<input {...input} name={input.id} aria-invalid={!!problem} aria-describedby={problemId} />
-			<p id={problemId} class="problem">
-				{problem && `${label} ${problem}.`}
-			</p>
-		</div>
 	);
 }

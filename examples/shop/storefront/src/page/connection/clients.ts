@@ -1,4 +1,4 @@
-import { Orders, Payments, Products, Users } from '@shop/contracts';
+import { Orders, Payments, Products, Users, Wallets } from '@shop/contracts';
 import { httpClient } from 'flotilla/client';
 import { beginSession, endSession, session } from '../account/session.ts';
 import { checkPresence } from './presence.ts';
@@ -6,10 +6,9 @@ import { checkPresence } from './presence.ts';
 export const users = httpClient(Users, { fetch: observedFetch });
 export const products = httpClient(Products, { fetch: observedFetch });
 export const payments = httpClient(Payments, { fetch: observedFetch });
-export const orders = httpClient(Orders, {
-	fetch: renewingFetch,
-	token: () => session.peek()?.token ?? nextToken(),
-});
+const asCustomer = { fetch: renewingFetch, token: () => session.peek()?.token ?? nextToken() };
+export const orders = httpClient(Orders, asCustomer);
+export const wallets = httpClient(Wallets, asCustomer);
 
 /** Returns the next token of the session. Ends the session in this browser if it has ended in the shop. */
 async function nextToken(): Promise<string | undefined> {

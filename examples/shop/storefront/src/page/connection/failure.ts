@@ -26,6 +26,8 @@ const failures: Readonly<Record<string, Failure>> = {
 	wrongCredentials: { kind: 'refused', text: 'Email or password is wrong.' },
 	notCancellable: { kind: 'refused', text: 'The order can no longer be cancelled.' },
 	unknownProduct: { kind: 'refused', text: 'A product in your basket is no longer sold.' },
+	invalidCard: { kind: 'refused', text: 'This gift card does not exist, or was redeemed.' },
+	walletFull: { kind: 'refused', text: 'Your wallet is full. The gift card keeps its value.' },
 	FLOTILLA_CONNECTION_LOST: { kind: 'away', text: 'The shop did not answer.' },
 	FLOTILLA_DEADLINE_EXCEEDED: busy,
 	FLOTILLA_OVERLOADED: busy,

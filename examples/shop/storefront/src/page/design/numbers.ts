@@ -1,6 +1,12 @@
 /** `undefined` stands for the languages of the browser. */
 const asMoney = new Intl.NumberFormat(undefined, { style: 'currency', currency: 'EUR' });
 const asMoment = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
+const asTime = new Intl.DateTimeFormat(undefined, {
+	hour: 'numeric',
+	minute: 'numeric',
+	second: 'numeric',
+	fractionalSecondDigits: 3,
+});
 
 /** `€18.90`, from cents */
 export function money(amountMinor: number): string {
@@ -15,6 +21,11 @@ export function counted(number: number, noun: string): string {
 /** `Dec 17, 2026, 9:49 PM`, from an ISO 8601 text */
 export function moment(iso: string): string {
 	return asMoment.format(new Date(iso));
+}
+
+/** `9:49:03.250 PM`, from an ISO 8601 text */
+export function preciseTime(iso: string): string {
+	return asTime.format(new Date(iso));
 }
 
 /** `Sold out`, `Only 3 left`, `In stock` */

@@ -1,6 +1,7 @@
 import { effect, signal } from '@preact/signals';
 import { AccountView } from '../account/account-view.tsx';
 import { session } from '../account/session.ts';
+import { WalletView } from '../account/wallet-view.tsx';
 import { pieces } from '../basket/basket.ts';
 import { BasketView } from '../basket/basket-view.tsx';
 import { announcement, basket } from '../basket/kept-basket.ts';
@@ -102,6 +103,7 @@ function View() {
 		if (session.value === undefined) return <AccountView />;
 		return view === undefined ? <OrdersView /> : <OrderView key={id} id={id} />;
 	}
+	if (pathname === '/wallet') return session.value === undefined ? <AccountView /> : <WalletView />;
 	if (pathname === '/basket') return <BasketView />;
 	if (pathname === '/sign-in' || pathname === '/sign-up') return <AccountView />;
 	if (pathname === '/') {

@@ -11,6 +11,7 @@ import { FailureNotice } from '../design/notice.tsx';
 import { moment, money } from '../design/numbers.ts';
 import { go } from '../layout/navigation.ts';
 import { MessagePage, Page } from '../layout/page.tsx';
+import { CheckoutSteps } from './checkout-steps.tsx';
 import { isFinal, useFollowedOrder } from './followed-order.ts';
 import { Outcome } from './outcome.tsx';
 
@@ -33,6 +34,7 @@ export function OrderView({ id }: { readonly id: string }) {
 				)}
 			</p>
 			<Content order={order} />
+			<CheckoutSteps order={order} />
 		</Page>
 	);
 }

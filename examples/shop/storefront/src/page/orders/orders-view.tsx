@@ -24,6 +24,7 @@ export function OrdersView() {
 		<Page title="Your orders" class="medium">
 			<p class="between">
 				<span>Signed in as {session.value?.email}</span>
+				<a href="/wallet">Your wallet</a>
 				<button type="button" class="button" onClick={signOut}>
 					Sign out
 				</button>

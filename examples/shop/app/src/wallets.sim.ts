@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { type Simulation, simulation, type World } from '@flotilla/simulator';
+import { GiftCards, Orders, Wallets } from '@shop/contracts';
+import { principalOf } from './testing-customers.ts';
+import { checkoutsEnd, neverWrong } from './testing-rules.ts';
+
+const CARDS = 6;
+/** A wallet has room for two of them. */
+const CARD_MINOR = 40_000;
+
+/** Two customers try to redeem each card at the same time, and pay with their credit. */
+export const giftCards: Simulation = simulation(
+	'gift cards are redeemed once',
+	import.meta.resolve('./app.ts'),
+	{ instances: { users: 1, products: 1, orders: 1 }, forMs: 15_000 },
+	async (world) => {
+		neverWrong(world);
+		checkoutsEnd(world);
+		let redeemed = 0;
+		world.eventually('the value of each card is on it, in a wallet, or spent', () => {
+			const [cards] = world.rows('cards')`select count(*) as number from cards`;
+			const [credit] = world.rows('payments')`
+				select (select total(balance_minor) from credits)
+					+ (select total(amount_minor) from entries where account = 'credit') as minor`;
+			assert.deepEqual([cards?.number, credit?.minor], [CARDS - redeemed, redeemed * CARD_MINOR]);
+		});
+		await world.times(CARDS, async (card) => {
+			await world.sleep(world.random.next() * 12_000);
+			const { code } = await world.insist(() =>
+				world.client(GiftCards).issue({ amountMinor: CARD_MINOR }, { idempotencyKey: `${card}` }),
+			);
+			await world.times(2, async (number) => {
+				if (await redeemAndOrder(world, `customer-${number}`, code)) redeemed++;
+			});
+		});
+	},
+);
+
+/** Returns whether the customer got the value of the card. */
+async function redeemAndOrder(world: World, customer: string, code: string): Promise<boolean> {
+	const principal = principalOf(customer, 'user');
+	const [wallets, orders] = [
+		world.client(Wallets, { principal }),
+		world.client(Orders, { principal }),
+	];
+	const options = { idempotencyKey: code };
+	const answer = await world.insist(() => wallets.try.redeem({ code }, options));
+	world.sometimes('a wallet is full', !answer.ok && answer.error.code === 'walletFull');
+	if (!answer.ok) return false;
+	const lines = [{ sku: 'COF-001', quantity: 1 }];
+	const { id } = await world.insist(() => orders.place({ lines }, options));
+	await world.sleep(world.random.next() * 500);
+	if (world.random.next() < 0.5) await world.insist(() => orders.cancel({ id }));
+	await world.insist(() => wallets.get());
+	return true;
+}

@@ -1,0 +1,2 @@
+export { giftCards } from './gift-cards.ts';
+export { wallets } from './wallets.ts';

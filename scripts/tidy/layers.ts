@@ -26,6 +26,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 			'two-phase-commit',
 			'sagas',
 			'eventsourcing',
+			'eventsourcing',
 			'consensus',
 			'replication',
 			'coordination',

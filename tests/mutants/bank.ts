@@ -80,8 +80,8 @@ export const bank: readonly Mutant[] = [
 		changes: [
 			['this.broadcaster?.send(emission.broadcasts);', ''],
 			[
-				'write: async (session: SqlSession) => {',
-				'write: async (session: SqlSession) => { this.broadcaster?.send(emission.broadcasts);',
+				'write: () => log.close(),',
+				'write: () => { this.broadcaster?.send(emission.broadcasts); return log.close(); },',
 			],
 		],
 		simulations: [prices],

@@ -19,6 +19,7 @@ export {
 	error,
 	type HttpBinding,
 	type HttpRoute,
+	type PersonalFields,
 	type QueryDefinition,
 	type StreamOf,
 	stream,
@@ -65,6 +66,18 @@ export type {
 	ProjectionDefinition,
 	ViewTable,
 } from './service/projection.ts';
+// Event sourcing.
+
+export type { Cause } from './context/cause.ts';
+export { aggregate } from './eventsourcing/aggregate.ts';
+export type {
+	Aggregate,
+	AggregateDefinition,
+	AggregateEvent,
+	HistoryEntry,
+	NewEvent,
+	Versioned,
+} from './eventsourcing/definition.ts';
 
 // The way to and from other systems.
 

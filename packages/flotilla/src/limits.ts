@@ -104,6 +104,18 @@ export const limits = {
 	viewRetiredKeptMs: 60_000,
 	/** How long tables of a view stay after the last process of their version has stopped, for a rollback. */
 	viewUnusedKeptMs: 3_600_000,
+	/** Events of a stream between two snapshots of its state. */
+	eventsPerSnapshot: 100,
+	/** Events of aggregates that one statement reads, and the most of one page of `history`. */
+	streamEventsAtOnce: 100,
+	/** Characters of the state of an aggregate, as JSON. A change that leads beyond is refused. */
+	stateLength: 4_194_304,
+	/** Characters of the states of one service in memory. Beyond, those that were not used lately are dropped. */
+	statesCachedLength: 16_777_216,
+	/** How long after a change its events are sealed: the hash of the chain is stored. */
+	sealAfterMs: 1_000,
+	/** The time between attempts to purge erased data from a write-ahead log that another program reads. */
+	purgeRetryMs: 10_000,
 	/** Jobs of one transaction. */
 	jobsPerTransaction: 1_000,
 	/** Characters of the input of a job, as JSON. */

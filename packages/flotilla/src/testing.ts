@@ -1,5 +1,5 @@
 /**
- * Stand-ins for services, for tests that leave some of them out.
+ * Stand-ins for services, for tests that leave some of them out, and given-when-then for aggregates.
  *
  * @module
  */
@@ -10,3 +10,4 @@ export {
 	type DoubleOptions,
 	double,
 } from './testing/double.ts';
+export { type Decided, type Given, given } from './testing/given.ts';

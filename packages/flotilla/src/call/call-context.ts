@@ -1,4 +1,5 @@
 import type { Cancellation } from '../context/cancellation.ts';
+import type { Cause } from '../context/cause.ts';
 import type { Context, Priority } from '../context/context.ts';
 import { uuidV8 } from '../context/identifiers.ts';
 import type { Principal } from '../context/principal.ts';
@@ -134,6 +135,12 @@ export class CallContext implements Context {
 			this.#host.crypto.hmac(new TextEncoder().encode(this.idempotencyKey), text),
 		);
 		return this.#commandId;
+	}
+
+	get cause(): Cause {
+		// All steps of a saga have the id of its command.
+		const id = this.#saga?.slice(this.service.length + 1) ?? this.commandId;
+		return { address: this.operation.address, id };
 	}
 
 	/** The commands that the handler of this one calls. */

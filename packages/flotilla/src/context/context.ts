@@ -1,4 +1,5 @@
 import type { Cancellation } from './cancellation.ts';
+import type { Cause } from './cause.ts';
 import type { Principal } from './principal.ts';
 import type { TraceContext } from './trace-context.ts';
 
@@ -17,4 +18,6 @@ export interface Context {
 	readonly cancellation: Cancellation;
 	/** Whether a transaction is open. The code may then await only its statements. */
 	readonly inTransaction: boolean;
+	/** The command or event that this code handles. It does not travel. */
+	readonly cause?: Cause;
 }

@@ -1,3 +1,4 @@
+import type { Cause } from './cause.ts';
 import type { Context } from './context.ts';
 import type { Principal } from './principal.ts';
 import { TraceContext } from './trace-context.ts';
@@ -7,14 +8,17 @@ export interface Origin {
 	readonly traceparent: string;
 	readonly tracestate?: string;
 	readonly principal?: Principal;
+	/** Only for events of aggregates. */
+	readonly cause?: Cause;
 }
 
 /** The origin of work that is stored now, as JSON. */
-export function originOf({ trace, principal }: Context): string {
+export function originOf({ trace, principal }: Context, cause?: Cause): string {
 	const origin: Origin = {
 		traceparent: trace.traceparent,
 		...(trace.state === undefined ? {} : { tracestate: trace.state }),
 		...(principal === undefined ? {} : { principal }),
+		...(cause === undefined ? {} : { cause }),
 	};
 	return JSON.stringify(origin);
 }
@@ -23,7 +27,8 @@ export function originOf({ trace, principal }: Context): string {
 export function readOrigin(json: string): {
 	readonly trace: TraceContext | undefined;
 	readonly principal: Principal | undefined;
+	readonly cause: Cause | undefined;
 } {
-	const { traceparent, tracestate, principal } = JSON.parse(json) as Origin;
-	return { trace: TraceContext.parse(traceparent, tracestate), principal };
+	const { traceparent, tracestate, principal, cause } = JSON.parse(json) as Origin;
+	return { trace: TraceContext.parse(traceparent, tracestate), principal, cause };
 }

@@ -12,13 +12,21 @@ export interface EventType {
 	readonly version: number;
 	/** `orders@1/placed`. */
 	readonly address: string;
-	readonly description: string | undefined;
+	readonly description?: string | undefined;
 	readonly data: WireSchema;
 	/** The field of the data that holds the ordering key. */
 	readonly key: string;
 	readonly reach: NonNullable<EventDefinition['reach']>;
-	readonly from: EventDefinition['from'];
+	readonly from?: EventDefinition['from'];
+	readonly personal?: EventDefinition['personal'];
+	readonly erases?: boolean;
 }
+
+/** The type of an event in the log: one of the contract, or a private one of an aggregate, which has no `key`. */
+export type LoggedType = Pick<
+	EventType,
+	'name' | 'address' | 'data' | 'from' | 'personal' | 'erases'
+> & { readonly key?: string };
 
 /** Validates and compiles every event of a contract. */
 export function compileEvents(
@@ -27,7 +35,7 @@ export function compileEvents(
 ): ReadonlyMap<string, EventType> {
 	const events = new Map<string, EventType>();
 	for (const [name, given] of Object.entries(definition.events ?? {})) {
-		const { data, key, description, from, reach = 'durable' } = given;
+		const { data, key, reach = 'durable' } = given;
 		const address = `${service}@${definition.version}/${name}`;
 		const refuse = (reason: string, cause?: unknown): never =>
 			refuseContract(`The event ${address} is invalid: ${reason}.`, cause);
@@ -38,6 +46,8 @@ export function compileEvents(
 			'key',
 			'from',
 			'reach',
+			'personal',
+			'erases',
 		]);
 		if (reach !== 'durable' && reach !== 'every instance') {
 			refuse(`its \`reach\` is '${reach}', but must be 'durable' or 'every instance'`);
@@ -52,21 +62,20 @@ export function compileEvents(
 			refuse(`its \`key\` is '${key}', but must name a required string field of its data`);
 		}
 		events.set(name, {
+			...given,
 			name,
 			service,
 			version: definition.version,
 			address,
-			description,
 			data: wire,
-			key,
 			reach,
-			from,
 		});
 	}
 	return events;
 }
 
-function isRequiredText(json: JsonSchema, name: string): boolean {
+/** Whether an object schema requires a string in this field. */
+export function isRequiredText(json: JsonSchema, name: string): boolean {
 	const field = knownFields(json).get(name);
 	if (field?.required !== true) return false;
 	const types = allowedTypes(field.schemas, json);

@@ -123,6 +123,14 @@ export interface CommandDefinition extends OperationDefinition {
 	readonly perSecond?: number;
 }
 
+/** The personal data in an event. */
+export interface PersonalFields {
+	/** The required string field with the id of the person. The id stays readable, so it must tell nothing: a UUID. */
+	readonly of: string;
+	/** Optional fields of the data. */
+	readonly fields: readonly string[];
+}
+
 /** An event that the service emits to its subscribers. */
 export interface EventDefinition {
 	/** One sentence for the generated documents. */
@@ -142,6 +150,10 @@ export interface EventDefinition {
 	 * match `data`.
 	 */
 	readonly from?: (old: Readonly<Record<string, unknown>>) => object;
+	/** The fields that the log encrypts under the key of a person. They are absent once that person is erased. */
+	readonly personal?: PersonalFields;
+	/** Whether the event erases the person that its `key` names, for ever. Subscribers delete their copies. */
+	readonly erases?: boolean;
 }
 
 /** The definition of a contract: its operations and events, by name. */

@@ -154,9 +154,12 @@ async function missing(
 		const applied = rows.filter((row) => row.owner === owner);
 		const wanted = steps.filter((step) => step.owner === owner);
 		for (const [index, row] of applied.entries()) {
+			// Each feature has its own list, so a new migration of the platform may stand between old ones.
+			const step =
+				owner === 'flotilla' ? wanted.find(({ name }) => name === row.name) : wanted[index];
 			// A newer version has run this migration, which is compatible with this version.
-			if (wanted[index] === undefined && row.compatible === 1) continue;
-			refuseChanged(database, owner, row.name, row.checksum, wanted[index]);
+			if (step === undefined && row.compatible === 1) continue;
+			refuseChanged(database, owner, row.name, row.checksum, step);
 		}
 	}
 	const known = new Set(rows.map((row) => `${row.owner}/${row.name}`));

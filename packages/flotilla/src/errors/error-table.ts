@@ -286,6 +286,19 @@ export const errorTable = {
 		status: 503,
 		remedy: 'Try again later. `flotilla events views` shows the lag and its cause.',
 	},
+	FLOTILLA_STREAM_UNREADABLE: {
+		when: 'A stream has an event that its aggregate can no longer read, or lacks one of its versions.',
+		effect: 'none',
+		status: 500,
+		remedy:
+			'Keep the event in the aggregate, with `from` if its data has changed, or name it in `retired`. `flotilla events verify` finds damage.',
+	},
+	FLOTILLA_ANSWER_ERASED: {
+		when: 'A command is repeated, and its recorded answer was erased with the data of a person.',
+		effect: 'done',
+		status: 410,
+		remedy: 'Do not send the command again. Read the current state with a query.',
+	},
 	FLOTILLA_JOB_UNREADABLE: {
 		when: 'A job has not ended, and its command is gone or takes another input now.',
 		effect: 'none',

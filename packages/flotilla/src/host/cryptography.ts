@@ -12,6 +12,15 @@ export interface Cryptography {
 	/** Computes the HMAC-SHA-256 (RFC 2104): 32 bytes. */
 	hmac(key: Uint8Array, data: Uint8Array | string): Uint8Array;
 
+	/**
+	 * Encrypts bytes, or text in UTF-8, with AES-256-GCM (NIST SP 800-38D): a random nonce of 12 bytes, the ciphertext,
+	 * a tag of 16 bytes. `key`: 32 bytes, for at most 2^32 messages.
+	 */
+	encrypt(key: Uint8Array, data: Uint8Array | string): Uint8Array;
+
+	/** Reverses `encrypt`. Returns `undefined` for another key, or for changed bytes. */
+	decrypt(key: Uint8Array, encrypted: Uint8Array): Uint8Array | undefined;
+
 	/** Generates an Ed25519 key pair (RFC 8032). */
 	generateKeyPair(): KeyPair;
 

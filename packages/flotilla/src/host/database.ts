@@ -65,6 +65,12 @@ export interface Database {
 	/** Adds a listener, which is called for each `notify` of another process. */
 	onNotify(listener: (message: string) => void): void;
 
+	/**
+	 * Removes deleted and overwritten rows from the files, in the background. Absent where a client cannot do that: on a
+	 * server.
+	 */
+	purge?(): void;
+
 	/** Refuses new transactions, waits for running ones, and closes. Idempotent. */
 	close(): Promise<void>;
 }

@@ -8,8 +8,11 @@ import type { UnitOfWork } from '../work/unit-of-work.ts';
 import type { Broadcaster } from './broadcaster.ts';
 import { ChangeSignal } from './change-signal.ts';
 import { Emission } from './emission.ts';
-import { appendEvents, type LogEvent, type StoredEvent } from './log.ts';
+import type { LogEvent, StoredEvent } from './log.ts';
 import type { LogDispatcher } from './log-dispatcher.ts';
+import { type LogHandle, LogWriter, logMember } from './log-writer.ts';
+import { Mentions } from './mentions.ts';
+import { latest, tokenText } from './token.ts';
 
 export interface EmitterParts {
 	readonly contract: Contract;
@@ -26,6 +29,7 @@ export class Emitter implements TransactionPart {
 	/** Set with `dispatcher` if the contract has events for every instance. */
 	broadcaster: Broadcaster | undefined;
 	readonly #parts: EmitterParts;
+	readonly #mentions = new Mentions();
 
 	constructor(parts: EmitterParts) {
 		this.#parts = parts;
@@ -34,24 +38,34 @@ export class Emitter implements TransactionPart {
 		parts.unit.database.onNotify((message) => this.#notified(message));
 	}
 
-	begin(context: Context): TransactionRun {
+	begin(context: Context, session: SqlSession): TransactionRun {
 		const { contract, host, unit } = this.#parts;
-		const { clock, random } = host;
+		const { clock, random, crypto } = host;
 		const emission = new Emission({ contract, context, clock, random });
-		let events: readonly LogEvent[] = [];
-		let stored: readonly StoredEvent[] = [];
+		const mentions = this.#mentions;
+		const isShared = unit.database.shared;
+		const log = new LogWriter({ session, context, crypto, mentions }, emission, isShared);
+		const token = (): string =>
+			tokenText({
+				service: contract.name,
+				place: emission.lastId ?? log.events.at(-1)?.id ?? latest,
+			});
 		return {
-			members: { emit: emission.emit, token: emission.token },
-			write: async (session: SqlSession) => {
-				events = emission.close();
-				if (events.length === 0) return;
-				stored = await appendEvents(session, events, unit.database.shared);
-			},
+			members: { emit: emission.emit, token, [logMember]: log },
+			write: () => log.close(),
+			recorded: (key) => mentions.record(session, context, key),
 			committed: (wasPrepared) => {
 				this.broadcaster?.send(emission.broadcasts);
-				if (events.length > 0) this.#committed(events, wasPrepared ? [] : stored);
+				if (log.hasErased) unit.database.purge?.();
+				if (log.events.length > 0) this.#committed(log.events, wasPrepared ? [] : log.stored);
 			},
 		};
+	}
+
+	read(context: Context, session: SqlSession): object {
+		const { crypto } = this.#parts.host;
+		const log: LogHandle = { access: { session, context, crypto, mentions: this.#mentions } };
+		return { [logMember]: log };
 	}
 
 	#committed(events: readonly LogEvent[], stored: readonly StoredEvent[]): void {

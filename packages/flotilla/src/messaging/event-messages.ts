@@ -28,8 +28,10 @@ export interface SubscribeMessage {
 }
 
 /** Encodes an event. Copies data and context as they are, because they are JSON already. */
-export function encodeEvent({ event, data, context, ...rest }: EventMessage): string {
-	return `${JSON.stringify({ event, ...rest }).slice(0, -1)},"context":${context},"data":${data}}`;
+export function encodeEvent(message: EventMessage): string {
+	const { event, subscriber, id, orderingKey, emittedAtMs, data, context } = message;
+	const head = JSON.stringify({ event, subscriber, id, orderingKey, emittedAtMs });
+	return `${head.slice(0, -1)},"context":${context},"data":${data}}`;
 }
 
 /** @throws {FlotillaError} `FLOTILLA_FRAME_MALFORMED` */

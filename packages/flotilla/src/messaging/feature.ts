@@ -15,6 +15,8 @@ import { eventOperations } from './administration.ts';
 import { Announcements } from './announcements.ts';
 import { Broadcaster } from './broadcaster.ts';
 import { Emitter } from './emitter.ts';
+import { revealingTo } from './erasing-subscriber.ts';
+import { checkErasure, meetsErasures } from './erasure-rules.ts';
 import {
 	decodeEvent,
 	decodeSubscribe,
@@ -96,6 +98,7 @@ export class Messaging implements Feature {
 	implemented(service: Service, implementation: AnyImplementation): void {
 		const { app, units, host, telemetry } = this.#parts;
 		refuseOlderEvents(app, service, implementation);
+		checkErasure(service, implementation);
 		const { name } = service.contract;
 		const logger = loggerOf(telemetry, name);
 		const parts = { service, implementation, unit: units.get(name), host, telemetry, logger };
@@ -112,6 +115,10 @@ export class Messaging implements Feature {
 			emitter.broadcaster = this.#broadcasterOf(contract);
 			await emitter.broadcaster?.readSubscribers();
 			await this.#declareReaders(contract);
+		}
+		// The last process may have ended between an erasure and its purge.
+		for (const { contract } of services.filter(meetsErasures)) {
+			this.#parts.units.get(contract.name)?.database.purge?.();
 		}
 		for (const subscription of this.#subscriptionsTo((emitter) => peers.serves(emitter))) {
 			await this.#renew(subscription);
@@ -215,7 +222,8 @@ export class Messaging implements Feature {
 		return new LogDispatcher({
 			...{ database: this.#databaseOf(service), host, telemetry },
 			keptMs: this.#parts.services.find(({ contract }) => contract.name === service)?.keepEventsMs,
-			subscriberOf: (name) => this.#subscriberOf(name),
+			subscriberOf: (name) =>
+				revealingTo(this.#subscriberOf(name), this.#databaseOf(service), host.crypto),
 			instance: `${peers.instance}/${uuidV7(host.clock, host.random)}`,
 		});
 	}

@@ -14,7 +14,23 @@ export interface LogEvent {
 	/** The trace and principal of the emitting call, as JSON. */
 	readonly context: string;
 	readonly emittedAtMs: number;
+	/** The owner of `personal`. */
+	readonly person?: string;
+	/** The personal fields, encrypted. `data` lacks them: see `revealPersonal`. */
+	readonly personal?: string;
 }
+
+/** An event of an aggregate. The log keeps it for ever. */
+export interface StreamEvent extends LogEvent {
+	/** The name of the aggregate and an id: `order/17`. */
+	readonly stream: string;
+	/** Its number in the stream: 1, 2, 3 and so on. */
+	readonly version: number;
+	/** Covers this event and all earlier ones of the stream. */
+	readonly hash: string;
+}
+
+type AppendedEvent = LogEvent & Partial<StreamEvent>;
 
 export interface StoredEvent extends LogEvent {
 	/** The position in commit order: 1, 2, 3 and so on, without gaps. */
@@ -33,7 +49,7 @@ const rowsAtOnce = 100;
  */
 export async function appendEvents(
 	session: SqlSession,
-	events: readonly LogEvent[],
+	events: readonly AppendedEvent[],
 	isShared: boolean,
 ): Promise<readonly StoredEvent[]> {
 	if (!isShared) return Promise.all(events.map((event) => appendNext(session, event)));
@@ -42,7 +58,8 @@ export async function appendEvents(
 		issue(
 			session,
 			sql`
-			insert into flotilla_log (id, event, ordering_key, data, context, emitted_at_ms)
+			insert into flotilla_log (id, event, ordering_key, data, context, emitted_at_ms,
+				stream, version, hash, person, personal)
 			values ${rows.reduce((left, row) => sql`${left}, ${row}`)}`,
 		);
 	}
@@ -50,18 +67,22 @@ export async function appendEvents(
 }
 
 /** Appends an event with the next position. */
-async function appendNext(session: SqlSession, event: LogEvent): Promise<StoredEvent> {
+async function appendNext(session: SqlSession, event: AppendedEvent): Promise<StoredEvent> {
 	const { id, event: address, orderingKey, data, context, emittedAtMs } = event;
 	const { rows } = await session.query(sql`
-		insert into flotilla_log (position, id, event, ordering_key, data, context, emitted_at_ms)
+		insert into flotilla_log (position, id, event, ordering_key, data, context, emitted_at_ms,
+			stream, version, hash, person, personal)
 		values ((select coalesce(max(position), 0) + 1 from flotilla_log),
-			${id}, ${address}, ${orderingKey}, ${data}, ${context}, ${emittedAtMs})
+			${id}, ${address}, ${orderingKey}, ${data}, ${context}, ${emittedAtMs},
+			${event.stream}, ${event.version}, ${event.hash}, ${event.person}, ${event.personal})
 		returning position`);
 	return { ...event, position: Number(rows[0]?.position) };
 }
 
-function rowOf({ id, event, orderingKey, data, context, emittedAtMs }: LogEvent): Sql {
-	return sql`(${id}, ${event}, ${orderingKey}, ${data}, ${context}, ${emittedAtMs})`;
+function rowOf(event: AppendedEvent): Sql {
+	const { id, event: address, orderingKey, data, context, emittedAtMs } = event;
+	return sql`(${id}, ${address}, ${orderingKey}, ${data}, ${context}, ${emittedAtMs},
+		${event.stream}, ${event.version}, ${event.hash}, ${event.person}, ${event.personal})`;
 }
 
 /** A limit as text. SQLite compiles a statement again each time that a parameter limits it. */
@@ -100,7 +121,7 @@ export async function numberEvents(session: SqlSession): Promise<readonly Stored
 			from flotilla_log where position is null order by entry ${numberedAtOnce}
 		) as next
 		where flotilla_log.entry = next.entry and flotilla_log.position is null
-		returning flotilla_log.position, id, event, ordering_key, data, context, emitted_at_ms`);
+		returning flotilla_log.position, id, event, ordering_key, data, context, emitted_at_ms, person, personal`);
 	return rows.map(toEvent).sort((left, right) => left.position - right.position);
 }
 
@@ -176,7 +197,7 @@ export async function firstWaiting(
 	return rows.map(toEvent);
 }
 
-export const columns: Sql = sql`position, id, event, ordering_key, data, context, emitted_at_ms`;
+export const columns: Sql = sql`position, id, event, ordering_key, data, context, emitted_at_ms, person, personal`;
 
 export function toEvent(row: SqlRow): StoredEvent {
 	return {
@@ -187,6 +208,8 @@ export function toEvent(row: SqlRow): StoredEvent {
 		data: String(row.data),
 		context: String(row.context),
 		emittedAtMs: Number(row.emitted_at_ms),
+		...(row.person !== null && { person: String(row.person) }),
+		...(row.personal !== null && { personal: String(row.personal) }),
 	};
 }
 
@@ -223,7 +246,7 @@ export async function countWaiting(
 
 /**
  * Deletes events that are older than `beforeMs` and that every reader has passed. The newest one stays: it
- * tells the next position.
+ * tells the next position. The log stays for ever from the first event of an aggregate on, without gaps.
  *
  * @returns How many; `limits.eventsDeletedAtOnce`: there may be more.
  */
@@ -233,11 +256,16 @@ export async function deleteOldEvents(session: SqlSession, beforeMs: number): Pr
 			(select min(position) - 1 from flotilla_parked) as parked`);
 	const { read = null, parked = null } = rows[0] ?? {};
 	const until = Math.min(...[read, parked].map((at) => (at === null ? Infinity : Number(at))));
+	const oldest = sql`
+		select position, stream from flotilla_log where position is not null
+		order by position limit ${limits.eventsDeletedAtOnce}`;
 	const { changes } = await session.query(sql`
 		delete from flotilla_log where position in (
 			select position from flotilla_log
 			where position <= ${Math.min(until, Number.MAX_SAFE_INTEGER)} and emitted_at_ms < ${beforeMs}
-				and position < (select max(position) from flotilla_log)
+				and stream is null and position < coalesce(
+					(select min(position) from (${oldest}) as oldest where stream is not null),
+					(select max(position) from flotilla_log))
 			order by position limit ${limits.eventsDeletedAtOnce})`);
 	return changes;
 }

@@ -108,9 +108,39 @@ drop table flotilla_subscriptions;
 `;
 }
 
+/**
+ * Events of aggregates have a stream, a version and a hash. `personal` holds fields that are encrypted with the `secret`
+ * of `person`. Mentions name the idempotency records that may hold such fields. `flotilla_erased` lists the persons that
+ * other services have erased.
+ */
+const streams: Migration = {
+	name: 'flotilla-0020-streams',
+	// The retention of earlier versions would delete the events of aggregates.
+	compatible: false,
+	sql: `
+alter table flotilla_log add column stream text;
+alter table flotilla_log add column version bigint;
+alter table flotilla_log add column hash text;
+alter table flotilla_log add column person text;
+alter table flotilla_log add column personal text;
+create unique index flotilla_log_by_stream on flotilla_log (stream, version) where stream is not null;
+create table flotilla_persons (person text primary key, secret text not null);
+create table flotilla_mentions (
+	person text not null,
+	scope text not null,
+	key text not null,
+	primary key (scope, key, person),
+	foreign key (scope, key) references flotilla_once (scope, key) on delete cascade
+);
+create index flotilla_mentions_by_person on flotilla_mentions (person);
+create table flotilla_erased (emitter text not null, person text not null, primary key (emitter, person));
+`,
+};
+
 /** The tables of messaging in the database of each service that emits events. */
 export const messagingMigrations: readonly Migration[] = [
 	outboxMigration,
 	subscriptionsMigration,
 	log,
+	streams,
 ];

@@ -13,6 +13,7 @@ import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { IdempotencyRecord } from '../work/idempotency-store.ts';
 import { recordExpiry, type UnitOfWork } from '../work/unit-of-work.ts';
 import { countLost } from './broadcaster.ts';
+import { respectingErasure } from './erasing-subscriber.ts';
 import type { StoredEvent } from './log.ts';
 import type { Subscriber } from './reader-queue.ts';
 import { readData } from './stored-data.ts';
@@ -57,7 +58,7 @@ export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, S
 				},
 				message: 'delivery',
 			});
-			subscribed.set(type.address, { type, handler, activity });
+			subscribed.set(type.address, { type, handler: respectingErasure(type, handler), activity });
 		}
 	}
 	const needsRecords = [...subscribed.values()].some(({ type }) => type.reach === 'durable');
@@ -113,7 +114,9 @@ async function deliver(
 	const startMs = host.clock.monotonicMs();
 	const { trace, principal } = readOrigin(event.context);
 	const cause = trace ?? TraceContext.root(host.random);
-	const context = backgroundContext(cause.child(host.random), principal);
+	const context = Object.assign(backgroundContext(cause.child(host.random), principal), {
+		cause: { address: type.address, id: event.id },
+	});
 	const ended = (outcome: string, fields?: Readonly<Record<string, unknown>>): void =>
 		activity.ended(context.trace, startMs, outcome, {
 			event_id: event.id,

@@ -1,4 +1,6 @@
 import {
+	createCipheriv,
+	createDecipheriv,
 	createHmac,
 	createPrivateKey,
 	createPublicKey,
@@ -23,6 +25,8 @@ import { PasswordHasher } from './password-hash.ts';
 
 const randomBytesMax = 65_536;
 const signatureBytes = 64;
+const nonceBytes = 12;
+const tagBytes = 16;
 
 /** Cryptography with OpenSSL. */
 export class NodeCryptography implements Cryptography {
@@ -43,6 +47,27 @@ export class NodeCryptography implements Cryptography {
 
 	hmac(key: Uint8Array, data: Uint8Array | string): Uint8Array {
 		return plainBytes(createHmac('sha256', key).update(data).digest());
+	}
+
+	encrypt(key: Uint8Array, data: Uint8Array | string): Uint8Array {
+		const nonce = this.randomBytes(nonceBytes);
+		const cipher = createCipheriv('aes-256-gcm', key, nonce);
+		return plainBytes(
+			Buffer.concat([nonce, cipher.update(data), cipher.final(), cipher.getAuthTag()]),
+		);
+	}
+
+	decrypt(key: Uint8Array, encrypted: Uint8Array): Uint8Array | undefined {
+		if (encrypted.length < nonceBytes + tagBytes) return undefined;
+		const decipher = createDecipheriv('aes-256-gcm', key, encrypted.subarray(0, nonceBytes));
+		decipher.setAuthTag(encrypted.subarray(-tagBytes));
+		const data = decipher.update(encrypted.subarray(nonceBytes, -tagBytes));
+		try {
+			decipher.final();
+		} catch {
+			return undefined;
+		}
+		return plainBytes(data);
 	}
 
 	generateKeyPair(): KeyPair {

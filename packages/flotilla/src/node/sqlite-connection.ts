@@ -23,6 +23,8 @@ export function openSqliteWriter(path: string): SqliteConnection {
 	try {
 		makeDurable(connection);
 		connection.exec(`pragma journal_size_limit = ${LOG_SIZE_BYTES}`);
+		// Overwrites deleted rows, so that erased personal data does not stay in free space.
+		connection.exec('pragma secure_delete = on');
 		// Without it, a sync on macOS only reaches the volatile cache of the drive.
 		if (process.platform === 'darwin') {
 			connection.exec('pragma fullfsync = on; pragma checkpoint_fullfsync = on;');

@@ -1,4 +1,5 @@
 import { Brokers } from '../brokers/feature.ts';
+import { EventSourcing } from '../eventsourcing/feature.ts';
 import { Jobs } from '../jobs/feature.ts';
 import { Messaging } from '../messaging/feature.ts';
 import { projections } from '../projections/feature.ts';
@@ -19,6 +20,7 @@ export const builtInFeatures: readonly FeatureFactory[] = [
 	(parts) => new Streams(parts),
 	projections,
 	(parts) => new Brokers(parts),
+	(parts) => new EventSourcing(parts),
 	(parts) => new Jobs(parts),
 	(parts) => new SagasFeature(parts),
 	processStatus,

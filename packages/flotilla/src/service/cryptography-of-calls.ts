@@ -10,6 +10,8 @@ export function cryptographyOfCalls(crypto: Cryptography): Cryptography {
 		randomBytes: (size) => crypto.randomBytes(size),
 		digest: (data) => crypto.digest(data),
 		hmac: (key, data) => crypto.hmac(key, data),
+		encrypt: (key, data) => crypto.encrypt(key, data),
+		decrypt: (key, encrypted) => crypto.decrypt(key, encrypted),
 		generateKeyPair: () => crypto.generateKeyPair(),
 		sign: (privateKey, data) => crypto.sign(privateKey, data),
 		verify: (publicKey, data, signature) => crypto.verify(publicKey, data, signature),

@@ -17,12 +17,19 @@ export interface Service {
 	readonly settings: Schema | undefined;
 	readonly projections?: readonly Projection[] | undefined;
 	readonly keepEventsMs?: number | undefined;
+	readonly aggregates?: readonly AnyAggregate[];
 	/** The older versions of the contract that this service serves too; `app()` adds them. */
 	readonly olderVersions?: readonly OlderVersion[];
 	/** The topic and the addresses of the events that a `relay()` publishes. */
 	readonly relays?: { readonly topic: string; readonly events: readonly string[] };
 	/** Creates the handlers. Called once for each start of the service. */
 	readonly implement: (environment: never) => AnyImplementation;
+}
+
+/** A result of `aggregate()`, without its types. */
+export interface AnyAggregate {
+	readonly '~flotilla': 'aggregate';
+	readonly name: string;
 }
 
 /** An implementation without its types, which the compiler checked at the definition. */
@@ -46,6 +53,8 @@ export interface ServiceOptions<N extends Needs, S extends Schema = Schema> {
 	readonly needs?: N;
 	/** The migrations of the service's own database; may be empty. Without them it has no database. */
 	readonly migrations?: readonly Migration[];
+	/** The aggregates whose events the log of this service keeps. They need a database. */
+	readonly aggregates?: readonly AnyAggregate[];
 	/**
 	 * An object schema for the configuration and the secrets of the service, which its environment has as `settings`. They
 	 * are checked before anything starts. `smsKey` of the service `notifier` is the variable `NOTIFIER_SMS_KEY`, or
@@ -108,6 +117,7 @@ export function service(
 		settings: options.settings,
 		projections: options.projections,
 		keepEventsMs: options.keepEventsMs,
+		aggregates: options.aggregates ?? [],
 		implement: implement as Service['implement'],
 	};
 }

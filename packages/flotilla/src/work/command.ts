@@ -10,7 +10,12 @@ import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import { commandKey, keptUntilMs } from './idempotency-key.ts';
-import { type IdempotencyRecord, type RecordKey, signedIn } from './idempotency-store.ts';
+import {
+	type IdempotencyRecord,
+	type RecordKey,
+	signedIn,
+	wasErased,
+} from './idempotency-store.ts';
 import { answeredLater, LaterAnswers, undone } from './later-answers.ts';
 import type { Ending, Idempotency, UnitOfWork } from './unit-of-work.ts';
 
@@ -358,6 +363,15 @@ function replay(call: CallContext, run: CommandRun, recorded: IdempotencyRecord)
 		const message = `${call.operation.address} was undone: ${recorded.value}`;
 		const details = { operation: call.operation.address };
 		throw new FlotillaError('FLOTILLA_SAGA_UNDONE', message, { effect: 'none', details });
+	}
+	if (recorded.outcome === wasErased) {
+		const { address } = call.operation;
+		const message = `${address} has answered this command before. The answer was erased with the data of a person.`;
+		const effect = recorded.value === 'done' ? 'done' : 'none';
+		throw new FlotillaError('FLOTILLA_ANSWER_ERASED', message, {
+			effect,
+			details: { operation: address },
+		});
 	}
 	const isAnswer = recorded.outcome === 'answer';
 	if (call.command !== undefined) {

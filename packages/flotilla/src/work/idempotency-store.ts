@@ -48,6 +48,9 @@ export interface RecordKey {
 /** The outcome in the scope of guests when the caller was signed in: only that caller gets the answer. */
 export const signedIn = 'signed-in';
 
+/** The outcome of a record whose answer was erased with a person. Its value is the effect of the command. */
+export const wasErased = 'was-erased';
+
 export interface IdempotencyRecord {
 	/** A digest of the input, which detects a key that is reused for another input; empty for events. */
 	readonly inputDigest: string;
@@ -175,4 +178,16 @@ export async function sweepRecords(session: SqlSession, nowMs: number): Promise<
 			where expires_at_ms < ${nowMs} and key not like ${`%${ofSaga}%`}
 			limit ${limits.recordsSweptAtOnce})`);
 	return changes;
+}
+
+/**
+ * Erases the answers of records. The records stay, so their commands do not run again.
+ *
+ * @param keys Selects their scopes and keys.
+ */
+export async function eraseAnswers(session: SqlSession, keys: Sql): Promise<void> {
+	await session.query(sql`
+		update flotilla_once
+		set outcome = ${wasErased}, value = case when outcome = 'answer' then '"done"' else '"none"' end
+		where (scope, key) in (${keys}) and value not in ('', '{}') and outcome <> ${wasErased}`);
 }

@@ -1,10 +1,13 @@
 import type { Context } from '../context/context.ts';
 import type { SqlSession } from '../host/database.ts';
+import type { RecordKey } from './idempotency-store.ts';
 
 /** The part that a feature adds to every transaction of a service, such as `t.emit`. */
 export interface TransactionPart {
 	/** Called for each run of a transaction, which runs again after a conflict. */
-	begin(context: Context): TransactionRun;
+	begin(context: Context, session: SqlSession): TransactionRun;
+	/** The members that it adds to the handle `t` of a snapshot. */
+	read?(context: Context, session: SqlSession): object;
 }
 
 /** The part of a feature in one run of a transaction. */
@@ -16,6 +19,8 @@ export interface TransactionRun {
 	 * of them fails, the transaction fails, so only statements that depend on a response wait for it.
 	 */
 	write(session: SqlSession): void | Promise<void>;
+	/** Called after the transaction has recorded the answer of its command. */
+	recorded?(key: RecordKey): Promise<void> | undefined;
 	/**
 	 * Called after the commit.
 	 *

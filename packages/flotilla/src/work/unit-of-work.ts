@@ -137,7 +137,9 @@ export class UnitOfWork {
 			this.snapshot(
 				async (session) => {
 					refuseCancelled(context);
-					return runInContext(within, work, reader(session), undefined);
+					const t = reader(session);
+					for (const feature of this.#features) Object.assign(t, feature.read?.(context, session));
+					return runInContext(within, work, t, undefined);
 				},
 				{ after, cancellation: context.cancellation },
 			),
@@ -167,12 +169,13 @@ export class UnitOfWork {
 			const isFirst = await insertRecord(session, once.key, once.record, times);
 			if (!isFirst) return { outcome: { recorded: once.record }, parts: [] };
 		}
-		const parts = this.#features.map((feature) => feature.begin(context));
+		const parts = this.#features.map((feature) => feature.begin(context, session));
 		const t: Writer = Object.assign(writer(session), ...parts.map(({ members }) => members));
 		const result = await runInContext(transactionContext(context), work, t, undefined);
 		for (const part of parts) await part.write(session);
 		if (typeof once?.record === 'function') {
 			await recordResult(session, once, await once.record(result), nowMs);
+			for (const part of parts) if (part.recorded) await part.recorded(once.key);
 		}
 		return { outcome: { result }, parts };
 	}

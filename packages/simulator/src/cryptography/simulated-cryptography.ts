@@ -17,13 +17,16 @@ const pkcs8Prefix = Buffer.from('302e020100300506032b657004220420', 'hex');
  * of the process, so that a run can be repeated.
  */
 export function cryptographyOf(kernel: Kernel, process: SimulatedProcess): Cryptography {
-	const real = new NodeCryptography();
 	const randomBytes = (size: number): Uint8Array => drawBytes(process, size);
+	// It draws its nonces from its own `randomBytes`.
+	const real = Object.assign(new NodeCryptography(), { randomBytes });
 	const passwords = passwordHasherOf(kernel, process, randomBytes);
 	return {
 		randomBytes,
 		digest: (data) => real.digest(data),
 		hmac: (key, data) => real.hmac(key, data),
+		encrypt: (key, data) => real.encrypt(key, data),
+		decrypt: (key, encrypted) => real.decrypt(key, encrypted),
 		generateKeyPair: () => keyPairOf(randomBytes(32)),
 		sign: (key, data) => real.sign(key, data),
 		verify: (key, data, signature) => real.verify(key, data, signature),

@@ -180,6 +180,21 @@ export class GroupCommit {
 		}));
 	}
 
+	/**
+	 * Copies the write-ahead log into the file and empties it. Call it in a turn of the connection.
+	 *
+	 * @returns False if that was impossible now, because another program reads the log for example.
+	 */
+	checkpoint(): boolean {
+		if (this.#fatal !== undefined) return false;
+		try {
+			return this.#connection.prepare('pragma wal_checkpoint(truncate)').all([])[0]?.busy === 0;
+		} catch (error) {
+			if (isFatal(error)) this.#fail(error);
+			return false;
+		}
+	}
+
 	async #runBatch(jobs: readonly Job[]): Promise<void> {
 		const admitted = jobs.filter(
 			(job) => job.isPlatforms || !this.#keeps(() => this.#jobs.add(job), job.reject),

@@ -1,5 +1,5 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Clock } from '../../host/clock.ts';
+import type { Clock, Timer } from '../../host/clock.ts';
 import type {
 	Database,
 	Dialect,
@@ -48,6 +48,8 @@ export class SqliteDatabase implements Database {
 	readonly #commits: GroupCommit;
 	readonly #snapshots: Snapshots;
 	#closed: Promise<void> | undefined;
+	#isPurgePlanned = false;
+	#purgeRetry: Timer | undefined;
 
 	constructor(options: SqliteDatabaseOptions) {
 		const { name, clock, writer, reader, rerun, diskFailed } = options;
@@ -115,6 +117,18 @@ export class SqliteDatabase implements Database {
 	/** Does nothing: no other process has this database open. */
 	onNotify(_listener: (message: string) => void): void {}
 
+	/** Empties the write-ahead log, which holds earlier forms of pages. The connection overwrites deleted rows itself. */
+	purge(): void {
+		if (this.#isPurgePlanned || this.#closed !== undefined) return;
+		this.#isPurgePlanned = true;
+		this.#purgeRetry?.cancel();
+		this.#writerTurns.take(async () => {
+			this.#isPurgePlanned = false;
+			if (this.#commits.checkpoint()) return;
+			this.#purgeRetry = this.#options.clock.setTimer(limits.purgeRetryMs, () => this.purge());
+		});
+	}
+
 	close(): Promise<void> {
 		this.#closed ??= this.#close();
 		return this.#closed;
@@ -122,6 +136,7 @@ export class SqliteDatabase implements Database {
 
 	async #close(): Promise<void> {
 		await Promise.all([this.#writerTurns.idle(), this.#readerTurns.idle()]);
+		this.#purgeRetry?.cancel();
 		const { writer, reader, afterClose } = this.#options;
 		// The last connection to close copies the write-ahead log into the file and syncs it. After a
 		// disk failure that must not happen, and a read-only connection cannot do it.

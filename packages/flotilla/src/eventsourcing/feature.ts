@@ -1,0 +1,99 @@
+import { sameJson } from '../call/input-digest.ts';
+import type { LoggedType } from '../contract/compile-events.ts';
+import type { Contract } from '../contract/contract.ts';
+import type { Migration } from '../database/migration.ts';
+import { checkPersonal } from '../messaging/erasure-rules.ts';
+import type { Feature, FeatureParts } from '../service/feature.ts';
+import type { AnyAggregate, Service } from '../service/service.ts';
+import type { UnitOfWork } from '../work/unit-of-work.ts';
+import { modelOf, refuseAggregate, repositoriesMember } from './aggregate.ts';
+import { findDeletedEvent } from './event-names.ts';
+import type { Model } from './fold.ts';
+import { aggregatesMigration } from './migration.ts';
+import { Repository } from './repository.ts';
+import { codeHashOf, SnapshotCache } from './snapshots.ts';
+
+interface EventStore {
+	readonly unit: UnitOfWork;
+	readonly aggregates: readonly AnyAggregate[];
+}
+
+/** The event sourcing feature. It adds nothing to the transactions of a service without aggregates. */
+export class EventSourcing implements Feature {
+	readonly migrations: readonly Migration[] = [aggregatesMigration];
+	readonly #parts: FeatureParts;
+	readonly #stores: EventStore[] = [];
+
+	constructor(parts: FeatureParts) {
+		this.#parts = parts;
+	}
+
+	implemented({ contract, aggregates = [] }: Service): void {
+		const [first] = aggregates;
+		if (first === undefined) return;
+		const { units, host } = this.#parts;
+		const unit =
+			units.get(contract.name) ??
+			refuseAggregate(
+				first.name,
+				`the service '${contract.name}' has no database; give it \`migrations: []\``,
+			);
+		const cache = new SnapshotCache();
+		const repositories = new Map<AnyAggregate, Repository>();
+		for (const made of aggregates) {
+			if (aggregates.find(({ name }) => name === made.name) !== made) {
+				refuseAggregate(made.name, `the service '${contract.name}' has two of this name`);
+			}
+			const model = withContract(modelOf(made), contract);
+			const codeHash = codeHashOf(host.crypto, model);
+			repositories.set(
+				made,
+				new Repository({ model, codeHash, cache, isShared: unit.database.shared }),
+			);
+		}
+		const members = { [repositoriesMember]: repositories };
+		const run = { members, write: () => {}, committed: () => {} };
+		unit.join({ begin: () => run, read: () => members });
+		this.#stores.push({ unit, aggregates });
+	}
+
+	/** Refuses to start without an event that streams have. Beside other instances, which may be newer, it only warns. */
+	async start(): Promise<void> {
+		for (const { unit, aggregates } of this.#stores) {
+			const { database } = unit;
+			for (const made of aggregates) {
+				const error = await database.transaction(
+					(session) => findDeletedEvent(session, modelOf(made)),
+					'read-committed',
+				);
+				if (error === undefined) continue;
+				if (!database.shared) throw error;
+				this.#parts.telemetry.log('warn', error.message, { service: database.name });
+			}
+		}
+	}
+}
+
+/** Replaces the events of an aggregate by those of the contract that have their names. */
+function withContract(model: Model, contract: Contract): Model {
+	const typeOf = (own: LoggedType): LoggedType => {
+		const published = contract.events.get(own.name);
+		if (published === undefined) {
+			if (own.erases)
+				refuseAggregate(model.name, `'${own.name}' erases, so the contract must have it too`);
+			checkPersonal(own, contract);
+			return own;
+		}
+		const { from = published.from, personal = published.personal } = own;
+		const isSame =
+			sameJson([own.data.json, personal], [published.data.json, published.personal]) &&
+			from === published.from &&
+			(published.erases || !own.erases);
+		if (isSame) return { ...published, data: own.data };
+		return refuseAggregate(
+			model.name,
+			`'${own.name}' differs from ${published.address}. Use the same schema and leave the options to the contract, or choose another name`,
+		);
+	};
+	return { ...model, events: new Map([...model.events].map(([name, own]) => [name, typeOf(own)])) };
+}

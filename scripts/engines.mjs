@@ -56,6 +56,11 @@ const ENGINES = {
 		// Each test starts a server of its own, which it may kill.
 		start: (path) => ({ environment: { FLOTILLA_NATS_SERVER: path } }),
 	},
+	caddy: {
+		find: () => findIn([], 'caddy'),
+		install: () => apt('caddy'),
+		start: () => ({}),
+	},
 	nginx: {
 		find: () => findIn(['/usr/sbin'], 'nginx'),
 		install: () => apt('nginx'),

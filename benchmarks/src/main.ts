@@ -15,6 +15,7 @@ import { figuresTable, observationsTable, plainText, ratiosTable } from './harne
 import { runWithEngines } from './harness/with-engines.ts';
 import { bench as localCall } from './local-call.ts';
 import { bench as policies } from './policies.ts';
+import { bench as proxy } from './proxy.ts';
 import { bench as queue } from './queue.ts';
 import { bench as remoteCall } from './remote-call.ts';
 import { bench as saga } from './saga.ts';
@@ -27,6 +28,7 @@ const benches: readonly Bench[] = [
 	policies,
 	balancing,
 	edge,
+	proxy,
 	graphql,
 	grpc,
 	checkout,

@@ -1,8 +1,9 @@
 import type { Subject } from '../harness/subject.ts';
 import { HttpClient } from '../load/http-client.ts';
 import type { HttpAnswer } from '../load/http-connection.ts';
+import type { ReverseProxy } from '../load/reverse-proxy.ts';
 import { ServerChild } from '../load/server-child.ts';
-import { type Nginx, startNginx } from './nginx.ts';
+import { startNginx } from './nginx.ts';
 import { type Basket, type Quote, unitPrice } from './quotes.ts';
 
 export interface EdgeSubjectOptions {
@@ -18,7 +19,7 @@ export interface EdgeSubjectOptions {
 /** Starts a server in its own process. This process sends the requests. */
 export async function edgeSubject(options: EdgeSubjectOptions): Promise<Subject<HttpAnswer>> {
 	const server = await ServerChild.start(options.server);
-	const nginx = options.behindNginx ? await before(server) : undefined;
+	const nginx = options.behindNginx ? await before(server, startNginx) : undefined;
 	const client = new HttpClient(nginx?.port ?? server.port);
 	const { operate, isRight } = options.method === 'GET' ? getting(client) : posting(client);
 	return {
@@ -26,7 +27,7 @@ export async function edgeSubject(options: EdgeSubjectOptions): Promise<Subject<
 		isRight,
 		handlerRuns: () => server.handlerRuns(),
 		processes: () => ({
-			roots: [server.id, ...(nginx === undefined ? [] : [nginx.processId])],
+			roots: [server.id, ...(nginx === undefined ? [] : [nginx.id])],
 		}),
 		prove: async () => {
 			await proveRefusals(client);
@@ -44,9 +45,13 @@ export async function edgeSubject(options: EdgeSubjectOptions): Promise<Subject<
 	};
 }
 
-async function before(server: ServerChild): Promise<Nginx> {
+/** Starts a proxy in front of a server, and stops the server if that fails. */
+export async function before(
+	server: ServerChild,
+	start: (port: number) => Promise<ReverseProxy>,
+): Promise<ReverseProxy> {
 	try {
-		return await startNginx(server.port);
+		return await start(server.port);
 	} catch (error) {
 		server.stop();
 		throw error;
@@ -55,7 +60,7 @@ async function before(server: ServerChild): Promise<Nginx> {
 
 type Asking = Pick<Subject<HttpAnswer>, 'operate' | 'isRight'>;
 
-function getting(client: HttpClient): Asking {
+export function getting(client: HttpClient): Asking {
 	return {
 		operate: (n) =>
 			client.ask({
@@ -70,7 +75,7 @@ function getting(client: HttpClient): Asking {
 	};
 }
 
-function posting(client: HttpClient): Asking {
+export function posting(client: HttpClient): Asking {
 	const linesOf = (n: number): Basket['lines'] =>
 		[n, n + 1, n + 2].map((number) => {
 			const sku = `SKU-${number}`;

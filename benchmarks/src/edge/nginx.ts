@@ -1,19 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findProgram } from '../load/missing.ts';
-import { freePort, whenAnswering } from '../load/ports.ts';
-import { spawnWithUs } from '../load/spawn-with-us.ts';
-
-/** nginx in front of a server on this machine. */
-export interface Nginx {
-	readonly processId: number;
-	readonly port: number;
-	stop(): void;
-}
-
-const START_LIMIT_MS = 10_000;
+import { type ReverseProxy, startReverseProxy } from '../load/reverse-proxy.ts';
 
 /** Returns the output of `nginx -v`. */
 export function nginxVersion(): string | undefined {
@@ -23,25 +12,14 @@ export function nginxVersion(): string | undefined {
 }
 
 /** Starts nginx with a worker for each core, keep-alive connections to the server, and no log. */
-export async function startNginx(upstreamPort: number): Promise<Nginx> {
+export async function startNginx(upstreamPort: number): Promise<ReverseProxy> {
 	const binary = findProgram('nginx');
 	if (binary === undefined) throw new Error('nginx is not installed');
-	const folder = mkdtempSync(join(tmpdir(), 'flotilla-nginx-'));
-	const port = await freePort();
-	writeFileSync(join(folder, 'nginx.conf'), configuration(folder, port, upstreamPort));
-	const command = [binary, '-p', folder, '-c', join(folder, 'nginx.conf')];
-	const child = spawnWithUs(command, { stdio: ['ignore', 'ignore', 'inherit'] });
-	const stop = (): void => {
-		child.kill('SIGTERM');
-		rmSync(folder, { recursive: true, force: true });
-	};
-	try {
-		await whenAnswering(port, '/nothing', START_LIMIT_MS);
-	} catch (error) {
-		stop();
-		throw error;
-	}
-	return { processId: child.pid ?? 0, port, stop };
+	return startReverseProxy((folder, port) => {
+		const file = join(folder, 'nginx.conf');
+		writeFileSync(file, configuration(folder, port, upstreamPort));
+		return [binary, '-p', folder, '-c', file];
+	});
 }
 
 function configuration(folder: string, port: number, upstreamPort: number): string {

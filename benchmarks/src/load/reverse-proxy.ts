@@ -1,0 +1,42 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { freePort, whenAnswering } from './ports.ts';
+import { spawnWithUs } from './spawn-with-us.ts';
+
+/** A proxy in front of a server on this machine. */
+export interface ReverseProxy {
+	/** The id of its process. */
+	readonly id: number;
+	readonly port: number;
+	stop(): void;
+}
+
+const START_LIMIT_MS = 10_000;
+
+/**
+ * Starts a program on a free port, with a temporary folder as its home.
+ *
+ * @param prepare Writes the configuration, and returns the command.
+ */
+export async function startReverseProxy(
+	prepare: (folder: string, port: number) => readonly string[],
+): Promise<ReverseProxy> {
+	const folder = mkdtempSync(join(tmpdir(), 'flotilla-proxy-'));
+	const port = await freePort();
+	const child = spawnWithUs(prepare(folder, port), {
+		stdio: ['ignore', 'ignore', 'inherit'],
+		env: { PATH: process.env.PATH, HOME: folder },
+	});
+	const stop = (): void => {
+		child.kill('SIGTERM');
+		rmSync(folder, { recursive: true, force: true });
+	};
+	try {
+		await whenAnswering(port, '/nothing', START_LIMIT_MS);
+	} catch (error) {
+		stop();
+		throw error;
+	}
+	return { id: child.pid ?? 0, port, stop };
+}

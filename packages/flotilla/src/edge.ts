@@ -30,7 +30,7 @@ export type { HttpOperation, Operation } from './contract/compile-operations.ts'
 export type { ContractDocument, DocumentOptions } from './contract/document.ts';
 export { jsonSchemaDocument } from './contract/json-schema.ts';
 export { cookieName, openApiDocument, successStatus } from './contract/openapi.ts';
-export { type Issue, type JsonSchema, resolveReference } from './contract/schema.ts';
+export { type Issue, type JsonSchema, resolveReference, wireSchema } from './contract/schema.ts';
 export {
 	allowedTypes,
 	itemSchemas,
@@ -38,6 +38,7 @@ export {
 	knownFields,
 	unknownFields,
 } from './contract/unknown-fields.ts';
+export { wireForm } from './contract/wire-form.ts';
 export { isErrorCode } from './errors/error-table.ts';
 export { nearest } from './errors/nearest.ts';
 export { type Rate, RateLimiter } from './resilience/rate-limiter.ts';

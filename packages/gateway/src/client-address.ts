@@ -16,12 +16,14 @@ export interface ForwardedFrom {
  */
 export class ClientAddresses {
 	readonly #proxies = new BlockList();
+	readonly #hasProxies: boolean;
 
 	/**
 	 * @param proxies Addresses and subnets, such as `10.0.0.0/8`.
 	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`
 	 */
 	constructor(proxies: readonly string[]) {
+		this.#hasProxies = proxies.length > 0;
 		for (const proxy of proxies) {
 			const [address = '', bits] = proxy.split('/');
 			const type = isIP(address) === 6 ? 'ipv6' : 'ipv4';
@@ -29,7 +31,7 @@ export class ClientAddresses {
 				if (bits === undefined) this.#proxies.addAddress(address, type);
 				else this.#proxies.addSubnet(address, Number(bits), type);
 			} catch (cause) {
-				const message = `The gateway cannot start: '${proxy}' in trustedProxies is no address or subnet.`;
+				const message = `The gateway refuses its options: '${proxy}' in trustedProxies is no address or subnet.`;
 				throw new FlotillaError('FLOTILLA_CONFIGURATION', message, { cause });
 			}
 		}
@@ -59,7 +61,8 @@ export class ClientAddresses {
 
 	#addressOf({ socket, headers }: IncomingMessage): string {
 		let address = plain(socket.remoteAddress ?? '');
-		const forwarded = String(headers['x-forwarded-for'] ?? '').split(',');
+		if (headers['x-forwarded-for'] === undefined) return address;
+		const forwarded = String(headers['x-forwarded-for']).split(',');
 		while (this.#isProxy(address)) {
 			const next = plain(forwarded.pop()?.trim() ?? '');
 			if (isIP(next) === 0) break;
@@ -75,18 +78,18 @@ export class ClientAddresses {
 	}
 
 	#isProxy(address: string): boolean {
-		return this.#proxies.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4');
+		return this.#hasProxies && this.#proxies.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4');
 	}
 }
 
 /** An IPv4 address stays as it is, also in its IPv6 form. */
 function plain(address: string): string {
-	return address.replace(/^::ffff:(?=\d+\.)/i, '');
+	return address.startsWith('::') ? address.replace(/^::ffff:(?=\d+\.)/i, '') : address;
 }
 
 /** The first 64 bits of an IPv6 address: `2001:db8:0:1::/64`. */
 function network(address: string): string {
-	if (isIP(address) !== 6) return address;
+	if (!address.includes(':')) return address;
 	const [left = '', right] = address.split('::');
 	const groups = left === '' ? [] : left.split(':');
 	if (right !== undefined) {

@@ -14,7 +14,7 @@ import { Shares } from './shares.ts';
 interface ConnectionsParts {
 	readonly fleet: Fleet;
 	readonly limits: GatewayLimits;
-	readonly addresses: ClientAddresses;
+	readonly addressOf: ClientAddresses['ofConnection'];
 	readonly tls: EdgeTls | undefined;
 }
 
@@ -24,7 +24,7 @@ export class Connections {
 	readonly #http2: Http2Sessions;
 	readonly #fleet: Fleet;
 	readonly #clock: Clock;
-	readonly #addresses: ClientAddresses;
+	readonly #addressOf: ClientAddresses['ofConnection'];
 	readonly #shares: Shares;
 	readonly #warnings = new RateLimiter({ count: 1, periodMs: 60_000 });
 	readonly #sockets = new Set<Socket>();
@@ -41,11 +41,11 @@ export class Connections {
 	#accepted = 0;
 	#changed: (() => void) | undefined;
 
-	constructor(server: Server, { fleet, limits, addresses, tls }: ConnectionsParts) {
+	constructor(server: Server, { fleet, limits, addressOf, tls }: ConnectionsParts) {
 		this.#server = server;
 		this.#fleet = fleet;
 		this.#clock = fleet.host.clock;
-		this.#addresses = addresses;
+		this.#addressOf = addressOf;
 		this.#shares = new Shares(limits.connectionsPerAddress);
 		this.#stallTimeoutMs = limits.stallTimeoutMs;
 		this.#headersTimeoutMs = limits.headersTimeoutMs;
@@ -68,7 +68,7 @@ export class Connections {
 	/** Registers a connection and hands it to the server, or closes it when its address has too many. */
 	accept(socket: Socket): void {
 		this.#accepted++;
-		const address = this.#addresses.ofConnection(socket);
+		const address = this.#addressOf(socket);
 		if (address !== undefined && !this.#shares.take(address)) {
 			socket.destroy();
 			this.#warn(address);

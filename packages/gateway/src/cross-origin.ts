@@ -15,7 +15,7 @@ export interface CorsOptions {
 
 /** The request headers that pages of other origins may send. */
 const taken =
-	'authorization, content-type, idempotency-key, if-match, prefer, traceparent, tracestate, x-request-id';
+	'authorization, content-type, idempotency-key, if-match, if-none-match, prefer, traceparent, tracestate, x-request-id';
 /** The response headers that pages of other origins may read. */
 const exposed =
 	'etag, idempotency-replayed, preference-applied, ratelimit, ratelimit-policy, retry-after, traceparent, www-authenticate, x-request-id';
@@ -68,6 +68,31 @@ export class CrossOrigin {
 	}
 }
 
+/**
+ * Refuses a request that a page of another origin made a browser send, with the cookies of its user. Other clients than
+ * browsers send neither of the headers that tell it.
+ *
+ * @param address The operation or route, for the message.
+ * @throws {FlotillaError} `FLOTILLA_ORIGIN_REFUSED`
+ * @see https://words.filippo.io/csrf/ for the rules, which are those of Go's `http.CrossOriginProtection`.
+ */
+export function refuseForged(
+	{ headers }: IncomingMessage,
+	address: string,
+	allowed: CrossOrigin | undefined,
+): void {
+	const { origin, host, 'sec-fetch-site': site } = headers;
+	if (origin !== undefined && allowed?.allows(origin)) return;
+	// Browsers before 2023 send only the origin, as some still do for WebSockets.
+	const isOwn =
+		site === undefined
+			? origin === undefined || URL.parse(origin)?.host === host
+			: site === 'same-origin';
+	if (isOwn) return;
+	const message = `A page of another origin cannot call ${address}.`;
+	throw new FlotillaError('FLOTILLA_ORIGIN_REFUSED', message);
+}
+
 /** Whether the text is an origin as browsers send it: lower case, no path, and no default port. */
 function isOrigin(text: string): boolean {
 	const url = URL.canParse(text) ? new URL(text) : undefined;
@@ -75,5 +100,5 @@ function isOrigin(text: string): boolean {
 }
 
 function refuse(reason: string): never {
-	throw new FlotillaError('FLOTILLA_CONFIGURATION', `The gateway cannot start: ${reason}.`);
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', `The gateway refuses its options: ${reason}.`);
 }

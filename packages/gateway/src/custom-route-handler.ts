@@ -86,7 +86,9 @@ export class CustomRouteHandler {
 	async #stream(body: ReadableStream<Uint8Array>, context: RequestContext): Promise<void> {
 		const { response, gone } = context;
 		const reader = body.getReader();
-		gone.addEventListener('abort', () => void reader.cancel().catch(() => {}), { once: true });
+		const cancel = (): void => void reader.cancel().catch(() => {});
+		if (gone.aborted) cancel();
+		else gone.addEventListener('abort', cancel, { once: true });
 		try {
 			for (;;) {
 				const { done, value } = await reader.read();

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
 import { contract, isFlotillaError } from 'flotilla';
 import { route } from './custom-route.ts';
@@ -143,4 +144,17 @@ test('an invalid route is refused', () => {
 			(error) => isFlotillaError(error, 'FLOTILLA_CONFIGURATION'),
 		);
 	}
+});
+
+test('the body of a response is cancelled when its client has left before it began', async () => {
+	const leaving = new AbortController();
+	const cancelled = Promise.withResolvers<void>();
+	const late = route('GET /late', { auth: 'public' }, async ({ request }) => {
+		leaving.abort();
+		await once(request.signal, 'abort');
+		return new Response(new ReadableStream({ cancel: cancelled.resolve }));
+	});
+	await using edge = await openTestEdge({ routes: [late] });
+	await assert.rejects(edge.fetch('/late', { signal: leaving.signal }));
+	await cancelled.promise;
 });

@@ -1,15 +1,11 @@
 import type { FastifyInstance } from 'fastify';
 import { FlotillaError } from 'flotilla';
-import type { Fleet } from 'flotilla/run';
-import { Agent } from 'undici';
-import type { ClientAddresses } from './client-address.ts';
 import type { CustomRoute } from './custom-route.ts';
 import { CustomRouteHandler } from './custom-route-handler.ts';
-import { fixedLimits, type GatewayLimits } from './limits.ts';
-import type { OperationPipeline, Reachable } from './pipeline/operation-pipeline.ts';
+import type { Reachable } from './pipeline/operation-pipeline.ts';
 import { ambiguityOf } from './proxy/ambiguous-path.ts';
 import type { ProxyRoute } from './proxy/proxy.ts';
-import { ProxyHandler } from './proxy/proxy-handler.ts';
+import { ProxyHandler, type ProxyParts } from './proxy/proxy-handler.ts';
 import { contextOf, type RequestContext } from './request-context.ts';
 import { type AllowedMethods, routerPath } from './routes.ts';
 
@@ -19,29 +15,14 @@ export type EdgeRoute = ProxyRoute | CustomRoute;
 /** The methods that a proxy route passes on. The gateway itself answers OPTIONS. */
 const proxiedMethods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
-interface EdgeRoutesParts {
-	readonly fleet: Fleet;
-	readonly limits: GatewayLimits;
-	readonly addresses: ClientAddresses;
-	readonly pipeline: OperationPipeline;
-}
-
 /** The routes of a gateway beside those of the contracts. They have the same credentials, scopes and rates. */
 export class EdgeRoutes {
 	readonly #routes: readonly EdgeRoute[];
-	readonly #parts: EdgeRoutesParts;
-	readonly #agent: Agent;
+	readonly #parts: ProxyParts;
 
-	constructor(routes: readonly EdgeRoute[], parts: EdgeRoutesParts) {
+	constructor(routes: readonly EdgeRoute[], parts: ProxyParts) {
 		this.#routes = routes;
 		this.#parts = parts;
-		this.#agent = new Agent({
-			connections: fixedLimits.proxyConnections,
-			allowH2: false,
-			// Each route has its own time for a response to begin.
-			headersTimeout: 0,
-			bodyTimeout: fixedLimits.proxyPauseMs,
-		});
 	}
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a route is already in use. */
@@ -66,12 +47,8 @@ export class EdgeRoutes {
 		}
 	}
 
-	close(): Promise<void> {
-		return this.#agent.destroy();
-	}
-
 	#addProxy(route: ProxyRoute, scope: FastifyInstance): void {
-		const handler = new ProxyHandler(route, { ...this.#parts, agent: this.#agent });
+		const handler = new ProxyHandler(route, this.#parts);
 		addRoute(scope, {
 			method: proxiedMethods,
 			url: route.address,
@@ -109,7 +86,7 @@ function addRoute(app: FastifyInstance, route: Parameters<FastifyInstance['route
 		app.route(route);
 	} catch (cause) {
 		if ((cause as { code?: unknown }).code !== 'FST_ERR_DUPLICATED_ROUTE') throw cause;
-		const message = `The gateway cannot start: the route ${route.url} is already in use.`;
+		const message = `The gateway refuses its options: the route ${route.url} is already in use.`;
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message, { cause });
 	}
 }

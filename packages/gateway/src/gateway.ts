@@ -7,6 +7,7 @@ import type { Fleet } from 'flotilla/run';
 import { ClientAddresses } from './client-address.ts';
 import type { Verifier } from './credentials/verifier.ts';
 import { type CorsOptions, CrossOrigin } from './cross-origin.ts';
+import type { EdgeRules } from './edge-router.ts';
 import type { EdgeRoute } from './edge-routes.ts';
 import { type EdgeOptions, EdgeServer } from './edge-server.ts';
 import { EdgeTls, type EdgeTlsOptions } from './edge-tls.ts';
@@ -18,6 +19,7 @@ import { LocalRateCounter } from './rates/rate-counter.ts';
 import { Rates } from './rates/rates.ts';
 import { countedRates, type RequestRate } from './rates/request-rate.ts';
 import { SharedRateCounter } from './rates/shared-rate-counter.ts';
+import type { Transform } from './responses/transform.ts';
 
 /** The address, the access and the limits of a gateway. */
 export interface GatewayOptions {
@@ -77,13 +79,29 @@ export interface GatewayOptions {
 	readonly rateStore?: RateStore | Databases;
 	/** Routes beside those of the contracts: `proxy` for foreign services, `route` for your own functions. */
 	readonly routes?: readonly EdgeRoute[];
+	/** Other forms for the REST responses of operations, made by `transform`; none when absent. */
+	readonly transforms?: readonly Transform[];
 }
+
+/** The options that can change while a gateway runs. The others need a restart. */
+export type GatewayRules = Omit<
+	GatewayOptions,
+	'listener' | 'port' | 'host' | 'tls' | 'limits' | 'grpc' | 'rateStore'
+>;
 
 /** A running gateway. Close it before its fleet, or declare it with `await using`. */
 export interface Gateway extends AsyncDisposable {
 	readonly address: { readonly host: string; readonly port: number };
 	/** The address as a URL, without a slash at the end. */
 	readonly url: string;
+	/**
+	 * Replaces all rules at once; an absent one gets its default. New requests follow them, also on open connections.
+	 * Requests in progress, streams and WebSockets continue as they began. Calls take effect in their order.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the gateway could not start with these rules, or they name another
+	 *   authority of client certificates. The old rules stay, all of them.
+	 */
+	reconfigure(rules: GatewayRules): Promise<void>;
 	/**
 	 * Closes gracefully. Reports that the gateway is not ready, and sends `Connection: close` with every
 	 * response. Accepts connections for another 250 ms, so that load balancers can react. Then stops
@@ -128,22 +146,9 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 	opened.defer(() => tls?.close());
 	const rates = await openRates(fleet, options);
 	opened.defer(() => rates.close());
-	const server = new EdgeServer({
-		fleet,
-		limits,
-		verify: options.auth,
-		title: options.title ?? fleet.name,
-		version: options.version ?? '1.0.0',
-		description: options.description,
-		pages: await Promise.all(pagesOf(fleet, options).map(loadPages)),
-		crossOrigin: options.cors && new CrossOrigin(options.cors),
-		routes: options.routes ?? [],
-		addresses: new ClientAddresses(options.trustedProxies ?? []),
-		rates,
-		tls,
-		grpc: options.grpc && (await loadGrpc(options.grpc)),
-		graphql: options.graphql && (await loadGraphql(fleet, limits, options.graphql)),
-	});
+	const grpc = options.grpc && (await loadGrpc(options.grpc));
+	const fixed = { fleet, limits, rates, authority: options.auth?.certificate?.authority };
+	const server = new EdgeServer({ fleet, limits, tls, grpc }, await loadRules(options, fixed));
 	await server.start();
 	listener.attach((socket) => server.connections.accept(socket));
 	opened.move();
@@ -151,7 +156,40 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 		limits,
 		clock: fleet.host.clock,
 		isSecure: tls !== undefined,
+		load: (rules) => loadRules(rules, fixed),
 	});
+}
+
+interface FixedParts {
+	readonly fleet: Fleet;
+	readonly limits: GatewayLimits;
+	readonly rates: Rates;
+	/** The authority of client certificates, by which the handshakes of open connections were judged. */
+	readonly authority: string | undefined;
+}
+
+async function loadRules(
+	rules: GatewayRules,
+	{ fleet, limits, rates, authority }: FixedParts,
+): Promise<EdgeRules> {
+	const { auth, routes = [] } = rules;
+	if (auth?.certificate !== undefined && auth.certificate.authority !== authority) {
+		const message = 'Another authority of client certificates needs a restart of the gateway.';
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
+	return {
+		verify: auth,
+		title: rules.title ?? fleet.name,
+		version: rules.version ?? '1.0.0',
+		description: rules.description,
+		pages: await Promise.all(pagesOf(fleet, rules).map(loadPages)),
+		crossOrigin: rules.cors && new CrossOrigin(rules.cors),
+		routes,
+		transforms: rules.transforms ?? [],
+		addresses: new ClientAddresses(rules.trustedProxies ?? []),
+		rates: rates.with(countedRates(rules.rates ?? [], fleet.contracts, routes)),
+		graphql: rules.graphql && (await loadGraphql(fleet, limits, rules.graphql)),
+	};
 }
 
 async function openTls(
@@ -162,7 +200,7 @@ async function openTls(
 	const authority = auth?.certificate?.authority;
 	if (tls !== undefined) return EdgeTls.open({ fleet, limits, files: tls, authority });
 	if (authority === undefined) return undefined;
-	const message = 'The gateway cannot start: clientCertificates() needs the option tls.';
+	const message = 'The gateway refuses its options: clientCertificates() needs the option tls.';
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }
 
@@ -192,7 +230,7 @@ async function loadGraphql(
 	fleet: Fleet,
 	limits: GatewayLimits,
 	options: NonNullable<GatewayOptions['graphql']>,
-): Promise<NonNullable<EdgeOptions['graphql']>> {
+): Promise<NonNullable<EdgeRules['graphql']>> {
 	const { graphqlSchema } = await import('./graphql/schema.ts');
 	const { GraphqlHandler } = await import('./graphql/graphql-handler.ts');
 	const schema = graphqlSchema(fleet.contracts, options === true ? [] : options.links);
@@ -201,7 +239,7 @@ async function loadGraphql(
 
 function pagesOf(fleet: Fleet, { pages = [], docs }: GatewayOptions): readonly Pages[] {
 	if (docs !== undefined && docs !== 'public' && docs !== false) {
-		const message = `The gateway cannot start: docs is '${String(docs)}', but must be 'public' or false.`;
+		const message = `The gateway refuses its options: docs is '${String(docs)}', but must be 'public' or false.`;
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
 	if (docs === false) return pages;
@@ -217,6 +255,7 @@ interface RunningParts {
 	readonly limits: GatewayLimits;
 	readonly clock: Clock;
 	readonly isSecure: boolean;
+	readonly load: (rules: GatewayRules) => Promise<EdgeRules>;
 }
 
 class RunningGateway implements Gateway {
@@ -226,12 +265,14 @@ class RunningGateway implements Gateway {
 	readonly #server: EdgeServer;
 	readonly #limits: GatewayLimits;
 	readonly #clock: Clock;
+	readonly #load: RunningParts['load'];
+	#lastChange: Promise<void> = Promise.resolve();
 	#closed: Promise<void> | undefined;
 
 	constructor(
 		listener: EdgeListener,
 		server: EdgeServer,
-		{ limits, clock, isSecure }: RunningParts,
+		{ limits, clock, isSecure, load }: RunningParts,
 	) {
 		this.address = listener.address;
 		this.url = isSecure ? listener.url.replace(/^http:/, 'https:') : listener.url;
@@ -239,6 +280,13 @@ class RunningGateway implements Gateway {
 		this.#server = server;
 		this.#limits = limits;
 		this.#clock = clock;
+		this.#load = load;
+	}
+
+	reconfigure(rules: GatewayRules): Promise<void> {
+		const change = this.#lastChange.then(async () => this.#server.replace(await this.#load(rules)));
+		this.#lastChange = change.catch(() => {});
+		return change;
 	}
 
 	close(): Promise<void> {

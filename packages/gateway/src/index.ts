@@ -21,7 +21,7 @@ export {
 export type { EdgeRoute } from './edge-routes.ts';
 export type { EdgeTlsOptions } from './edge-tls.ts';
 export { type FoundRoute, findRoute } from './find-route.ts';
-export { type Gateway, type GatewayOptions, gateway } from './gateway.ts';
+export { type Gateway, type GatewayOptions, type GatewayRules, gateway } from './gateway.ts';
 // GraphQL.
 export { type Link, link } from './graphql/link.ts';
 // Limits.
@@ -33,3 +33,10 @@ export type { Problem } from './problem.ts';
 export type { HeaderChanges } from './proxy/forwarded-headers.ts';
 export { type ProxyOptions, type ProxyRoute, proxy } from './proxy/proxy.ts';
 export type { RequestRate } from './rates/request-rate.ts';
+// Responses.
+export {
+	type Transform,
+	type TransformCall,
+	transform,
+	transformedContracts,
+} from './responses/transform.ts';

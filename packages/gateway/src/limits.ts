@@ -35,7 +35,7 @@ export interface GatewayLimits {
 	readonly attemptsPerAddress: number;
 	/** Attempts a minute at one account; further ones get 429. */
 	readonly attemptsPerAccount: number;
-	/** Open event streams; further ones get 503. */
+	/** Open event streams, and WebSockets, which count as such; further ones get 503. */
 	readonly streams: number;
 	/** Open event streams of one principal, at most half of `streams`; further ones get 503. */
 	readonly streamsPerPrincipal: number;
@@ -45,7 +45,7 @@ export interface GatewayLimits {
 	readonly headersTimeoutMs: number;
 	/** Time from the start of a request to the end of its body; then 408. */
 	readonly requestTimeoutMs: number;
-	/** How long an idle connection stays open. It must be longer than that of a load balancer in front. */
+	/** How long an idle connection or WebSocket stays open. It must be longer than that of a load balancer in front. */
 	readonly keepAliveTimeoutMs: number;
 	/** How long closing waits for requests in progress before it cuts them off. */
 	readonly drainTimeoutMs: number;
@@ -157,12 +157,16 @@ export const fixedLimits = {
 	graphqlLinks: 200,
 	/** Connections to one foreign service; further requests wait. */
 	proxyConnections: 256,
+	/** Requests that wait for a connection to one foreign service; further ones get 503. */
+	proxyWaiting: 2_000,
 	/** How long a foreign service may pause within a response before it counts as broken off. */
 	proxyPauseMs: 300_000,
 	/** Copies of requests for a mirror that are under way; further ones are dropped. */
 	mirroredRequests: 100,
 	/** Bytes of a body that a mirror gets; requests with a larger one are not copied. */
 	mirroredBytes: 65_536,
+	/** Responses that are being compressed; further ones are sent as they are. */
+	compressions: 16,
 	/** Files in one folder of pages. */
 	pageFiles: 2_000,
 	/** Bytes of all files in one folder of pages, which are kept in memory. */

@@ -10,6 +10,8 @@ import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { type Gateway, gateway } from './gateway.ts';
 import { OperationCookie } from './operation-cookie.ts';
+import { proxy } from './proxy/proxy.ts';
+import { Upstream } from './proxy/testing-upstream.ts';
 import { routesOf } from './routes.ts';
 
 const Kept = z.object({ secret: z.string().optional(), seen: z.string().optional() });
@@ -60,7 +62,11 @@ before(async () => {
 		await run(app('cookies', [keeper]), { dataDir: data.path, host: { ...nodeHost(), logs } }),
 	);
 	const cors = { origins: ['https://app.example'], credentials: true };
-	edge = opened.use(await gateway(fleet, { port: 0, cors }));
+	const erp = opened.use(
+		await Upstream.open(({ headers }, response) => response.end(JSON.stringify(headers.cookie))),
+	);
+	const routes = [proxy('/v1/erp/*', { to: erp.origin, auth: 'public' })];
+	edge = opened.use(await gateway(fleet, { port: 0, cors, routes }));
 });
 after(() => opened.disposeAsync());
 
@@ -185,4 +191,10 @@ test('the cookie of an operation is an optional string of a command that records
 	]) {
 		assert.throws(() => open(sides), /'kept' must be an optional string/);
 	}
+});
+
+test('the cookie of an operation never reaches a foreign service', async () => {
+	const seen = async (cookie: string) => (await send('GET /erp/a', { cookie })).body;
+	assert.equal(await seen('x=1; __Host-keeper.kept=secret;y=2'), 'x=1; y=2');
+	assert.equal(await seen('__Host-keeper.kept=secret'), undefined);
 });

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { FastifyReply } from 'fastify';
-import { FlotillaError } from 'flotilla';
+import { type Contract, FlotillaError } from 'flotilla';
 import { allowedTypes, cookieName, knownFields, type Operation } from 'flotilla/edge';
-import type { CrossOrigin } from './cross-origin.ts';
+import { type CrossOrigin, refuseForged } from './cross-origin.ts';
 import type { Route } from './routes.ts';
 
 /**
@@ -39,21 +39,12 @@ export class OperationCookie {
 
 	/**
 	 * Refuses requests that a page of another origin made a browser send: they would use the session of its user, or
-	 * begin one for a stranger. Other clients than browsers send neither header.
+	 * begin one for a stranger.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_ORIGIN_REFUSED`
-	 * @see https://words.filippo.io/csrf/ for the rules, which are those of Go's `http.CrossOriginProtection`.
 	 */
-	refuseForged({ headers }: IncomingMessage): void {
-		const { origin, host } = headers;
-		if (origin !== undefined && this.#crossOrigin?.allows(origin)) return;
-		const site = headers['sec-fetch-site'];
-		// Browsers before 2023 send only the origin.
-		const isOwn =
-			site === undefined ? origin === undefined || hostOf(origin) === host : site === 'same-origin';
-		if (isOwn) return;
-		const message = `A page of another origin cannot call ${this.#address}.`;
-		throw new FlotillaError('FLOTILLA_ORIGIN_REFUSED', message);
+	refuseForged(request: IncomingMessage): void {
+		refuseForged(request, this.#address, this.#crossOrigin);
 	}
 
 	/** Returns the value of the cookie. */
@@ -79,8 +70,15 @@ export class OperationCookie {
 	}
 }
 
-function hostOf(origin: string): string | undefined {
-	return URL.canParse(origin) ? new URL(origin).host : undefined;
+/** The names of the cookies that operations set. */
+export function cookieNames(contracts: readonly Contract[]): ReadonlySet<string> {
+	const names = contracts
+		.flatMap(({ operations }) => [...operations.values()])
+		.flatMap((operation) => {
+			const field = operation.http?.cookieField;
+			return field === undefined ? [] : cookieName(operation, field);
+		});
+	return new Set(names);
 }
 
 function problemOf({ idempotent, input, output }: Operation, name: string): string | undefined {

@@ -6,7 +6,6 @@ import type { Fleet } from 'flotilla/run';
 import { type BodySize, largestBody } from './body-size.ts';
 import type { CrossOrigin } from './cross-origin.ts';
 import { tellDeprecation } from './deprecation.ts';
-import { entityTag } from './entity-tag.ts';
 import { eventText, writeEvents } from './event-stream.ts';
 import { idempotencyKeyOf } from './idempotency-key.ts';
 import type { GatewayLimits } from './limits.ts';
@@ -22,6 +21,9 @@ import { parseQuery } from './query-string.ts';
 import { rateHeaders } from './rates/rates.ts';
 import type { RequestContext } from './request-context.ts';
 import { hasBody, unsupportedContent } from './request-head.ts';
+import { entityTag } from './responses/entity-tag.ts';
+import type { JsonResponses } from './responses/json-responses.ts';
+import { type Transform, transformed } from './responses/transform.ts';
 import type { Route } from './routes.ts';
 import { parseStrictJson } from './strict-json.ts';
 
@@ -30,6 +32,8 @@ interface HandlerParts {
 	readonly limits: GatewayLimits;
 	readonly pipeline: OperationPipeline;
 	readonly crossOrigin: CrossOrigin | undefined;
+	readonly responses: JsonResponses;
+	readonly transforms: readonly Transform[];
 }
 
 /** Serves one operation as REST: translates between HTTP and the pipeline. */
@@ -41,14 +45,21 @@ export class OperationHandler {
 	readonly #largestBody: BodySize;
 	/** `undefined` for an operation without a cookie. */
 	readonly #cookie: OperationCookie | undefined;
+	readonly #responses: JsonResponses;
+	readonly #transform: Transform | undefined;
 
-	constructor(route: Route, { fleet, limits, pipeline, crossOrigin }: HandlerParts) {
+	constructor(
+		route: Route,
+		{ fleet, limits, pipeline, crossOrigin, responses, transforms }: HandlerParts,
+	) {
 		this.#route = route;
 		this.#pipeline = pipeline;
 		this.#clock = fleet.host.clock;
 		this.#limits = limits;
 		this.#largestBody = largestBody(route.operation.input?.json, limits);
 		this.#cookie = OperationCookie.of(route, crossOrigin);
+		this.#responses = responses;
+		this.#transform = transforms.find(({ address }) => address === route.operation.address);
 	}
 
 	/** Admits the request and checks its content type, before the body is read. */
@@ -103,7 +114,7 @@ export class OperationHandler {
 			reply.header('preference-applied', `wait=${waitMs / 1_000}`);
 		}
 		if (context.isReplay) reply.header('idempotency-replayed', 'true');
-		this.#answer(answer, context.isReplay, reply);
+		await this.#answer(answer, context, reply);
 	}
 
 	#inputOf(context: RequestContext, request: FastifyRequest): unknown {
@@ -120,16 +131,39 @@ export class OperationHandler {
 		});
 	}
 
-	#answer(answer: unknown, isReplay: boolean, reply: FastifyReply): void {
+	async #answer(answer: unknown, context: RequestContext, reply: FastifyReply): Promise<void> {
 		const { operation, http } = this.#route;
-		const hasBody = isReplay ? answer !== undefined : operation.output !== undefined;
+		const hasBody = context.isReplay ? answer !== undefined : operation.output !== undefined;
 		// When the answer was recorded, the contract may have had another output.
 		const isOther = hasBody !== (operation.output !== undefined);
 		reply.code(isOther ? (hasBody ? 200 : 204) : successStatus(operation, http));
-		for (const [name, value] of Object.entries(entityTag(http, answer))) reply.header(name, value);
-		const body = this.#cookie === undefined ? answer : this.#cookie.move(answer, reply);
-		if (!hasBody) reply.send();
-		else reply.type('application/json').send(JSON.stringify(body) ?? 'null');
+		const tags = entityTag(http, answer);
+		let body = this.#cookie === undefined ? answer : this.#cookie.move(answer, reply);
+		if (!hasBody) return void reply.send();
+		if (this.#transform !== undefined) body = await this.#inNewForm(this.#transform, body, context);
+		const json = JSON.stringify(body) ?? 'null';
+		if (http.method === 'GET') return this.#responses.send(reply, json, tags.etag);
+		// Commands return secrets beside their input, which the size of a compressed body would reveal (BREACH).
+		reply.headers(tags).type('application/json').send(json);
+	}
+
+	async #inNewForm(
+		transform: Transform,
+		answer: unknown,
+		context: RequestContext,
+	): Promise<unknown> {
+		const { operation, http } = this.#route;
+		const { admission, id: requestId, request } = context;
+		// The same version may have had another form, so its tag does not prove that the client has this one.
+		if (http.versionField !== undefined) request.headers['if-none-match'] = undefined;
+		try {
+			return await transformed(transform, answer, { principal: admission?.principal, requestId });
+		} catch (cause) {
+			context.hiddenCause = cause;
+			const effect = operation.kind === 'command' ? 'done' : 'none';
+			const message = `The transform of ${operation.address} failed.`;
+			throw new FlotillaError('FLOTILLA_HANDLER_FAILED', message, { effect, cause });
+		}
 	}
 
 	async #stream(

@@ -2,12 +2,16 @@ import type { FastifyInstance, FastifyReply } from 'fastify';
 import { openApiDocument } from 'flotilla/edge';
 import type { Fleet } from 'flotilla/run';
 import { contextOf } from './request-context.ts';
+import type { JsonResponses } from './responses/json-responses.ts';
+import { type Transform, transformedContracts } from './responses/transform.ts';
 
 export interface OwnRoutesOptions {
 	readonly fleet: Fleet;
 	readonly title: string;
 	readonly version: string;
 	readonly description: string | undefined;
+	readonly transforms: readonly Transform[];
+	readonly responses: JsonResponses;
 	readonly servesGraphql: boolean;
 	readonly isClosing: () => boolean;
 }
@@ -20,7 +24,7 @@ export const ownPaths: readonly string[] = ['/openapi.json', '/health/live', '/h
 /** Adds the gateway's own routes: its OpenAPI document and health. */
 export function addOwnRoutes(app: FastifyInstance, options: OwnRoutesOptions): void {
 	const { fleet, title, version, description, servesGraphql, isClosing } = options;
-	const { contracts } = fleet;
+	const contracts = transformedContracts(fleet.contracts, options.transforms);
 	const document = JSON.stringify({
 		...openApiDocument({
 			title,
@@ -43,7 +47,7 @@ export function addOwnRoutes(app: FastifyInstance, options: OwnRoutesOptions): v
 			},
 		});
 	};
-	own('/openapi.json', (reply) => reply.type('application/json').send(document));
+	own('/openapi.json', (reply) => options.responses.send(reply, document));
 	own('/health/live', (reply) => reply.send({ live: true }));
 	own('/health/ready', async (reply) => {
 		const health = await fleet.health();

@@ -1,8 +1,8 @@
 import { errorTable, isDeclaredError, isFlotillaError } from 'flotilla';
 import { type Issue, isErrorCode, type Operation } from 'flotilla/edge';
-import { entityTag } from './entity-tag.ts';
 import { fixedLimits } from './limits.ts';
 import type { Reachable } from './pipeline/operation-pipeline.ts';
+import { entityTag } from './responses/entity-tag.ts';
 
 /** An error in a response of the gateway: problem details (RFC 9457). */
 export interface Problem {

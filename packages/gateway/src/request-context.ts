@@ -18,6 +18,8 @@ import { takenRequestId } from './request-head.ts';
 /** A request with its context. A field costs the garbage collector less than a `WeakMap`. */
 export class HttpRequest extends IncomingMessage {
 	context: RequestContext | undefined = undefined;
+	/** Whether node:http has handed the connection over, so that it can become a WebSocket. */
+	mayUpgrade = false;
 }
 
 interface ContextParts {

@@ -203,6 +203,7 @@ function responsesOf(
 	for (const code of platform) refuse(errorTable[code].status, code, { $ref: problemReference });
 	return {
 		[successStatus(operation, http)]: successOf(operation, http, components),
+		...(isConditional(operation, http) && { 304: notModified }),
 		...Object.fromEntries(
 			[...refusals].map(([status, { codes, schemas }]) => [
 				status,
@@ -217,11 +218,16 @@ export function successStatus(operation: Operation, http: HttpOperation): number
 	return operation.output === undefined && http.status === 200 ? 204 : http.status;
 }
 
+function isConditional({ output, streaming }: Operation, { method }: HttpOperation): boolean {
+	return method === 'GET' && output !== undefined && !streaming;
+}
+
 function successOf(operation: Operation, http: HttpOperation, components: Components): unknown {
 	const { output, streaming, service, name } = operation;
 	const headers = {
 		'X-Request-Id': requestIdReference,
 		...(http.awaitOutcome === undefined ? {} : { 'Preference-Applied': preferenceApplied }),
+		...(isConditional(operation, http) && { ETag: contentTag }),
 		...(http.versionField === undefined || output === undefined ? {} : { ETag: entityTag }),
 		...(http.cookieField !== undefined && { 'Set-Cookie': setCookie }),
 	};
@@ -347,6 +353,13 @@ function cookie(name: string): unknown {
 
 const setCookie = {
 	description: 'Keeps or deletes the cookie of the operation.',
+	schema: { type: 'string' },
+};
+
+const notModified = { description: 'The answer still has the `ETag` in `If-None-Match`.' };
+
+const contentTag = {
+	description: 'Identifies this answer, for `If-None-Match`.',
 	schema: { type: 'string' },
 };
 

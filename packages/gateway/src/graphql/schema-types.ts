@@ -203,7 +203,7 @@ export class SchemaTypes {
 		}
 		throw new FlotillaError(
 			'FLOTILLA_CONFIGURATION',
-			`The gateway cannot start: two different schemas have the name '${name}' in GraphQL. Give one of them another name with .meta({ id }).`,
+			`The gateway refuses its options: two different schemas have the name '${name}' in GraphQL. Give one of them another name with .meta({ id }).`,
 		);
 	}
 }

@@ -177,5 +177,5 @@ class LinkFields {
 }
 
 function refuse(reason: string): never {
-	throw new FlotillaError('FLOTILLA_CONFIGURATION', `The gateway cannot start: ${reason}.`);
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', `The gateway refuses its options: ${reason}.`);
 }

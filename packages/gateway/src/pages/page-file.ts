@@ -1,7 +1,12 @@
 import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { brotliCompress, constants, gzip } from 'node:zlib';
-import { type ContentCoding, contentCodingFor } from './accept-encoding.ts';
+import {
+	type ContentCoding,
+	contentCodingFor,
+	SMALLEST_COMPRESSED_BYTES,
+} from '../responses/accept-encoding.ts';
+import { namesTag } from '../responses/entity-tag.ts';
 import { contentPolicyOf } from './content-policy.ts';
 import { isCompressible, isHtml, mediaTypeOf } from './media-types.ts';
 
@@ -19,8 +24,6 @@ export interface Conditions {
 	readonly ifNoneMatch: string | undefined;
 }
 
-/** Below this size, compression does not save a network packet. */
-const SMALLEST_COMPRESSED_BYTES = 860;
 /** Above this size, the best compression would take seconds. */
 const BEST_BROTLI_BYTES = 262_144;
 
@@ -68,7 +71,7 @@ export class PageFile {
 			etag,
 			...(this.#isCompressed && { vary: 'accept-encoding' }),
 		};
-		if (names(ifNoneMatch, etag)) return { status: 304, headers, body: undefined };
+		if (namesTag(ifNoneMatch, etag)) return { status: 304, headers, body: undefined };
 		if (coding === undefined) return { status: 200, headers, body: this.#body };
 		const body = await this.#in(coding);
 		return { status: 200, headers: { ...headers, 'content-encoding': coding }, body };
@@ -105,11 +108,4 @@ function brotli(body: Buffer): Promise<Buffer> {
 function isNamedByContent(path: string): boolean {
 	const [, hash = ''] = /(?:^|\/)assets\/[^/]*-[\w-]([\w-]{7})\.\w+$/.exec(path) ?? [];
 	return /[A-Z]/.test(hash);
-}
-
-/** Whether `If-None-Match` contains the tag, by weak comparison (RFC 9110, section 13.1.2). */
-function names(ifNoneMatch: string | undefined, etag: string): boolean {
-	if (ifNoneMatch === undefined) return false;
-	if (ifNoneMatch.trim() === '*') return true;
-	return [...ifNoneMatch.matchAll(/(?:W\/)?("[^"]*")/g)].some(([, tag]) => tag === etag);
 }

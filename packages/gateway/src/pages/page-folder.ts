@@ -94,6 +94,6 @@ function refuse(reason: string): never {
 }
 
 function configurationError(reason: string, cause?: unknown): FlotillaError {
-	const message = `The gateway cannot start: ${reason}.`;
+	const message = `The gateway refuses its options: ${reason}.`;
 	return new FlotillaError('FLOTILLA_CONFIGURATION', message, { cause });
 }

@@ -77,7 +77,7 @@ export class PageRoutes {
 		if (isTaken) {
 			throw new FlotillaError(
 				'FLOTILLA_CONFIGURATION',
-				`The gateway cannot start: the path ${path} of the pages is already in use.`,
+				`The gateway refuses its options: the path ${path} of the pages is already in use.`,
 			);
 		}
 		this.#places.set(path, place);

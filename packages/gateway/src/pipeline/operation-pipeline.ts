@@ -73,8 +73,8 @@ interface PipelineParts {
  */
 export class OperationPipeline {
 	readonly #fleet: Fleet;
-	readonly #verify: Verifier | undefined;
-	readonly #rates: Rates;
+	#verify: Verifier | undefined;
+	#rates: Rates;
 	readonly #attempts: Attempts;
 	readonly #streams: OpenStreams;
 	readonly #outcomeWaits: ReadonlyMap<Operation, OutcomeWait>;
@@ -88,6 +88,12 @@ export class OperationPipeline {
 		this.#outcomeWaits = outcomeWaitsOf(fleet.contracts);
 	}
 
+	/** Admits later requests by another verifier and other rates. Open streams and attempts keep counting. */
+	replace({ verify, rates }: Pick<PipelineParts, 'verify' | 'rates'>): void {
+		this.#verify = verify;
+		this.#rates = rates;
+	}
+
 	/**
 	 * Counts a request to an operation or another route, and authenticates its caller.
 	 *
@@ -97,15 +103,18 @@ export class OperationPipeline {
 	async admit(operation: Reachable, request: EdgeRequest): Promise<Admission> {
 		const { address, auth } = operation;
 		if (auth === undefined) throw new TypeError(`${address} is internal, because it has no auth.`);
-		await this.#rates.countAddress(operation, request);
-		const sender = await request.credentials.sender(this.#verify);
+		// A request keeps its rules when they are replaced meanwhile.
+		const rates = this.#rates;
+		const verify = this.#verify;
+		await rates.countAddress(operation, request);
+		const sender = await request.credentials.sender(verify);
 		checkScope(auth, sender);
 		const { principal, expiresAtMs = Infinity, hasExpired = false } = sender ?? {};
 		// Only a command with a key can have been answered before its token expired.
 		const mayRepeat = recordsAnswers(operation) && request.idempotencyKey !== undefined;
 		if (hasExpired && !mayRepeat) throw unauthenticated('The bearer token has expired.');
 		// After the checks, so that strangers cannot use up the rate of an operation that they may not call.
-		await this.#rates.countCaller(operation, sender, request.record);
+		await rates.countCaller(operation, sender, request.record);
 		return { request, principal, expiresAtMs, hasExpired };
 	}
 
@@ -153,6 +162,23 @@ export class OperationPipeline {
 		const { principal, expiresAtMs, request } = admission;
 		const values = this.#fleet.stream(operation, input, callerOf(operation, admission));
 		return this.#streams.open(values, { principal, address: request.address, expiresAtMs });
+	}
+
+	/**
+	 * Counts a connection that stays open, such as a WebSocket, as a stream. Call `return` when it has closed.
+	 *
+	 * @param close Called when the credentials of its client expire, or the gateway closes.
+	 * @throws {FlotillaError} `FLOTILLA_OVERLOADED`: too many streams are open.
+	 */
+	hold({ principal, expiresAtMs, request }: Admission, close: () => void): Promise<OpenStream> {
+		async function* whileOpen(): AsyncGenerator<void> {
+			try {
+				yield;
+			} finally {
+				close();
+			}
+		}
+		return this.#streams.open(whileOpen(), { principal, address: request.address, expiresAtMs });
 	}
 
 	/** Ends all streams and refuses new ones. */

@@ -5,6 +5,7 @@
  * @param target A path with or without a query.
  */
 export function ambiguityOf(target: string): string | undefined {
+	if (/^(?:\/[\w-]+)+(?:\?|$)/.test(target)) return undefined;
 	const path = target.split('?', 1)[0] ?? '';
 	if (!path.startsWith('/')) return 'The request target is not a path.';
 	if (/%2f|%5c|\\/i.test(path)) return 'The path has an encoded slash or a backslash.';

@@ -20,13 +20,16 @@ const ofConnection: ReadonlySet<string> = new Set([
 
 /**
  * Headers by which servers behind a proxy learn the client. Servers of CGI and its successors read `_` as `-`, so that
- * `X_Forwarded_User` would count too.
+ * `X_Forwarded_User` would count too. They take `Proxy` as the proxy for their own requests (httpoxy).
  */
 const tellsClient =
-	/^:|_|^(?:forwarded|x-forwarded(?:-.*)?|x-real-ip|x-client-(?:ip|cert.*)|x-cluster-client-ip|true-client-ip|cf-connecting-ip|x-original-.*|x-rewrite-url|x?-?ssl-.*|remote-(?:user|addr|name|email|groups)|x-(?:remote|webauth|auth-request)-.*)$/;
+	/^:|_|^(?:proxy|forwarded|x-forwarded(?:-.*)?|x-real-ip|x-client-(?:ip|cert.*)|x-cluster-client-ip|true-client-ip|cf-connecting-ip|x-original-.*|x-rewrite-url|x?-?ssl-.*|remote-(?:user|addr|name|email|groups)|x-(?:remote|webauth|auth-request)-.*)$/;
 
 /** The facts about a request that the gateway tells the foreign service. */
-export interface ForwardedClient extends ForwardedFrom {
+export interface ForwardedClient {
+	readonly from: ForwardedFrom;
+	/** The names of the cookies of operations, such as that of a refresh token. */
+	readonly ownCookies: ReadonlySet<string>;
 	readonly principal: Principal | undefined;
 	readonly requestId: string;
 	readonly traceparent: string;
@@ -42,8 +45,13 @@ export function requestHeaders(
 	client: ForwardedClient,
 	{ add = {}, drop = [] }: HeaderChanges = {},
 ): Record<string, string | string[]> {
-	const { principal } = client;
+	const { principal, from, ownCookies } = client;
 	const headers = passedOn(given, (name) => tellsClient.test(name));
+	if (typeof headers.cookie === 'string' && ownCookies.size > 0) {
+		const isForeign = (pair: string): boolean => !ownCookies.has(pair.split('=', 1)[0] ?? '');
+		headers.cookie = headers.cookie.split(/; */).filter(isForeign).join('; ');
+		if (headers.cookie === '') delete headers.cookie;
+	}
 	if (principal !== undefined) {
 		// The service could use them to call the operations in the name of the client.
 		delete headers.authorization;
@@ -52,9 +60,9 @@ export function requestHeaders(
 		headers['x-forwarded-issuer'] = printable(principal.issuer);
 		headers['x-forwarded-scopes'] = printable(principal.scopes.join(' '));
 	}
-	headers['x-forwarded-for'] = client.address;
-	headers['x-forwarded-proto'] = client.protocol;
-	headers['x-forwarded-host'] = client.host;
+	headers['x-forwarded-for'] = from.address;
+	headers['x-forwarded-proto'] = from.protocol;
+	headers['x-forwarded-host'] = from.host;
 	headers['x-request-id'] = client.requestId;
 	headers.traceparent = client.traceparent;
 	for (const name of drop) delete headers[name.toLowerCase()];
@@ -96,8 +104,10 @@ function passedOn(
 ): Record<string, string | string[]> {
 	const headers: Record<string, string | string[]> = {};
 	const named = String(given.connection ?? '').toLowerCase();
-	const alsoOfConnection = named === '' ? [] : named.split(',').map((name) => name.trim());
-	for (const [name, value] of Object.entries(given)) {
+	const alsoOfConnection =
+		named === '' || named === 'keep-alive' ? [] : named.split(',').map((name) => name.trim());
+	for (const name of Object.keys(given)) {
+		const value = given[name];
 		if (value === undefined || ofConnection.has(name) || isDropped(name)) continue;
 		if (!alsoOfConnection.includes(name)) headers[name] = value;
 	}

@@ -1,10 +1,14 @@
-import type { IncomingMessage } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { Duplex } from 'node:stream';
 import { type ErrorCode, FlotillaError } from 'flotilla';
 import type { Clock, Timer } from 'flotilla/engine';
 import type { Dispatcher } from 'undici';
 import { drained } from '../event-stream.ts';
+import type { GatewayLimits } from '../limits.ts';
 import { tooLarge } from '../request-bodies.ts';
 import type { RequestContext } from '../request-context.ts';
+import type { Upstreams } from './upstreams.ts';
+import { acceptsHandshake, tunnel } from './web-socket.ts';
 
 /** A request for a foreign service. */
 export interface ForwardedRequest {
@@ -12,6 +16,7 @@ export interface ForwardedRequest {
 	/** With its query. */
 	readonly path: string;
 	readonly headers: Record<string, string | string[]>;
+	readonly upgrade: 'websocket' | null;
 }
 
 interface ForwardingParts {
@@ -21,12 +26,10 @@ interface ForwardingParts {
 	readonly origin: string;
 	/** How long the service may take until its response begins, from now or from the last part of the body. */
 	readonly timeoutMs: number;
-	readonly stallTimeoutMs: number;
+	readonly limits: GatewayLimits;
+	readonly upstreams: Upstreams;
 	/** Called once, before anything is written to the response. */
-	readonly respond: (
-		status: number,
-		headers: Parameters<NonNullable<Dispatcher.DispatchHandler['onResponseStart']>>[2],
-	) => void;
+	readonly respond: (status: number, headers: IncomingHttpHeaders) => void;
 }
 
 const SMALL_BYTES = 16_384;
@@ -41,14 +44,24 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 	/** A small part at the beginning of the body, which may be all of it. */
 	#first: Buffer | undefined;
 	#hasWritten = false;
+	#hasEnded = false;
+	#isWaiting = true;
 	/** Whether the response has begun, or never will. */
 	#isSettled = false;
 	#failure: Error | undefined;
 
+	/** @throws {FlotillaError} `FLOTILLA_OVERLOADED`: too many requests wait for the target. `FLOTILLA_CANCELLED` */
 	constructor(parts: ForwardingParts) {
 		this.#parts = parts;
+		const { response } = parts.context;
+		if (response.destroyed) throw cancelled();
+		if (!parts.upstreams.waiting.take(parts.origin)) {
+			throw this.#failed('FLOTILLA_OVERLOADED', 'has too many requests that wait for a connection');
+		}
 		this.#waitAnew();
-		parts.context.gone.addEventListener('abort', () => this.#stop(cancelled()), { once: true });
+		response.on('close', () => {
+			if (!this.#hasEnded) this.#stop(cancelled());
+		});
 	}
 
 	/**
@@ -74,26 +87,61 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 	}
 
 	onRequestStart(controller: Dispatcher.DispatchController): void {
+		this.#stopWaiting();
 		this.#controller = controller;
 		if (this.#failure !== undefined) controller.abort(this.#failure);
 	}
 
-	onResponseStart(
-		...[, status, headers]: Parameters<NonNullable<Dispatcher.DispatchHandler['onResponseStart']>>
+	onRequestUpgrade(
+		_controller: unknown,
+		status: number,
+		headers: IncomingHttpHeaders,
+		service: Duplex,
 	): void {
+		const {
+			context: { request, response },
+			limits,
+		} = this.#parts;
+		this.#hasEnded = true;
+		service.on('error', () => {});
+		if (!acceptsHandshake(request.headers, headers)) {
+			service.destroy();
+			this.#stop(
+				this.#failed(
+					'FLOTILLA_UPSTREAM_FAILED',
+					'switched protocols without the handshake of a WebSocket',
+				),
+			);
+			return;
+		}
+		response.setHeader('connection', 'upgrade').setHeader('upgrade', 'websocket');
+		this.#begin(status, headers);
+		response.flushHeaders();
+		tunnel(request.socket, service, limits.keepAliveTimeoutMs);
+	}
+
+	onResponseStart(_controller: unknown, status: number, headers: IncomingHttpHeaders): void {
 		// 103 Early Hints and the like are about this connection.
 		if (status < 200) return;
-		const { response } = this.#parts.context;
+		this.#begin(status, headers);
+		// Usually the whole response is there by then: one write is cheaper than one for each part.
+		void this.#parts.upstreams.afterReads().then(() => {
+			const { response } = this.#parts.context;
+			if (this.#hasWritten || response.destroyed) return;
+			// node:http joins a text, but no buffer, with the headers.
+			if (this.#hasEnded) response.end(this.#first?.toString('latin1') ?? '', 'latin1');
+			else {
+				response.flushHeaders();
+				this.#writeFirst();
+			}
+		});
+	}
+
+	#begin(status: number, headers: IncomingHttpHeaders): void {
 		this.#parts.respond(status, headers);
 		this.#hasBegun = true;
 		this.#settle();
 		this.#response.resolve();
-		// Usually the whole response is there already: one write is cheaper than one for each part.
-		process.nextTick(() => {
-			if (response.writableEnded || response.destroyed) return;
-			response.flushHeaders();
-			this.#writeFirst();
-		});
 	}
 
 	onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
@@ -102,18 +150,15 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 			return;
 		}
 		this.#writeFirst();
-		const { context, clock, stallTimeoutMs } = this.#parts;
+		const { context, clock, limits } = this.#parts;
 		if (context.response.write(chunk)) return;
 		controller.pause();
-		void drained(context.response, clock, stallTimeoutMs).then(() => controller.resume());
+		void drained(context.response, clock, limits.stallTimeoutMs).then(() => controller.resume());
 	}
 
 	onResponseEnd(): void {
-		const { response } = this.#parts.context;
-		// node:http joins a text, but no buffer, with the headers.
-		if (this.#first === undefined) response.end();
-		else response.end(this.#first.toString('latin1'), 'latin1');
-		this.#first = undefined;
+		this.#hasEnded = true;
+		if (this.#hasWritten) this.#parts.context.response.end();
 	}
 
 	#writeFirst(): void {
@@ -123,6 +168,7 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 	}
 
 	onResponseError(_controller: unknown, cause: Error): void {
+		this.#stopWaiting();
 		this.#settle();
 		const { context, origin } = this.#parts;
 		const error = this.#failure ?? this.#failureOf(cause);
@@ -142,6 +188,11 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 		const isSent = this.#controller !== undefined;
 		const what = isSent ? 'broke off before it responded' : 'cannot be reached';
 		return this.#failed('FLOTILLA_UPSTREAM_FAILED', `${what}: ${cause.message}`);
+	}
+
+	#stopWaiting(): void {
+		if (this.#isWaiting) this.#parts.upstreams.waiting.release(this.#parts.origin);
+		this.#isWaiting = false;
 	}
 
 	#settle(): void {

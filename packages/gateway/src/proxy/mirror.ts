@@ -22,7 +22,8 @@ export class Mirror {
 
 	/** Sends a copy of a request. */
 	copy(request: ForwardedRequest, body?: Buffer): void {
-		if (this.#underWay >= fixedLimits.mirroredRequests) {
+		const isTooLarge = (body?.length ?? 0) > fixedLimits.mirroredBytes;
+		if (isTooLarge || this.#underWay >= fixedLimits.mirroredRequests) {
 			this.#count('dropped');
 			return;
 		}

@@ -2,9 +2,11 @@ import { Readable } from 'node:stream';
 import type { FastifyReply } from 'fastify';
 import { isFlotillaError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
-import type { Dispatcher } from 'undici';
 import type { ClientAddresses } from '../client-address.ts';
+import { type CrossOrigin, refuseForged } from '../cross-origin.ts';
 import type { GatewayLimits } from '../limits.ts';
+import { cookieNames } from '../operation-cookie.ts';
+import type { Admission, OperationPipeline } from '../pipeline/operation-pipeline.ts';
 import { tooLarge } from '../request-bodies.ts';
 import type { RequestContext } from '../request-context.ts';
 import { hasBody } from '../request-head.ts';
@@ -13,12 +15,15 @@ import { type ForwardedRequest, Forwarding } from './forwarding.ts';
 import { Mirror } from './mirror.ts';
 import type { ProxyRoute } from './proxy.ts';
 import { TargetTurns } from './target-turns.ts';
+import type { Upstreams } from './upstreams.ts';
 
-interface HandlerParts {
+export interface ProxyParts {
 	readonly fleet: Fleet;
 	readonly limits: GatewayLimits;
 	readonly addresses: ClientAddresses;
-	readonly agent: Dispatcher;
+	readonly crossOrigin: CrossOrigin | undefined;
+	readonly pipeline: OperationPipeline;
+	readonly upstreams: Upstreams;
 }
 
 /** A request that was admitted, and the reply to it. */
@@ -30,12 +35,13 @@ interface Exchange {
 /** Passes the requests of one route on to a foreign service. */
 export class ProxyHandler {
 	readonly #route: ProxyRoute;
-	readonly #parts: HandlerParts;
+	readonly #parts: ProxyParts;
 	readonly #turns: TargetTurns;
 	readonly #mirror: Mirror | undefined;
 	readonly #bodyBytes: number;
+	readonly #ownCookies: ReadonlySet<string>;
 
-	constructor(route: ProxyRoute, parts: HandlerParts) {
+	constructor(route: ProxyRoute, parts: ProxyParts) {
 		const { address, mirror: origin, timeoutMs } = route;
 		this.#route = route;
 		this.#parts = parts;
@@ -43,8 +49,15 @@ export class ProxyHandler {
 		this.#mirror =
 			origin === undefined
 				? undefined
-				: new Mirror({ ...parts, origin, route: address, timeoutMs });
+				: new Mirror({
+						fleet: parts.fleet,
+						agent: parts.upstreams.agent,
+						origin,
+						route: address,
+						timeoutMs,
+					});
 		this.#bodyBytes = route.bodyBytes ?? parts.limits.bodyBytes;
+		this.#ownCookies = cookieNames(parts.fleet.contracts);
 	}
 
 	/** Passes an admitted request on. Resolves when the response begins. */
@@ -56,7 +69,9 @@ export class ProxyHandler {
 		const { timeoutMs } = this.#route;
 		const endMs = clock.monotonicMs() + timeoutMs;
 		const forwarded = this.#requestOf(exchange.context);
-		if (!hasBody(request)) this.#mirror?.copy(forwarded);
+		await this.#parts.upstreams.afterReads();
+		if (forwarded.upgrade !== null) await this.#admitWebSocket(exchange.context);
+		else if (!hasBody(request)) this.#mirror?.copy(forwarded);
 		const origin = this.#turns.next();
 		try {
 			await this.#forward(forwarded, exchange, { origin, timeoutMs });
@@ -70,10 +85,20 @@ export class ProxyHandler {
 		}
 	}
 
+	async #admitWebSocket({ request, response, admission }: RequestContext): Promise<void> {
+		const { crossOrigin, pipeline } = this.#parts;
+		// Browsers let every page open WebSockets, with the cookies of the user.
+		refuseForged(request, this.#route.address, crossOrigin);
+		const place = await pipeline.hold(admission as Admission, () => response.destroy());
+		if (response.destroyed) await place.return();
+		else response.once('close', () => void place.return());
+	}
+
 	#requestOf({ request, admission, id, trace }: RequestContext): ForwardedRequest {
 		const { method = '', url = '', headers } = request;
 		const client = {
-			...this.#parts.addresses.clientOf(request),
+			from: this.#parts.addresses.clientOf(request),
+			ownCookies: this.#ownCookies,
 			principal: admission?.principal,
 			requestId: id,
 			traceparent: trace.traceparent,
@@ -82,6 +107,7 @@ export class ProxyHandler {
 			method,
 			path: this.#route.strip ? withoutSegments(url, this.#prefix) : url,
 			headers: requestHeaders(headers, client, this.#route.headers),
+			upgrade: request.mayUpgrade && this.#route.webSockets ? 'websocket' : null,
 		};
 	}
 
@@ -90,13 +116,15 @@ export class ProxyHandler {
 		{ context, reply }: Exchange,
 		target: { readonly origin: string; readonly timeoutMs: number },
 	): Promise<void> {
-		const { fleet, limits, agent } = this.#parts;
-		const { origin } = target;
+		const { fleet, limits, upstreams } = this.#parts;
+		const { origin, timeoutMs } = target;
 		const forwarding = new Forwarding({
-			...target,
+			origin,
+			timeoutMs,
 			context,
 			clock: fleet.host.clock,
-			stallTimeoutMs: limits.stallTimeoutMs,
+			limits,
+			upstreams,
 			respond: (status, headers) => {
 				const locationOf = (location: string): string => this.#locationOf(location, origin);
 				context.response.writeHead(status, responseHeaders(headers, context.headers, locationOf));
@@ -105,11 +133,19 @@ export class ProxyHandler {
 			},
 		});
 		const body = hasBody(context.request) ? this.#bodyOf(context, forwarding, forwarded) : null;
-		agent.dispatch({ ...forwarded, origin, body }, forwarding);
+		const { method, path, headers, upgrade } = forwarded;
+		upstreams.agent.dispatch({ method, path, headers, upgrade, origin, body }, forwarding);
 		return forwarding.begun;
 	}
 
 	#bodyOf({ request }: RequestContext, forwarding: Forwarding, forwarded: ForwardedRequest) {
+		// A body that is here already needs no stream.
+		if (request.readableLength === Number(request.headers['content-length'])) {
+			const whole: Buffer = request.read(request.readableLength);
+			request.resume();
+			this.#mirror?.copy(forwarded, whole);
+			return whole;
+		}
 		const parts = forwarding.bodyOf(request, this.#bodyBytes);
 		const copied = this.#mirror?.copyWith(forwarded, parts) ?? parts;
 		const body = Readable.from(copied, { objectMode: false });
@@ -126,7 +162,8 @@ export class ProxyHandler {
 	/** An address that clients can reach, for one that the service gives by its own origin or path. */
 	#locationOf(location: string, origin: string): string {
 		const isOwn = location === origin || location.startsWith(`${origin}/`);
-		const path = isOwn ? location.slice(origin.length) || '/' : location;
+		// Without its origin, a path with two slashes at its start would name another host.
+		const path = isOwn ? location.slice(origin.length).replace(/^[/\\\t]*/, '/') : location;
 		const isPath = /^\/(?!\/)/.test(path);
 		return this.#route.strip && isPath ? `${this.#prefix}${path}` : path;
 	}

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { isFlotillaError } from 'flotilla';
+import { fixedLimits } from '../limits.ts';
 import { openTestEdge } from '../testing-edge.ts';
 import { proxy } from './proxy.ts';
 import { Upstream } from './testing-upstream.ts';
@@ -385,4 +387,63 @@ test('a route that cannot work is refused at the start', async () => {
 	await assert.rejects(openTestEdge({ routes: twice }), (error) =>
 		isFlotillaError(error, 'FLOTILLA_CONFIGURATION'),
 	);
+});
+
+test('forwarded, identity and hop-by-hop headers of a client never reach the service', async () => {
+	await using erp = await Upstream.open((_request, response) => response.end());
+	const routes = [proxy('/erp/*', { to: erp.origin, auth: 'public' })];
+	await using edge = await openTestEdge({ routes });
+	const names =
+		'Forwarded X-Forwarded-User x-FORWARDED-scopes X-Forwarded-Host X_Forwarded_For X-Real-IP X-Original-URL Remote-User Proxy Proxy-Authorization Keep-Alive TE Upgrade X-Hop';
+	const forged = names.split(' ').map((name) => `${name}: forged\r\n`);
+	using connection = await edge.connect();
+	const send = async (lines: string) => {
+		connection.write(
+			`GET /erp/a HTTP/1.1\r\nHost: a\r\nConnection: X-Hop, X-Forwarded-For\r\nX-Forwarded-For: 6.6.6.6, 1.2.3.4\r\nX-Forwarded-For: 10.0.0.1\r\n${lines}\r\n`,
+		);
+		assert.equal((await connection.answer()).status, 200);
+		return erp.requests.at(-1) ?? assert.fail();
+	};
+	const { rawHeaders, headers } = await send(forged.join(''));
+	assert.doesNotMatch(rawHeaders.join(), /forged/);
+	assert.equal(headers['x-forwarded-for'], '127.0.0.1');
+	await edge.edge.reconfigure({ routes, trustedProxies: ['127.0.0.1', '10.0.0.0/8'] });
+	assert.equal((await send('')).headers['x-forwarded-for'], '1.2.3.4');
+});
+
+test('a redirect to a path of the service never becomes one to another host', async () => {
+	await using erp = await Upstream.open(({ headers }, response) => {
+		response.writeHead(302, { location: `http://${headers.host}${headers['x-next']}` }).end();
+	});
+	await using edge = await openTestEdge({
+		routes: [proxy('/erp/*', { to: erp.origin, auth: 'public' })],
+	});
+	for (const next of ['//evil.example', '/\\evil.example']) {
+		const { headers } = await edge.fetch('/erp/a', {
+			redirect: 'manual',
+			headers: { 'x-next': next },
+		});
+		assert.equal(headers.get('location'), '/evil.example');
+	}
+});
+
+test('requests that wait for a connection are bounded, and those that got none do not count', async () => {
+	await using stuck = await Upstream.open(() => {});
+	await using edge = await openTestEdge({
+		routes: [proxy('/*', { to: stuck.origin, auth: 'public', timeoutMs: 600_000 })],
+	});
+	using connection = await edge.connect();
+	const get = (path: string): string => `GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`;
+	const { proxyConnections, proxyWaiting } = fixedLimits;
+	connection.write(get('/a').repeat(proxyConnections));
+	while (stuck.requests.length < proxyConnections) await once(stuck.server, 'request');
+	connection.write(get('/a').repeat(proxyWaiting) + get('/v1/held/last'));
+	await edge.handlers.begun('last');
+	edge.handlers.release('last');
+	assert.equal((await edge.fetch('/a')).status, 503);
+	await stuck[Symbol.asyncDispose]();
+	for (let left = proxyConnections + proxyWaiting; left > 0; left--) {
+		assert.equal((await connection.answer()).status, 502);
+	}
+	assert.equal((await edge.fetch('/a')).status, 502);
 });

@@ -17,6 +17,11 @@ export interface ProxyOptions {
 	readonly timeoutMs?: number;
 	/** Whether the service gets the path without the part before `*`: `/orders` for `/erp/orders`. */
 	readonly strip?: boolean;
+	/**
+	 * Whether clients may open WebSockets to the service; not when absent. Each counts as a stream in the limits of the
+	 * gateway. It ends when its credentials expire, or after `keepAliveTimeoutMs` without a byte.
+	 */
+	readonly webSockets?: boolean;
 	/** Changes of the request headers. */
 	readonly headers?: HeaderChanges;
 	/**

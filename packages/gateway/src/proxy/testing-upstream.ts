@@ -6,10 +6,10 @@ import type { AddressInfo } from 'node:net';
 export class Upstream implements AsyncDisposable {
 	readonly origin: string;
 	readonly requests: IncomingMessage[] = [];
-	readonly #server: Server;
+	readonly server: Server;
 
 	private constructor(server: Server) {
-		this.#server = server;
+		this.server = server;
 		this.origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 		server.prependListener('request', (request: IncomingMessage) => this.requests.push(request));
 	}
@@ -21,9 +21,9 @@ export class Upstream implements AsyncDisposable {
 	}
 
 	async [Symbol.asyncDispose](): Promise<void> {
-		this.#server.closeAllConnections();
-		if (!this.#server.listening) return;
-		this.#server.close();
-		await once(this.#server, 'close');
+		this.server.closeAllConnections();
+		if (!this.server.listening) return;
+		this.server.close();
+		await once(this.server, 'close');
 	}
 }

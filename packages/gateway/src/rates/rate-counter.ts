@@ -20,18 +20,20 @@ export interface RateCounter {
 /** Counts in the memory of this process. */
 export class LocalRateCounter implements RateCounter {
 	readonly #clock: Clock;
-	readonly #limiters = new Map<CountedRate, RateLimiter>();
+	/** By the name of the rate, which outlasts a changed configuration. */
+	readonly #limiters = new Map<string, { rate: CountedRate; limiter: RateLimiter }>();
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
 	}
 
 	take(rate: CountedRate, client: string): RateUse {
-		let limiter = this.#limiters.get(rate);
-		if (limiter === undefined) {
-			limiter = new RateLimiter(rate);
-			this.#limiters.set(rate, limiter);
+		let known = this.#limiters.get(rate.name);
+		if (known?.rate.count !== rate.count || known.rate.periodMs !== rate.periodMs) {
+			known = { rate, limiter: new RateLimiter(rate) };
+			this.#limiters.set(rate.name, known);
 		}
+		const { limiter } = known;
 		const nowMs = this.#clock.monotonicMs();
 		const waitMs = withoutError(limiter.take(client, nowMs));
 		return { waitMs, usedMs: withoutError(limiter.usedMs(client, nowMs)) };

@@ -19,6 +19,11 @@ export class Rates {
 		this.#counter = counter;
 	}
 
+	/** Other rates on the same counter. A rate with the same name and numbers keeps its counts. */
+	with(rates: readonly CountedRate[]): Rates {
+		return new Rates(rates, this.#counter);
+	}
+
 	/**
 	 * Counts a call by its address, before its credentials are checked.
 	 *

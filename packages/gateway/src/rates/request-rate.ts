@@ -75,5 +75,5 @@ function checkRange(name: string, value: number, max: number): void {
 }
 
 function refuse(reason: string): never {
-	throw new FlotillaError('FLOTILLA_CONFIGURATION', `The gateway cannot start: ${reason}.`);
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', `The gateway refuses its options: ${reason}.`);
 }

@@ -34,7 +34,7 @@ export function Answers({
 
 function AnswerHead({ answer }: { readonly answer: PossibleAnswer }): JSX.Element {
 	const { status, description } = answer;
-	const kind = status.startsWith('2') ? 'good' : 'bad';
+	const kind = /^[23]/.test(status) ? 'good' : 'bad';
 	return (
 		<>
 			<span class={`status ${kind}`}>{status}</span>{' '}

@@ -10,3 +10,10 @@ export function entityTag(
 	const version = (value as Readonly<Record<string, unknown>> | undefined)?.[versionField];
 	return typeof version === 'number' ? { etag: `"${version}"` } : {};
 }
+
+/** Whether `If-None-Match` contains the tag, by weak comparison (RFC 9110, section 13.1.2). */
+export function namesTag(ifNoneMatch: string | undefined, etag: string): boolean {
+	if (ifNoneMatch === undefined) return false;
+	if (ifNoneMatch.trim() === '*') return true;
+	return [...ifNoneMatch.matchAll(/(?:W\/)?("[^"]*")/g)].some(([, tag]) => tag === etag);
+}

@@ -1,5 +1,8 @@
 export type ContentCoding = 'br' | 'gzip';
 
+/** Below this size, compression does not save a network packet. */
+export const SMALLEST_COMPRESSED_BYTES = 860;
+
 /**
  * Chooses the compression for a client with this `Accept-Encoding`; `undefined` for none. Prefers Brotli,
  * which is smaller, if the client has no preference (RFC 9110, section 12.5.3).

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { clientCertificates } from './credentials/client-certificates.ts';
+import { route } from './custom-route.ts';
+import type { GatewayRules } from './gateway.ts';
+import { openTestEdge } from './testing-edge.ts';
+
+const saying = (number: number) =>
+	route('GET /number', { auth: 'public' }, () => Response.json(number));
+const user = { headers: { authorization: 'Bearer user-token-ada' } };
+
+test('new rules count for new requests, and a request in progress ends as it began', async () => {
+	await using edge = await openTestEdge({ routes: [saying(1)] });
+	const held = edge.fetch('/v1/held/a', user);
+	await edge.handlers.begun('a');
+	await edge.edge.reconfigure({ routes: [saying(2)], auth: async () => undefined });
+	assert.equal(await (await edge.fetch('/number')).json(), 2);
+	assert.equal((await edge.fetch('/v1/member', user)).status, 401);
+	edge.handlers.release('a');
+	assert.equal((await held).status, 200);
+});
+
+test('one wrong rule keeps all others from taking over', async () => {
+	await using edge = await openTestEdge({ routes: [saying(1)] });
+	const wrong: readonly GatewayRules[] = [
+		{ routes: [saying(2), saying(3)] },
+		{ rates: [{ by: 'address', requests: 0, perSeconds: 1 }] },
+		{ trustedProxies: ['nobody'] },
+		{ cors: { origins: ['*'] } },
+		{ pages: [{ at: '/', folder: '/no/such/folder' }] },
+		{ auth: clientCertificates({ authority: 'other.pem', scopes: {} }) },
+	];
+	for (const rules of wrong) {
+		await assert.rejects(edge.edge.reconfigure({ routes: [saying(2)], ...rules }), {
+			code: 'FLOTILLA_CONFIGURATION',
+		});
+		assert.equal(await (await edge.fetch('/number')).json(), 1);
+		assert.equal((await edge.fetch('/v1/member', user)).status, 200);
+	}
+});
+
+test('an unchanged rate keeps its counts, and a changed one begins anew', async () => {
+	const rules = (requests: number): GatewayRules => ({
+		routes: [saying(1)],
+		rates: [{ by: 'address', requests, perSeconds: 86_400, operations: ['GET /number'] }],
+	});
+	await using edge = await openTestEdge();
+	const statuses = [];
+	for (const requests of [1, 1, 2, 2, 2]) {
+		await edge.edge.reconfigure(rules(requests));
+		statuses.push((await edge.fetch('/number')).status);
+	}
+	assert.deepEqual(statuses, [200, 429, 200, 200, 429]);
+});
+
+test('changes under load take over in their order, and lose no request', async () => {
+	await using edge = await openTestEdge({ routes: [saying(0)] });
+	const ask = async (): Promise<void> => {
+		for (let last = 0; last !== 10; ) {
+			const number = Number(await (await edge.fetch('/number')).text());
+			assert.ok(number >= last, `${number} after ${last}`);
+			last = number;
+		}
+	};
+	// The rules with pages take longer to load than the next ones.
+	const changes = Array.from({ length: 11 }, (_, number) =>
+		edge.edge.reconfigure({
+			routes: [saying(number)],
+			docs: false,
+			pages: number % 2 === 0 ? [] : [{ at: '/files', folder: `${import.meta.dirname}/http2` }],
+		}),
+	);
+	await Promise.all([...changes, ask(), ask(), ask()]);
+	assert.equal(await (await edge.fetch('/number')).json(), 10);
+});

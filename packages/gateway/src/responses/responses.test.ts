@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { app, contract, service, stream } from 'flotilla';
+import { nodeHost } from 'flotilla/engine';
+import { run } from 'flotilla/run';
+import { z } from 'zod';
+import { type GatewayOptions, gateway } from '../gateway.ts';
+import { fixedLimits } from '../limits.ts';
+import { RawConnection } from '../testing-edge.ts';
+import { transform } from './transform.ts';
+
+const Note = z.object({ text: z.string(), version: z.int() });
+const sized = { input: z.object({ size: z.int() }), output: Note, auth: 'public' } as const;
+const Notes = contract('notes', {
+	version: 1,
+	queries: {
+		get: { ...sized, http: 'GET /notes/{size}' },
+		versioned: { ...sized, http: { route: 'GET /versioned/{size}', version: 'version' } },
+	},
+	commands: { write: { ...sized, http: 'POST /notes/{size}', idempotent: true } },
+});
+const note = ({ size }: { size: number }) => ({ text: 'x'.repeat(size), version: 7 });
+const notes = service(Notes, () => ({
+	queries: { get: note, versioned: note },
+	commands: { write: note },
+}));
+
+async function openNotes(options: GatewayOptions = {}) {
+	await using opened = new AsyncDisposableStack();
+	const { path: dataDir } = opened.use(await mkdtempDisposable(join(tmpdir(), 'notes-')));
+	const lines: string[] = [];
+	const logs = {
+		write: (record: unknown) => void lines.push(JSON.stringify(record)),
+		flush: async () => {},
+	};
+	const fleet = opened.use(
+		await run(app('notes', [notes]), { dataDir, host: { ...nodeHost(), logs } }),
+	);
+	const { url, address } = opened.use(await gateway(fleet, { port: 0, ...options }));
+	const ask = (path: string, headers: Record<string, string> = {}, method = 'GET') =>
+		fetch(`${url}${path}`, { headers, method });
+	return Object.assign(opened.move(), { ask, lines, port: address.port });
+}
+
+test('a client that has the answer gets 304, whether it got it compressed or not', async () => {
+	await using edge = await openNotes();
+	for (const path of ['/v1/notes/1', '/v1/notes/5000', '/v1/versioned/5000', '/openapi.json']) {
+		const first = await edge.ask(path);
+		const known = { 'if-none-match': `"other", ${first.headers.get('etag')}` };
+		const again = await edge.ask(path, known);
+		assert.equal(again.status, 304);
+		for (const name of ['etag', 'vary'])
+			assert.equal(again.headers.get(name), first.headers.get(name));
+		assert.equal(
+			(await edge.ask(path, { ...known, 'accept-encoding': 'identity' }, 'HEAD')).status,
+			304,
+		);
+		assert.equal((await edge.ask('/v1/notes/2', known)).status, 200);
+	}
+	assert.equal((await edge.ask('/v1/notes/x', { 'if-none-match': '*' })).status, 422);
+});
+
+test('large answers to GET are compressed as the client likes, and those of commands never', async () => {
+	await using edge = await openNotes({ cors: { origins: [] } });
+	for (const [accepted, coding, tag] of [
+		['gzip, br', 'br', 'W/"7"'],
+		['gzip', 'gzip', 'W/"7"'],
+		['gzip;q=0', null, '"7"'],
+	] as const) {
+		const response = await edge.ask('/v1/versioned/5000', { 'accept-encoding': accepted });
+		const headers = ['content-encoding', 'etag', 'vary'].map((name) => response.headers.get(name));
+		assert.deepEqual(headers, [coding, tag, 'origin, accept-encoding']);
+		assert.deepEqual(await response.json(), note({ size: 5_000 }));
+	}
+	assert.equal((await edge.ask('/v1/notes/10')).headers.get('content-encoding'), null);
+	assert.equal(
+		(await edge.ask('/v1/notes/5000', {}, 'POST')).headers.get('content-encoding'),
+		null,
+	);
+});
+
+test('beyond the limit of compressions, answers are sent as they are', async () => {
+	await using edge = await openNotes();
+	using connection = await RawConnection.open(edge.port);
+	const head = 'GET /v1/notes/900 HTTP/1.1\r\nHost: a\r\nAccept-Encoding: gzip\r\n';
+	connection.write(
+		`${`${head}\r\n`.repeat(fixedLimits.compressions)}${head}Connection: close\r\n\r\n`,
+	);
+	const all = await connection.rest();
+	assert.equal(all.match(/content-encoding: gzip/g)?.length, fixedLimits.compressions);
+	assert.match(all, /x{900}/);
+	assert.equal((await edge.ask('/v1/notes/900')).headers.get('content-encoding'), 'gzip');
+});
+
+const Envelope = z.object({ data: z.object({ body: z.string() }), requestId: z.string() });
+const enveloped = transform(Notes, 'versioned', {
+	output: Envelope,
+	map: (answer, { requestId }) => ({ data: { ...answer, body: answer.text }, requestId }),
+});
+
+test('a transform renames, drops, adds and wraps, and OpenAPI describes the result', async () => {
+	await using edge = await openNotes({ transforms: [enveloped] });
+	const response = await edge.ask('/v1/versioned/2', {
+		'x-request-id': 'r1',
+		'if-none-match': '"7"',
+	});
+	assert.deepEqual(await response.json(), { data: { body: 'xx' }, requestId: 'r1' });
+	assert.equal(response.headers.get('etag'), '"7"');
+	assert.deepEqual(await (await edge.ask('/v1/notes/2')).json(), note({ size: 2 }));
+	const { paths } = JSON.parse(await (await edge.ask('/openapi.json')).text());
+	const { $schema: _, ...schema } = z.toJSONSchema(Envelope, { io: 'input' });
+	assert.deepEqual(paths['/v1/versioned/{size}'].get.responses[200].content, {
+		'application/json': { schema },
+	});
+});
+
+test('a transform that fails gives 500, which tells whether the call took effect', async () => {
+	await using edge = await openNotes({
+		transforms: [
+			// @ts-expect-error The result does not match the output.
+			transform(Notes, 'get', { output: Envelope, map: (answer) => answer }),
+			transform(Notes, 'write', { output: Envelope, map: () => assert.fail('a secret') }),
+		],
+	});
+	for (const [method, wanted] of [
+		['GET', 'none'],
+		['POST', 'done'],
+	]) {
+		const { status, effect, detail } = JSON.parse(
+			await (await edge.ask('/v1/notes/1', {}, method)).text(),
+		);
+		assert.deepEqual([status, effect], [500, wanted]);
+		assert.doesNotMatch(detail, /secret/);
+	}
+	assert.match(edge.lines.join(), /notes@1\/get does not match its output at '\/data'/);
+});
+
+test('a transform that cannot work is refused at the start', async () => {
+	const Other = contract('other', {
+		version: 1,
+		queries: {
+			get: { ...sized, http: 'GET /a' },
+			watch: { ...sized, output: stream(Note), http: 'GET /b' },
+		},
+	});
+	const form = { output: z.null(), map: () => null };
+	// @ts-expect-error It has a streaming result.
+	assert.throws(() => transform(Other, 'watch', form), /no stream/);
+	await assert.rejects(
+		openNotes({ transforms: [transform(Other, 'get', form)] }),
+		/no such operation/,
+	);
+	await assert.rejects(openNotes({ transforms: [enveloped, enveloped] }), /another one/);
+});

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import type { Contract } from 'flotilla';
 import {
 	asyncApiDocument,
 	type DocumentOptions,
@@ -6,6 +7,8 @@ import {
 	openApiDocument,
 } from 'flotilla/edge';
 import { exitCodes } from '../exit-codes.ts';
+import { findProject } from '../project/project.ts';
+import { readSettings } from '../project/read-settings.ts';
 import { findContracts } from './find-contracts.ts';
 import { firstDifference } from './first-difference.ts';
 import { writeText } from './write-text.ts';
@@ -39,13 +42,30 @@ export async function exportContracts(
 	const document = documents[format]({
 		title: title ?? found.name,
 		version: version ?? VERSION,
-		contracts: found.contracts,
+		contracts: format === 'openapi' ? await asServed(found.contracts, path) : found.contracts,
 	});
 	if (check !== undefined) return compare(check, document);
 	const text = `${JSON.stringify(document, undefined, 2)}\n`;
 	if (out === undefined) await print(text);
 	else writeText(out, text);
 	return exitCodes.ok;
+}
+
+/** The contracts with the outputs that the edge of the project gives them. */
+async function asServed(
+	contracts: readonly Contract[],
+	path: string | undefined,
+): Promise<readonly Contract[]> {
+	const project = findProject(path);
+	if (project.configFile === undefined) return contracts;
+	const { transforms = [] } = await readSettings(project, {});
+	// A module may export only some contracts of the app.
+	const own = transforms.filter(({ address }) =>
+		contracts.some(({ name, version }) => address.startsWith(`${name}@${version}/`)),
+	);
+	if (own.length === 0) return contracts;
+	const { transformedContracts } = await import('@flotilla/gateway');
+	return transformedContracts(contracts, own);
 }
 
 /** Resolves when the text has been written to standard output. */

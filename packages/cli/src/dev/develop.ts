@@ -2,12 +2,12 @@ import { LogView } from 'flotilla/run';
 import { AppChild, type Ended } from '../process/child-process.ts';
 import { projectOf } from '../project/project.ts';
 import { configNamed } from '../project/settings-options.ts';
+import { WatchedFiles } from '../project/watched-files.ts';
 import { addressLines } from '../run/addresses.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint, paintError } from '../terminal/paint.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import type { DevMessage, DevRequest, RunningMessage } from './messages.ts';
-import { WatchedFiles } from './watched-files.ts';
 
 /** How many of the changed files a message names. */
 const FILES_NAMED = 3;

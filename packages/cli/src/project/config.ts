@@ -5,6 +5,7 @@ import type {
 	GatewayOptions,
 	Pages,
 	RequestRate,
+	Transform,
 	Verifier,
 } from '@flotilla/gateway';
 import type { Fleet, Registry, RunOptions } from 'flotilla/run';
@@ -91,6 +92,8 @@ export interface Config {
 	readonly graphql?: NonNullable<GatewayOptions['graphql']>;
 	/** Routes beside those of the contracts, such as `proxy('/erp/*', { ... })`; none when absent. */
 	readonly routes?: readonly EdgeRoute[];
+	/** Other forms for the REST responses of operations, made by `transform`; none when absent. */
+	readonly transforms?: readonly Transform[];
 	/** How often the operations may be called; any number of times when absent. */
 	readonly rates?: readonly RequestRate[];
 	/** Counts `rates` for all edges together, as `redis({ url })` or `postgres({ url })`; each edge counts for itself when absent. */
@@ -106,6 +109,6 @@ export interface Config {
 
 /** Makes a verifier that calls a service of the app, such as one that stores the keys. */
 export interface VerifierOfFleet {
-	/** Called once, after the services have started and before the edge opens. */
+	/** Called after the services have started and before the edge opens, and after each change of the file. */
 	readonly verifier: (fleet: Fleet) => Verifier | Promise<Verifier>;
 }

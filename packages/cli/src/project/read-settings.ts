@@ -27,11 +27,16 @@ const OTHER_VARIABLES = [
  * Reads the settings of an app from the configuration file, the environment and the command line.
  * Makes paths in the file absolute.
  *
+ * @param version The version of a file that has changed since this process read it.
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: lists everything that is wrong.
  */
-export function readSettings(project: Project, typed: TypedSettings): Promise<Settings> {
+export function readSettings(
+	project: Project,
+	typed: TypedSettings,
+	version?: string,
+): Promise<Settings> {
 	const usual = project.configFile ?? join(project.folder, 'flotilla.config.ts');
-	const read = configurationFile(pathToFileURL(usual));
+	const read = configurationFile(pathToFileURL(usual), version);
 	return configuration({
 		schema: settingsSchema,
 		prefix: VARIABLE_PREFIX,
@@ -42,7 +47,8 @@ export function readSettings(project: Project, typed: TypedSettings): Promise<Se
 			if (path === undefined && project.configFile !== undefined) {
 				requireOwn(project.configFile, `--config ${shownPath(project.configFile)}`);
 			}
-			const file = await read(path);
+			// A file that has disappeared is an error, not an empty configuration.
+			const file = await read(path ?? (version === undefined ? undefined : usual));
 			return file && { name: file.name, values: withAbsolutePaths(file) };
 		},
 	});

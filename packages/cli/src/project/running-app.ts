@@ -4,6 +4,7 @@ import {
 	credentials,
 	type Gateway,
 	type GatewayOptions,
+	type GatewayRules,
 	gateway,
 	listen,
 	type Verifier,
@@ -12,11 +13,13 @@ import { type App, FlotillaError } from 'flotilla';
 import { type Fleet, type RunOptions, run, writeWhole } from 'flotilla/run';
 import { lockPath, readLock, requireLocked } from '../contract/lock-file.ts';
 import { shownPath } from '../terminal/shown-path.ts';
+import { followConfiguration } from './follow-configuration.ts';
 import { partOf } from './part.ts';
 import { adviseOn } from './port-in-use.ts';
 import type { Project } from './project.ts';
 import { DEVELOPER_TOKEN_FILE, describeRunning, RUNNING_FILE } from './running-description.ts';
 import { addressOf, type Settings } from './settings.ts';
+import type { TypedSettings } from './settings-options.ts';
 
 /** A running app and its edge. */
 export interface RunningApp extends AsyncDisposable {
@@ -29,6 +32,8 @@ export interface RunningApp extends AsyncDisposable {
 
 export interface StartOptions {
 	readonly project: Project;
+	/** The settings of the command line. With them, the edge follows changes of the configuration file. */
+	readonly typed?: TypedSettings;
 	/** How long closing waits for running calls; the default of the gateway when absent. */
 	readonly drainTimeoutMs?: number;
 	/**
@@ -73,6 +78,10 @@ export async function startApp(
 	}
 	const extra = await options.verifier?.(fleet, data, listener.address.host);
 	const edge = opened.use(await openEdge(fleet, { data, listener, settings, options, extra }));
+	const { project, typed } = options;
+	const apply = async (next: Settings): Promise<void> =>
+		edge.reconfigure(await rulesOf(fleet, next, extra));
+	opened.use(typed && followConfiguration({ project, typed, settings, fleet, apply }));
 	const description = describeRunning({
 		app: app.name,
 		url: edge.url,
@@ -98,15 +107,15 @@ async function openEdge(
 	fleet: Fleet,
 	{ data, listener, settings, options, extra }: EdgeParts,
 ): Promise<Gateway> {
-	const auth = await verifierOf(fleet, settings, extra);
-	warnOfClosedOperations(fleet, auth);
+	const { tls, rateStore } = settings;
 	const { drainTimeoutMs } = options;
 	return gateway(fleet, {
 		listener,
-		...(auth && { auth }),
+		...(tls && { tls }),
+		...(rateStore && { rateStore }),
 		...(extra && { description: developerHint(data) }),
 		...(drainTimeoutMs !== undefined && { limits: { drainTimeoutMs } }),
-		...clientOptions(settings),
+		...(await rulesOf(fleet, settings, extra)),
 		...(settings.grpc && { grpc: grpcOptions(options.project) }),
 	});
 }
@@ -123,18 +132,24 @@ function developerHint(data: string): string {
 	return `In development, a token for all operations is in the file ${file}.`;
 }
 
-/** The pages that the edge serves, and the origins and proxies that may call it. */
-function clientOptions(settings: Settings): Partial<GatewayOptions> {
-	const { tls, pages, docs, cors, graphql, routes, rates, rateStore, trustedProxies } = settings;
+/** The options of the edge that can change while it runs. */
+async function rulesOf(
+	fleet: Fleet,
+	settings: Settings,
+	extra: Verifier | undefined,
+): Promise<GatewayRules> {
+	const { pages, docs, cors, graphql, routes, transforms, rates, trustedProxies } = settings;
+	const auth = await verifierOf(fleet, settings, extra);
+	warnOfClosedOperations(fleet, auth);
 	return {
 		...(docs === false && { docs }),
-		...(tls && { tls }),
+		...(auth && { auth }),
 		...(pages && { pages }),
 		...(cors && { cors }),
 		...(graphql && { graphql }),
 		...(routes && { routes }),
 		...(rates && { rates }),
-		...(rateStore && { rateStore }),
+		...(transforms && { transforms }),
 		...(trustedProxies && { trustedProxies }),
 	};
 }

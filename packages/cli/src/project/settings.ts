@@ -181,6 +181,11 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		wanted: "a list such as [proxy('/erp/*', { ... })], which only the file can hold",
 		accepts: (value) => Array.isArray(value) && value.every(isObject),
 	},
+	transforms: {
+		description: 'other forms for the REST responses of operations',
+		wanted: "a list such as [transform(Orders, 'get', { ... })], which only the file can hold",
+		accepts: (value) => Array.isArray(value) && value.every(isObject),
+	},
 	rates: {
 		description: 'how often addresses and principals may call the operations',
 		wanted: 'a list of { by, requests, perSeconds }, which only the file can hold',

@@ -21,7 +21,7 @@ export async function runApp(request: RunRequest): Promise<void> {
 		typed,
 		arguments: request.arguments,
 		start: async (app, settings, process) => {
-			const running = await startApp(app, settings, { project });
+			const running = await startApp(app, settings, { project, typed });
 			process.print(json ? jsonOf(running, process.id) : textOf(running, settings, process.id));
 			return running;
 		},

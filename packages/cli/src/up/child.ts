@@ -14,7 +14,7 @@ const project = projectOf(path, configNamed(typed));
 await runProject({
 	...{ project, typed, arguments: [] },
 	start: async (app, settings) => {
-		const running = await startApp(app, settings, { project });
+		const running = await startApp(app, settings, { project, typed });
 		const { edge, fleet } = running;
 		const message: MemberMessage = {
 			...(fleet.address && { address: fleet.address }),

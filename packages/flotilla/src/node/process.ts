@@ -1,5 +1,5 @@
 import { channel } from 'node:diagnostics_channel';
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { FlotillaError } from '../errors/flotilla-error.ts';
@@ -63,9 +63,11 @@ export function thisProcess(): ProcessControl {
  *
  * @param usual The default file, such as
  *   `new URL('../host/flotilla.config.ts', import.meta.url)`. It may be missing.
+ * @param version A new text makes it run the file again, but not the modules that the file imports.
  */
 export function configurationFile(
 	usual: URL,
+	version?: string,
 ): (path: string | undefined) => Promise<{ name: string; values: unknown } | undefined> {
 	return async (path) => {
 		const url = path === undefined ? usual : pathToFileURL(resolve(path));
@@ -75,7 +77,10 @@ export function configurationFile(
 			throw new FlotillaError('FLOTILLA_CONFIGURATION', `There is no file ${name}.`);
 		}
 		try {
-			const module: { readonly default?: unknown } = await import(url.href);
+			// Node.js caches modules by their URL, and the targets of symbolic links.
+			const source =
+				version === undefined ? url.href : `${pathToFileURL(realpathSync(url))}?${version}`;
+			const module: { readonly default?: unknown } = await import(source);
 			return { name, values: module.default };
 		} catch (cause) {
 			const message = `${name} cannot be read: ${reasonOf(cause)}.`;

@@ -210,7 +210,7 @@ test('categories have the number of their products, and narrow a search', async 
 	const { categories } = (await shop.ask('GET /v1/categories')).body;
 	assert.equal(categories.length, 20);
 	const tea = categories.find(({ name }: { name: string }) => name === 'Tea');
-	const shelf = (await shop.ask('GET /v1/products?category=Tea&limit=100')).body;
+	const shelf = (await shop.ask(`GET ${tea.href}&limit=100`)).body;
 	assert.equal(shelf.items.length, tea.products);
 	assert.equal(shelf.nextCursor, undefined);
 	for (const { sku } of shelf.items) assert.match(sku, /^TEA-/);

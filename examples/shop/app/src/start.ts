@@ -11,6 +11,7 @@ import { links } from './links.ts';
 import { openMailCatcher } from './mail-catcher.ts';
 import { type OperatorToken, operatorToken } from './operator-token.ts';
 import type { Settings } from './settings.ts';
+import { transforms } from './transforms.ts';
 
 const lockFile = new URL('../contracts.lock.json', import.meta.url);
 const operatorPrincipal = { subject: 'operator', issuer: tokenIssuer, scopes: ['operator'] };
@@ -59,6 +60,7 @@ export async function openShop(settings: Settings, processId: number): Promise<O
 		await gateway(fleet, {
 			listener,
 			auth,
+			transforms,
 			graphql: { links },
 			pages: [{ at: '/', folder: storefront, fallback }],
 			rates: [

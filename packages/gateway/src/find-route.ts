@@ -1,6 +1,7 @@
 import findMyWay from 'find-my-way';
 import type { Contract } from 'flotilla';
 import type { GatewayOptions } from './gateway.ts';
+import { completeLimits } from './limits.ts';
 import { graphqlPath, ownPaths } from './own-routes.ts';
 import { loadPages } from './pages/page-folder.ts';
 import { PageRoutes } from './pages/page-routes.ts';
@@ -41,7 +42,9 @@ interface Entry {
  */
 export async function findRoute(
 	contracts: readonly Contract[],
-	options: Pick<GatewayOptions, 'docs' | 'graphql' | 'pages' | 'rates' | 'routes'>,
+	options: Pick<GatewayOptions, 'docs' | 'graphql' | 'pages' | 'rates' | 'routes'> & {
+		readonly grpc?: GatewayOptions['grpc'] | false;
+	},
 	{ method, path }: { readonly method: string; readonly path: string },
 ): Promise<FoundRoute | undefined> {
 	const router = findMyWay({ maxParamLength: path.length });
@@ -64,6 +67,7 @@ export async function findRoute(
 			add(methods, { path: route.address, reachable: route, targets: targetsOf(route) });
 		}
 	}
+	for (const entry of options.grpc ? await grpcEntries(contracts) : []) add(['POST'], entry);
 	for (const own of ownPaths) add(['GET'], { path: own, auth: 'public', targets: ['the gateway'] });
 	if (options.graphql) add(['GET', 'POST'], { path: graphqlPath, targets: ['GraphQL'] });
 	if (options.docs !== false) {
@@ -82,6 +86,16 @@ export async function findRoute(
 	const isOperation = reachable?.kind !== undefined;
 	const refusal = reachable && !isOperation ? ambiguityOf(path) : undefined;
 	return { route, auth, rates: rates.map(rateInWords), targets, ...(refusal && { refusal }) };
+}
+
+async function grpcEntries(contracts: readonly Contract[]): Promise<readonly Entry[]> {
+	const { grpcServices } = await import('./grpc/grpc-methods.ts');
+	const { methods } = grpcServices(contracts, undefined, completeLimits());
+	return [...methods].map(([path, { operation }]) => ({
+		path,
+		reachable: operation,
+		targets: [operation.address],
+	}));
 }
 
 function targetsOf({ to, mirror }: ProxyRoute): readonly string[] {

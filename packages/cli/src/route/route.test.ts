@@ -16,6 +16,7 @@ export default app('shop', [service(Orders, () => ({ queries: { get: (one) => on
 	'flotilla.config.ts': `
 import { proxy, route } from '@flotilla/gateway';
 export default {
+	grpc: true,
 	rates: [
 		{ by: 'address', requests: 1_200, perSeconds: 60 },
 		{ by: 'principal', requests: 5, perSeconds: 1, operations: ['/erp/*'] },
@@ -53,6 +54,7 @@ Target       orders@1/get
 		});
 		assert.match((await run('GET', '/erp/own')).stdout, /none, it is public[\s\S]*a function/);
 		assert.match((await run('GET', '/erp/../a')).stdout, /Refused +with 400/);
+		assert.match((await run('POST', '/orders.v1.Orders/Get')).stdout, /Target +orders@1\/get/);
 		const unknown = await run('GET', '/orders/1');
 		assert.equal(unknown.code, 1);
 		assert.match(unknown.stderr, /no route for GET \/orders\/1\. There is one for \/v1\/orders\/1/);

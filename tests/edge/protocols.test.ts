@@ -145,30 +145,37 @@ test('a rolling restart of the gateways under load over all protocols loses noth
 	const { url } = opened.use(
 		await openBalancer(() => gateways[turn++ % gateways.length]?.address.port ?? 0),
 	);
-	let sent = 0;
+	const calls: Promise<Result>[] = [];
 	let isOver = false;
 	const failures: unknown[] = [];
 	const load = async (protocol: string, client: ProtocolClient): Promise<void> => {
 		while (!isOver && failures.length === 0) {
-			const id = `job-${sent++}`;
-			const result = await client
+			const id = `job-${calls.length}`;
+			const call = client
 				.call(operationOf(edge, 'start'), { id }, ada())
 				.catch((error): Result => ({ code: String(error) }));
+			calls.push(call);
+			const result = await call;
 			if (result.value?.id !== id) failures.push({ protocol, result });
 		}
 	};
 	const loads: Promise<void>[] = [];
 	for (const [protocol, open] of Object.entries(protocols)) {
-		const client = opened.use(await open(url));
-		loads.push(...Array.from({ length: 4 }, () => load(protocol, client)));
+		// Every connection is under load. HTTP/1.1 cannot warn an idle one, so a request could cross its end.
+		for (let count = 0; count < 2; count++) {
+			const client = opened.use(await open(url, { connections: 1 }));
+			loads.push(load(protocol, client), load(protocol, client));
+		}
 	}
 	for (let restarts = 0; restarts < 6; restarts++) {
+		// Clients of gRPC repeat a refused call only once, so no call may meet two restarts.
+		await Promise.all(calls);
 		await gateways.shift()?.close();
 		gateways.push(await start());
 	}
 	isOver = true;
 	await Promise.all(loads);
 	assert.deepEqual(failures, []);
-	assert.equal(edge.handlers.ran.length, sent);
-	t.diagnostic(`${sent} commands`);
+	assert.equal(edge.handlers.ran.length, calls.length);
+	t.diagnostic(`${calls.length} commands`);
 });

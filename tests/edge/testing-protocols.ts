@@ -44,8 +44,8 @@ interface Transport extends Disposable {
 
 const json = { 'content-type': 'application/json' };
 
-function http1(url: string): Transport {
-	const dispatcher = new Agent();
+function http1(url: string, pool?: Agent.Options): Transport {
+	const dispatcher = new Agent(pool);
 	return {
 		async send(path, body, options) {
 			const response = await request(`${url}${path}`, {
@@ -165,11 +165,11 @@ async function grpc(url: string): Promise<ProtocolClient> {
 
 /** Each opens a client for the services of `openTestEdge`. */
 export const protocols: Readonly<
-	Record<string, (url: string) => ProtocolClient | Promise<ProtocolClient>>
+	Record<string, (url: string, pool?: Agent.Options) => ProtocolClient | Promise<ProtocolClient>>
 > = {
-	'REST on HTTP/1.1': (url) => rest(http1(url)),
+	'REST on HTTP/1.1': (url, pool) => rest(http1(url, pool)),
 	'REST on HTTP/2': (url) => rest(http2(url)),
-	GraphQL: (url) => graphql(http1(url)),
+	GraphQL: (url, pool) => graphql(http1(url, pool)),
 	gRPC: grpc,
-	Connect: (url) => connectJson(http1(url)),
+	Connect: (url, pool) => connectJson(http1(url, pool)),
 };

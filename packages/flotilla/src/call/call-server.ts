@@ -11,8 +11,6 @@ import type { CallPipeline } from './call-pipeline.ts';
 import { type CallRequest, decodeRequest, encodeDeclaredError } from './call-request.ts';
 import { ItemFlow } from './item-flow.ts';
 
-type RemoteOptions = InvokeOptions & { readonly cancellation: Cancellation };
-
 /** Runs the calls of other instances. */
 export class CallServer {
 	readonly #caller: CallPipeline;
@@ -41,15 +39,14 @@ export class CallServer {
 		const cancellation = new Cancellation();
 		const cancel = (code: string): void => cancellation.cancel(cancelled(operation, code));
 		incoming.onCancel = cancel;
-		const options = optionsOf(request, cancellation, incoming.peer.instance);
-		if (operation.streaming) void this.#stream(operation, request, options, incoming);
-		else void this.#answer(operation, request, options, incoming);
+		if (operation.streaming) void this.#stream(operation, request, cancellation, incoming);
+		else void this.#answer(operation, request, cancellation, incoming);
 	}
 
 	async #answer(
 		operation: Operation,
-		{ input }: CallRequest,
-		options: InvokeOptions,
+		request: CallRequest,
+		cancellation: Cancellation,
 		incoming: IncomingRequest,
 	): Promise<void> {
 		let isReplayed = false;
@@ -57,7 +54,8 @@ export class CallServer {
 			isReplayed = true;
 		};
 		try {
-			const answer = await this.#caller.invoke(operation, input, { ...options, onReplay });
+			const options = optionsOf(request, cancellation, incoming.peer.instance, onReplay);
+			const answer = await this.#caller.invoke(operation, request.input, options);
 			const body = answer === undefined ? '' : JSON.stringify(answer);
 			if (isReplayed) incoming.replay(body);
 			else incoming.reply(body);
@@ -68,17 +66,19 @@ export class CallServer {
 
 	async #stream(
 		operation: Operation,
-		{ input, credit = 1 }: CallRequest,
-		options: RemoteOptions,
+		request: CallRequest,
+		cancellation: Cancellation,
 		incoming: IncomingRequest,
 	): Promise<void> {
-		const flow = new ItemFlow(incoming, options.cancellation, credit);
+		const { input, credit = 1 } = request;
+		const options = optionsOf(request, cancellation, incoming.peer.instance);
+		const flow = new ItemFlow(incoming, cancellation, credit);
 		try {
 			const items = this.#caller.stream(operation, input, options)[Symbol.asyncIterator]();
 			const cancel = (code: string): void => {
 				// A reader may leave a stream early, which is no failure, as within one process.
 				if (code === 'FLOTILLA_CANCELLED') void items.return?.();
-				else options.cancellation.cancel(cancelled(operation, code));
+				else cancellation.cancel(cancelled(operation, code));
 			};
 			incoming.onCancel = cancel;
 			for await (const item of { [Symbol.asyncIterator]: () => items }) {
@@ -96,7 +96,8 @@ function optionsOf(
 	request: CallRequest,
 	cancellation: Cancellation,
 	instance: string,
-): RemoteOptions {
+	onReplay?: () => void,
+): InvokeOptions {
 	const { timeoutMs, principal, traceparent, tracestate, from, depth, priority } = request;
 	const { transaction } = request;
 	const branch = transaction === undefined ? undefined : { transaction, instance };
@@ -110,6 +111,7 @@ function optionsOf(
 		cancellation,
 		remote: { peer: from, depth, priority, branch },
 		wire: true,
+		onReplay,
 	};
 }
 

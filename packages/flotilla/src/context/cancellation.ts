@@ -1,4 +1,4 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
+import { AsyncResource } from 'node:async_hooks';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 
 /**
@@ -7,10 +7,12 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
  */
 export class Cancellation {
 	#reason: FlotillaError | undefined;
+	/** Most calls have one listener, which needs no set. */
+	#first: ((reason: FlotillaError) => void) | undefined;
 	#listeners: Set<(reason: FlotillaError) => void> | undefined;
 	#controller: AbortController | undefined;
-	/** Runs a function in the context of the code that first read `signal`. */
-	#run: ((work: () => void) => void) | undefined;
+	/** The context of the code that first read `signal`. It costs a fraction of `AsyncLocalStorage.snapshot()`. */
+	#reader: AsyncResource | undefined;
 
 	/** The reason, once cancelled. */
 	get reason(): FlotillaError | undefined {
@@ -21,9 +23,12 @@ export class Cancellation {
 	cancel(reason: FlotillaError): void {
 		if (this.#reason !== undefined) return;
 		this.#reason = reason;
+		const first = this.#first;
 		const listeners = this.#listeners;
+		this.#first = undefined;
 		this.#listeners = undefined;
 		this.#abort(reason);
+		first?.(reason);
 		for (const listener of listeners ?? []) listener(reason);
 	}
 
@@ -33,19 +38,22 @@ export class Cancellation {
 			listener(this.#reason);
 			return;
 		}
+		if (this.#listeners === undefined) this.#first ??= listener;
+		if (this.#first === listener) return;
 		this.#listeners ??= new Set();
 		this.#listeners.add(listener);
 	}
 
 	unsubscribe(listener: (reason: FlotillaError) => void): void {
-		this.#listeners?.delete(listener);
+		if (this.#first === listener) this.#first = undefined;
+		else this.#listeners?.delete(listener);
 	}
 
 	/** The cancellation as an `AbortSignal`, created on first use because most calls never need it. */
 	get signal(): AbortSignal {
 		if (this.#controller === undefined) {
 			this.#controller = new AbortController();
-			this.#run = AsyncLocalStorage.snapshot();
+			this.#reader = new AsyncResource('Cancellation');
 			if (this.#reason !== undefined) this.#controller.abort(this.#reason);
 		}
 		return this.#controller.signal;
@@ -58,7 +66,7 @@ export class Cancellation {
 	#abort(reason: FlotillaError): void {
 		const controller = this.#controller;
 		if (controller === undefined) return;
-		this.#run?.(() => controller.abort(reason));
+		this.#reader?.runInAsyncScope(() => controller.abort(reason));
 	}
 
 	/** Creates a cancellation that follows the first of some others, until it is disposed. */

@@ -1,5 +1,5 @@
 import type { RandomSource } from '../host/random.ts';
-import { hexOfWord } from './hex.ts';
+import { hexOfWord, wordOfHex } from './hex.ts';
 
 /**
  * The place of one span in a trace (W3C Trace Context, level 1). Every call has one, so identifiers are
@@ -105,27 +105,23 @@ export class TraceContext {
 
 	/** Parses a `traceparent` header; `undefined` when it is invalid. */
 	static parse(traceparent: string | undefined, tracestate?: string): TraceContext | undefined {
-		const match = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$/.exec(
-			traceparent ?? '',
-		);
-		if (match === null) return undefined;
-		const [, version, id = '', span = '', flags = '', rest] = match;
-		if (version === 'ff' || (version === '00' && rest !== undefined)) return undefined;
-		if (/^0+$/.test(id) || /^0+$/.test(span)) return undefined;
-		const sampled = (Number.parseInt(flags, 16) & 1) === 1;
+		const text = traceparent ?? '';
+		if (text[2] !== '-' || text[35] !== '-' || text[52] !== '-') return undefined;
+		const version = wordOfHex(text, 0, 2);
+		// A later version may have more fields.
+		if (version === 0xff || (text.length > 55 && (version === 0 || text[55] !== '-')))
+			return undefined;
+		const a = wordOfHex(text, 3);
+		const b = wordOfHex(text, 11);
+		const c = wordOfHex(text, 19);
+		const d = wordOfHex(text, 27);
+		const high = wordOfHex(text, 36);
+		const low = wordOfHex(text, 44);
+		const flags = wordOfHex(text, 53, 2);
+		if (Number.isNaN(version + a + b + c + d + high + low + flags)) return undefined;
+		if ((a | b | c | d) === 0 || (high | low) === 0) return undefined;
 		const state = tracestate !== undefined && isTraceState(tracestate) ? tracestate : undefined;
-		return new TraceContext(
-			word(id, 0),
-			word(id, 1),
-			word(id, 2),
-			word(id, 3),
-			word(span, 0),
-			word(span, 1),
-			0,
-			0,
-			sampled,
-			state,
-		);
+		return new TraceContext(a, b, c, d, high, low, 0, 0, (flags & 1) === 1, state);
 	}
 
 	/** 32 hexadecimal digits. */
@@ -175,14 +171,4 @@ function isTraceState(text: string): boolean {
 		keys.add(key);
 	}
 	return keys.size > 0 && members.length <= stateMembersMax;
-}
-
-/** Reads eight lower-case hexadecimal digits, much faster than `Number.parseInt`. */
-function word(text: string, index: number): number {
-	let value = 0;
-	for (let at = index * 8; at < index * 8 + 8; at++) {
-		const code = text.charCodeAt(at);
-		value = (value << 4) | (code - (code < 0x3a ? 0x30 : 0x57));
-	}
-	return value;
 }

@@ -124,7 +124,7 @@ export class FrameReader {
 				this.#keep(bytes.subarray(at), sizeBytes);
 				return;
 			}
-			this.#hand(bytes.subarray(at, at + sizeBytes), take);
+			this.#hand(bytes, at, sizeBytes, take);
 			at += sizeBytes;
 		}
 	}
@@ -136,10 +136,10 @@ export class FrameReader {
 		const count = Math.min(wanted - this.#restBytes, bytes.length - at);
 		this.#keep(bytes.subarray(at, at + count), wanted);
 		if (known && this.#restBytes === wanted) {
-			const frame = this.#rest.subarray(0, wanted);
+			const frame = this.#rest;
 			this.#restBytes = 0;
 			this.#rest = new Uint8Array(0);
-			this.#hand(frame, take);
+			this.#hand(frame, 0, wanted, take);
 		} else if (this.#restBytes === lengthBytes) this.#sizeAt(this.#rest, 0);
 		return at + count;
 	}
@@ -167,10 +167,11 @@ export class FrameReader {
 		return sizeBytes + lengthBytes;
 	}
 
-	#hand(frame: Uint8Array, take: TakeFrame): void {
-		const kind = frame[lengthBytes] as number;
+	#hand(bytes: Uint8Array, at: number, sizeBytes: number, take: TakeFrame): void {
+		const kind = bytes[at + lengthBytes] as number;
 		if (!known.has(kind)) throw malformed(`its kind is ${kind}`);
-		take(kind as FrameKind, readUint32(frame, lengthBytes + 1), frame.subarray(headBytes));
+		const body = bytes.subarray(at + headBytes, at + sizeBytes);
+		take(kind as FrameKind, readUint32(bytes, at + lengthBytes + 1), body);
 	}
 }
 
@@ -190,9 +191,15 @@ export function textOf(body: Uint8Array): string {
 
 /** Splits the body of a request or message into the name of its handler and the rest. */
 export function splitName(body: Uint8Array): readonly [name: string, rest: Uint8Array] {
-	const end = body.subarray(0, limits.handlerNameLength + 1).indexOf(lineFeed);
-	if (end < 1) throw malformed('it names no handler');
-	return [textOf(body.subarray(0, end)), body.subarray(end + 1)];
+	// Names are short and ASCII, so this is cheaper than a native search and a decoder.
+	let name = '';
+	for (let at = 0; at < body.length && at <= limits.handlerNameLength; at++) {
+		const byte = body[at] as number;
+		if (byte === lineFeed && at > 0) return [name, body.subarray(at + 1)];
+		if (byte === lineFeed || byte > 0x7f) break;
+		name += String.fromCharCode(byte);
+	}
+	throw malformed('it names no handler');
 }
 
 const lineFeed = 10;

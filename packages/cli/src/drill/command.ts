@@ -10,7 +10,14 @@ export function addDrill(program: Command): void {
 		.command('drill')
 		.description('Breaks a process of a running fleet under load, and measures what callers notice')
 		.addArgument(
-			new Argument('<FAULT>', 'what happens').choices(['kill', 'freeze', 'slow', 'restart']),
+			new Argument('<FAULT>', 'what happens').choices([
+				'kill',
+				'freeze',
+				'cut',
+				'slow',
+				'full-disk',
+				'restart',
+			]),
 		)
 		.argument('<SERVICE>', 'whose process it happens to; edge means the edge')
 		.argument('<OPERATION>', 'what callers call: SERVICE.OPERATION, such as products.search')
@@ -18,7 +25,7 @@ export function addDrill(program: Command): void {
 		.option('--rate <NUMBER>', 'calls a second (default: 100)', wholeNumber(1, RATE_MAX))
 		.option(
 			'--for <DURATION>',
-			'how long a process is frozen or slow (default: 10s)',
+			'how long freeze, cut, slow and full-disk last (default: 10s)',
 			parseDuration,
 		)
 		.option('--data <DIR>', 'the data folder of the fleet (default: the one that runs here)')

@@ -67,3 +67,39 @@ test('a process continues when the drill that froze it is interrupted', async ()
 		assert.equal(await up.stop('SIGTERM'), 0);
 	});
 });
+
+const NOTES = `
+import { app, contract, service } from 'flotilla';
+
+const Notes = contract('notes', { version: 1, commands: { write: { http: 'POST /notes', auth: 'public' } } });
+const Time = contract('time', { version: 1, queries: { tell: { http: 'GET /time', auth: 'public' } } });
+export default app('office', [
+	service(Notes, { migrations: [] }, ({ tx }) => ({ commands: { write: () => tx(() => {}) } })),
+	service(Time, () => ({ queries: { tell: () => { throw new Error('around answers'); } } })),
+]);
+`;
+
+const AROUND =
+	"export default { around: (call, next) => call.operation.kind === 'query' ? undefined : next() };";
+
+test('calls fail while a disk is full or the network is cut, and succeed afterwards', async (t) => {
+	await inFolder({ 'app.ts': NOTES, 'flotilla.config.ts': AROUND }, async (folder) => {
+		await using up = new RunningCommand({ folder }, 'up', '--port', '0');
+		await up.url();
+		const drill = async (...args: readonly string[]): Promise<void> => {
+			const options = ['--rate', '10', '--for', '3s', '--json'];
+			const { stdout, stderr } = await flotilla(folder, 'drill', ...args, ...options);
+			assert.notEqual(stdout, '', stderr);
+			t.diagnostic(stdout.slice(-200));
+			const [before, during, after] = (JSON.parse(stdout) as Outcome).phases;
+			assert.equal(before?.failed, 0, stdout);
+			assert.ok(during && during.failed > 0, stdout);
+			assert.ok(after && after.failed < after.requests / 2, stdout);
+		};
+		await Promise.all([
+			drill('full-disk', 'notes', 'notes.write'),
+			drill('cut', 'time', 'time.tell'),
+		]);
+		assert.equal(await up.stop('SIGTERM'), 0);
+	});
+});

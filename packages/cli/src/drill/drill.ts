@@ -34,7 +34,7 @@ export interface DrillRequest {
 export interface DrillOptions {
 	/** Calls a second. */
 	readonly rate?: number;
-	/** How long a process is frozen or slow, in milliseconds. */
+	/** How long a fault lasts that does not end by itself, in milliseconds. */
 	readonly for?: number;
 	/** The data folder of the fleet, instead of the one that runs here. */
 	readonly data?: string;

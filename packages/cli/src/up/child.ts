@@ -7,14 +7,17 @@ import { startApp } from '../project/running-app.ts';
 import { configNamed } from '../project/settings-options.ts';
 import { edgeAddresses } from '../run/addresses.ts';
 import type { MemberMessage, MemberRequest } from './messages.ts';
+import { NetworkCut } from './network-cut.ts';
 
 const { path, typed } = JSON.parse(process.argv[2] ?? '') as MemberRequest;
 endAfterParent();
+const cut = new NetworkCut();
 const project = projectOf(path, configNamed(typed));
 await runProject({
 	...{ project, typed, arguments: [] },
 	start: async (app, settings) => {
-		const running = await startApp(app, settings, { project, typed });
+		const features = [...app.features, cut.feature];
+		const running = await startApp({ ...app, features }, settings, { project, typed });
 		const { edge, fleet } = running;
 		const message: MemberMessage = {
 			...(fleet.address && { address: fleet.address }),

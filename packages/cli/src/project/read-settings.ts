@@ -64,6 +64,7 @@ function withAbsolutePaths({ name, values }: ConfigurationFile): unknown {
 	return {
 		...given,
 		...('app' in given && { app: absolute(app) }),
+		...('registry' in given && { registry: absolute(given.registry) }),
 		...('data' in given && { data: absolute(data) }),
 		...(typeof tls === 'object' &&
 			tls !== null && {

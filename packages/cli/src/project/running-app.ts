@@ -69,6 +69,7 @@ export async function startApp(
 			...(settings.broker && { broker: settings.broker }),
 			...(settings.settings && { settings: settings.settings }),
 			...(settings.policies && { policies: settings.policies }),
+			...(settings.around && { around: settings.around }),
 			...(operations && { operations }),
 		}),
 	);
@@ -182,7 +183,7 @@ function warnOfClosedOperations(fleet: Fleet, auth: Verifier | undefined): void 
 }
 
 /** Imports the PostgreSQL client only if it is configured: the package is optional. */
-async function databasesOf(
+export async function databasesOf(
 	{ name }: App,
 	{ database }: Settings,
 	{ folder }: Project,

@@ -134,6 +134,11 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		wanted: '{ SERVICE: { concurrent, attemptMs } }, which only the file can hold',
 		accepts: isTable,
 	},
+	around: {
+		description: 'a function around each call that is served',
+		wanted: '(call, next) => next(), which only the file can hold',
+		accepts: (value) => typeof value === 'function',
+	},
 	auth: {
 		description: 'who a bearer token stands for',
 		wanted: 'a verifier, or { verifier: (fleet) => ... }, which only the file can hold',

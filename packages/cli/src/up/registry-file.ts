@@ -15,6 +15,7 @@ export class RegistryFile implements Disposable {
 	readonly #known = new Map<Planned, object>();
 	readonly #elsewhere: readonly string[];
 	readonly #others: Registry | undefined;
+	readonly #unwarn: (() => void) | undefined;
 	readonly #unfollow: (() => void) | undefined;
 
 	/** @param elsewhere The services that other programs run, and the registry that lists them. */
@@ -23,6 +24,9 @@ export class RegistryFile implements Disposable {
 		this.#elsewhere = elsewhere.services;
 		const { registry } = elsewhere;
 		this.#others = typeof registry === 'string' ? fileRegistry(registry) : registry;
+		this.#unwarn = this.#others?.onFailure?.((reason) =>
+			console.error(`The registry cannot be read, so the last known instances count. ${reason}`),
+		);
 		this.#unfollow = this.#others?.onChange?.(() => this.#write());
 		mkdirSync(dirname(path), { recursive: true });
 		this.#write();
@@ -36,6 +40,7 @@ export class RegistryFile implements Disposable {
 	}
 
 	[Symbol.dispose](): void {
+		this.#unwarn?.();
 		this.#unfollow?.();
 		rmSync(this.path, { force: true });
 	}

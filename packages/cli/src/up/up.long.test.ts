@@ -125,6 +125,8 @@ test('a configuration that no process would accept is refused once', async () =>
 			refused.stderr,
 			/^FLOTILLA_CONFIGURATION: .*'whom'.* Did you mean 'who'\?[^\n]*\n$/,
 		);
+		const { stderr } = await flotilla(folder, 'up', '--database', 'postgres://localhost:99999/a');
+		assert.match(stderr, /^FLOTILLA_CONFIGURATION: .* invalid host or port[^\n]*\n$/);
 		assert.ok(!existsSync(join(folder, '.flotilla')));
 	});
 });

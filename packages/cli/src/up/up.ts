@@ -4,6 +4,7 @@ import { exitCodes } from '../exit-codes.ts';
 import { loadApp } from '../project/app-module.ts';
 import { moduleOf, type Project, projectOf } from '../project/project.ts';
 import { readSettings } from '../project/read-settings.ts';
+import { databasesOf } from '../project/running-app.ts';
 import { configNamed, type TypedSettings } from '../project/settings-options.ts';
 import { addressLines, type EdgeAddresses } from '../run/addresses.ts';
 import { Interruption } from '../terminal/interruption.ts';
@@ -36,6 +37,8 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 	const app = await loadedApp(project, settings.app);
 	const plan = planOf(app, instances, settings.database !== undefined);
 	const root = join(project.folder, '.flotilla');
+	// Refuses a malformed URL, and connects to nothing.
+	await databasesOf(app, settings, project);
 	await admitFleet(app, settings, settings.data ?? root);
 	using interruption = new Interruption();
 	// On a database server, processes that others start can join. A configured registry then lists only the services

@@ -8,8 +8,8 @@ import type { Database, Databases } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import type { Address } from '../host/network.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../host/registry.ts';
+import { RegistryListeners } from '../host/registry-listeners.ts';
 import { limits } from '../limits.ts';
-import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { FabricOptions } from './peers.ts';
 
 /** The name of its database. */
@@ -31,7 +31,6 @@ export interface DatabaseRegistryParts {
 	/** The data folder of this process, and the name that it keeps. */
 	readonly folder: { readonly path: string; readonly instance: string };
 	readonly host: Host;
-	readonly telemetry: Telemetry;
 	readonly fabric: Omit<FabricOptions, 'registry'>;
 	/** The services of this process, with their major versions: `orders@1`. */
 	readonly serves: readonly string[];
@@ -48,14 +47,13 @@ export class DatabaseRegistry implements Registry {
 	readonly #parts: DatabaseRegistryParts;
 	readonly #database: Database;
 	readonly #membership: Membership;
-	readonly #listeners = new Set<() => void>();
+	readonly #listeners = new RegistryListeners();
 	/** The living instances, as they described themselves. */
 	#living = '';
 	#known = staticRegistry({});
 	#timer: Timer | undefined;
 	/** Whether this process calls others. In a large fleet, reading the list in all processes would be much work for the server. */
 	#isRead = false;
-	#isAway = false;
 	#isClosed = false;
 
 	/**
@@ -97,8 +95,11 @@ export class DatabaseRegistry implements Registry {
 	}
 
 	onChange(listener: () => void): () => void {
-		this.#listeners.add(listener);
-		return () => this.#listeners.delete(listener);
+		return this.#listeners.onChange(listener);
+	}
+
+	onFailure(listener: (reason: string) => void): () => void {
+		return this.#listeners.onFailure(listener);
 	}
 
 	/** Lists this process, which accepts calls on the port from now on. */
@@ -126,13 +127,9 @@ export class DatabaseRegistry implements Registry {
 	async #look(): Promise<void> {
 		try {
 			this.#update(await this.#membership.find());
-			this.#isAway = false;
+			this.#listeners.read(NAME);
 		} catch (error) {
-			if (!this.#isAway && !this.#isClosed) {
-				const message = 'the registry cannot be read, so the last known instances count';
-				this.#parts.telemetry.log('warn', message, { error: String(error) });
-			}
-			this.#isAway = true;
+			this.#listeners.failed(NAME, error);
 		}
 		this.#lookIn(limits.pollEveryMs);
 	}
@@ -157,7 +154,7 @@ export class DatabaseRegistry implements Registry {
 			}
 		}
 		this.#known = staticRegistry(Object.fromEntries(instances));
-		for (const listener of this.#listeners) listener();
+		this.#listeners.changed();
 	}
 }
 

@@ -17,12 +17,17 @@ export class Instances {
 	readonly #parts: InstancesParts;
 	readonly #links: Links;
 	readonly #services = new Map<string, CalledService>();
-	readonly #unregister: (() => void) | undefined;
+	readonly #unregister: readonly ((() => void) | undefined)[];
 
 	constructor(parts: InstancesParts) {
 		this.#parts = parts;
 		this.#links = new Links(parts);
-		this.#unregister = parts.registry.onChange?.(() => this.#forgetUnknown());
+		const { registry, telemetry } = parts;
+		const message = 'the registry cannot be read, so the last known instances count';
+		this.#unregister = [
+			registry.onFailure?.((error) => telemetry.log('warn', message, { error })),
+			registry.onChange?.(() => this.#forgetUnknown()),
+		];
 	}
 
 	/** @param name With the major version, `orders@1`; or alone, for any version. */
@@ -84,7 +89,7 @@ export class Instances {
 
 	/** Closes all connections. Requests in progress are lost. */
 	close(): void {
-		this.#unregister?.();
+		for (const end of this.#unregister) end?.();
 		this.#links.close();
 	}
 

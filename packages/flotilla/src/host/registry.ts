@@ -24,6 +24,12 @@ export interface Registry {
 
 	/** Calls `listener` after each change, until the function that it returns is called. */
 	onChange?(listener: () => void): () => void;
+
+	/**
+	 * Calls `listener` when its source can no longer be read, once for each outage, until the function that it returns is
+	 * called. The process logs a warning.
+	 */
+	onFailure?(listener: (reason: string) => void): () => void;
 }
 
 /**
@@ -61,16 +67,20 @@ export function eitherRegistry(
 			const endpoints = first.instancesOf(service);
 			return endpoints.length > 0 ? endpoints : second.instancesOf(service);
 		},
-		onChange: (listener) => {
-			const ends = [first, second].map((one) => one.onChange?.(listener));
-			return () => {
-				for (const end of ends) end?.();
-			};
-		},
+		onChange: (listener) => both(first.onChange?.(listener), second.onChange?.(listener)),
+		onFailure: (listener) => both(first.onFailure?.(listener), second.onFailure?.(listener)),
+	};
+}
+
+function both(first?: () => void, second?: () => void): () => void {
+	return () => {
+		first?.();
+		second?.();
 	};
 }
 
 /** The name of a service without its major version: `orders` for `orders@1` and for `orders`. */
 export function serviceName(service: string): string {
-	return service.split('@')[0] ?? '';
+	const end = service.indexOf('@');
+	return end < 0 ? service : service.slice(0, end);
 }

@@ -63,3 +63,24 @@ test('instances come from address records, or from service records with their po
 	]);
 	assert.deepEqual(await found('_fabric'), [{ host: 'node.test', port: 7400, weight: 9 }]);
 });
+
+test('a name is resolved as the system does it, and not by its DNS server alone', async () => {
+	// Only the resolver of the system knows this form, and it asks nobody.
+	const registry = dns({ name: () => '127.1', port: 7400 });
+	registry.instancesOf('orders');
+	await new Promise<void>((resolve, reject) => {
+		registry.onChange?.(resolve);
+		registry.onFailure?.(reject);
+	});
+	assert.deepEqual(registry.instancesOf('orders'), [{ host: '127.0.0.1', port: 7400 }]);
+});
+
+test('a name that DNS does not know is reported, and an impossible port is refused', async () => {
+	await using opened = new AsyncDisposableStack();
+	const name = (service: string): string => `${service}.test`;
+	const registry = dns({ name, port: 7400, servers: [await openDns(opened, {})] });
+	const failed = new Promise<string>((resolve) => registry.onFailure?.(resolve));
+	registry.instancesOf('orders@1');
+	assert.match(await failed, /ENOTFOUND orders\.test/);
+	assert.throws(() => dns({ name, port: 74_000 }), { code: 'FLOTILLA_CONFIGURATION' });
+});

@@ -1,12 +1,17 @@
-import { Resolver } from 'node:dns/promises';
-import type { Endpoint, Registry } from '../host/registry.ts';
+import { lookup, Resolver } from 'node:dns/promises';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import { type Endpoint, type Registry, serviceName } from '../host/registry.ts';
+import { RegistryListeners } from '../host/registry-listeners.ts';
 
 /** How often the instances of each service are looked up. */
 const LOOK_UP_EVERY_MS = 5_000;
 
 /** How `dns` finds the instances of a service. */
 export interface DnsOptions {
-	/** Returns the domain name of a service, such as `orders.shop.svc` for `orders`. */
+	/**
+	 * Returns the domain name of a service, such as `orders.shop.svc` for `orders`. The search domains of the system
+	 * complete it; but without `port`, or with `servers`, it must be complete.
+	 */
 	readonly name: (service: string) => string;
 	/**
 	 * The port of all instances. The name then has an address record for each instance, as that of a headless
@@ -21,43 +26,57 @@ export interface DnsOptions {
  * Creates a registry that looks instances up in DNS every 5 s. While DNS fails or names no instance, the last
  * ones count: a call finds out whether they live.
  *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the port is out of range.
  * @example
  * dns({ name: (service) => `${service}.shop.svc`, port: 7400 });
  */
-export function dns({ name, port, servers }: DnsOptions): Registry {
+export function dns(options: DnsOptions): Registry {
+	const { port = 1, servers } = options;
+	if (!(Number.isInteger(port) && port > 0 && port <= 65_535)) {
+		const message = `'port' of dns() is ${port}, but must be a whole number from 1 to 65535.`;
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
 	const resolver = new Resolver({ timeout: 2_000, tries: 2 });
 	if (servers !== undefined) resolver.setServers(servers);
 	const known = new Map<string, readonly Endpoint[]>();
-	const listeners = new Set<() => void>();
+	const listeners = new RegistryListeners();
 	const lookUp = async (service: string): Promise<void> => {
-		const found = await instancesAt(resolver, name(service), port).catch(() => []);
-		if (found.length === 0 || JSON.stringify(found) === JSON.stringify(known.get(service))) return;
-		known.set(service, found);
-		for (const listener of listeners) listener();
+		try {
+			const found = await instancesOf(service, resolver, options);
+			listeners.read(service);
+			if (found.length === 0 || JSON.stringify(found) === JSON.stringify(known.get(service)))
+				return;
+			known.set(service, found);
+			listeners.changed();
+		} catch (error) {
+			listeners.failed(service, error);
+		} finally {
+			// Only now, so that slow answers neither pile up nor overtake each other.
+			setTimeout(lookUp, LOOK_UP_EVERY_MS, service).unref();
+		}
 	};
 	return {
 		instancesOf: (service) => {
-			const [plain = ''] = service.split('@');
+			const plain = serviceName(service);
 			const instances = known.get(plain);
 			if (instances !== undefined) return instances;
 			known.set(plain, []);
 			void lookUp(plain);
-			setInterval(() => void lookUp(plain), LOOK_UP_EVERY_MS).unref();
 			return known.get(plain) ?? [];
 		},
-		onChange: (listener) => {
-			listeners.add(listener);
-			return () => listeners.delete(listener);
-		},
+		onChange: listeners.onChange,
+		onFailure: listeners.onFailure,
 	};
 }
 
 /** Returns all instances in a stable order, because DNS servers rotate their answers. */
-async function instancesAt(
+async function instancesOf(
+	service: string,
 	resolver: Resolver,
-	name: string,
-	port: number | undefined,
+	options: DnsOptions,
 ): Promise<readonly Endpoint[]> {
+	const { port, servers } = options;
+	const name = options.name(service);
 	if (port === undefined) {
 		const records = await resolver.resolveSrv(name);
 		const weight = (one: number) => (one > 0 ? { weight: one } : {});
@@ -65,8 +84,14 @@ async function instancesAt(
 			records.map((one) => ({ host: one.name, port: one.port, ...weight(one.weight) })),
 		);
 	}
+	if (servers === undefined) {
+		// A `Resolver` ignores the search domains, on which the names of Kubernetes rely.
+		const found = await lookup(name, { all: true });
+		return sorted(found.map(({ address }) => ({ host: address, port })));
+	}
 	const answers = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)]);
 	const hosts = answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
+	if (hosts.length === 0 && answers[0].status === 'rejected') throw answers[0].reason;
 	return sorted(hosts.map((host) => ({ host, port })));
 }
 

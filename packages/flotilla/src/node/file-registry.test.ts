@@ -15,6 +15,8 @@ test('a registry follows its file, and keeps the last content while that is malf
 		await writeFile(`${path}.new`, text);
 		await rename(`${path}.new`, path);
 	};
+	// A registry keeps no process alive.
+	opened.use(setInterval(() => {}, 60_000));
 	const registry = fileRegistry(path);
 	assert.deepEqual(registry.instancesOf('orders@1'), []);
 	const changes = new EventTarget();
@@ -25,7 +27,9 @@ test('a registry follows its file, and keeps the last content while that is malf
 	await changed;
 	assert.deepEqual(registry.instancesOf('orders@1'), [at]);
 	assert.equal(registry.instancesOf('orders@1'), registry.instancesOf('orders@1'), 'the same list');
+	const failed = new Promise<string>((resolve) => registry.onFailure?.(resolve));
 	await write('{"orders":');
+	assert.match(await failed, /instances.json is not a registry/);
 	assert.throws(() => fileRegistry(path), { code: 'FLOTILLA_CONFIGURATION' });
 	const wrong = [7400, { ...at, port: 74_000 }, { ...at, weight: '2' }, { ...at, zone: 1 }];
 	for (const one of wrong) {

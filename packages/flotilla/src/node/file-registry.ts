@@ -1,6 +1,7 @@
 import { readFileSync, watchFile } from 'node:fs';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../host/registry.ts';
+import { RegistryListeners } from '../host/registry-listeners.ts';
 
 const LOOK_EVERY_MS = 500;
 
@@ -12,24 +13,29 @@ const LOOK_EVERY_MS = 500;
  */
 export function fileRegistry(path: string): Registry {
 	let known = staticRegistry(readInstances(path) ?? {});
-	const listeners = new Set<() => void>();
+	const listeners = new RegistryListeners();
 	const look = (): void => {
 		try {
 			const instances = readInstances(path);
-			if (instances === undefined) return;
+			if (instances === undefined) throw new Error(`${path} does not exist.`);
 			known = staticRegistry(instances);
-		} catch {
+		} catch (error) {
 			// Its writer is not finished, or mistaken. The last content still counts.
+			listeners.failed(path, error);
 			return;
 		}
-		for (const listener of listeners) listener();
+		listeners.read(path);
+		listeners.changed();
 	};
 	watchFile(path, { interval: LOOK_EVERY_MS, persistent: false }, look);
 	return {
 		instancesOf: (service) => known.instancesOf(service),
-		onChange: (listener) => {
-			listeners.add(listener);
-			return () => listeners.delete(listener);
+		onChange: listeners.onChange,
+		onFailure: (listener) => {
+			const end = listeners.onFailure(listener);
+			// The file may have been missing from the start, as after a mistake in its name.
+			look();
+			return end;
 		},
 	};
 }

@@ -120,6 +120,17 @@ test('features surround the calls that are served here, the first one outermost'
 	const refusal = { code: 'FLOTILLA_FORBIDDEN', effect: 'none', message: /It is a secret/ };
 	await assert.rejects(write({ id: 'secret' }), refusal);
 	await assert.rejects(write({ id: 'forgotten' }), { code: 'FLOTILLA_HANDLER_FAILED' });
+
+	await fleet.close();
+	await assert.rejects(run(tested, { dataDir: folder, around: [] as never }), {
+		code: 'FLOTILLA_CONFIGURATION',
+	});
+	await using hooked = await run(tested, {
+		dataDir: folder,
+		logLevel: 'error',
+		around: async (_call, next) => `(${await next()})`,
+	});
+	assert.equal(await hooked.client(Notes).read({ id: 'a' }), '(note a, and note a)');
 });
 
 test('an instance keeps its name over restarts', async () => {

@@ -7,6 +7,8 @@ import { z } from 'zod';
 import { contract } from '../contract/contract.ts';
 import type { Address } from '../host/network.ts';
 import { type Endpoint, staticRegistry } from '../host/registry.ts';
+import { fileRegistry } from '../node/file-registry.ts';
+import { nodeHost } from '../node/node-host.ts';
 import { app } from '../service/app.ts';
 import { service } from '../service/service.ts';
 import type { Fleet } from './fleet.ts';
@@ -131,4 +133,17 @@ test('a call that reaches nobody says which instances were asked, and why each f
 		assert.match(message, /127.0.0.1:1 with FLOTILLA_CONNECTION_FAILED/);
 		return cause !== undefined;
 	});
+});
+
+test('a process warns once of a registry that cannot be read', async () => {
+	await using opened = new AsyncDisposableStack();
+	const start = await opening(opened);
+	const lines: string[] = [];
+	const logs = {
+		write: (record: object) => lines.push(JSON.stringify(record)),
+		flush: async () => {},
+	};
+	const fabric = { registry: fileRegistry(join(import.meta.dirname, 'misspelt.json')), token };
+	await start('caller', { serve: [], fabric, host: { ...nodeHost(), logs }, logLevel: 'warn' });
+	assert.match(lines.join('\n'), /^.*the registry cannot be read.*misspelt.json does not exist.*$/);
 });

@@ -10,6 +10,7 @@ import type { LogLevel } from '../host/logs.ts';
 import type { Address } from '../host/network.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { type App, addressesServed, contractsOf } from '../service/app.ts';
+import type { Feature } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
 import { openDataFolder } from './data-folder.ts';
@@ -36,6 +37,11 @@ export interface RunOptions {
 	 * `{ payments: { concurrent: 200, attemptMs: 500 } }`. Services without an entry have the usual ones.
 	 */
 	readonly policies?: Readonly<Record<string, Partial<Policy>>>;
+	/**
+	 * Surrounds each call that is served here, outside of the features of the app: `(call, next) => next()`. For tenants,
+	 * audits and caches. Simulations run only the features of the app.
+	 */
+	readonly around?: NonNullable<Feature['around']>;
 	/**
 	 * The settings of services, by name of the service: `{ notifier: { smsKey } }`. Environment variables override them:
 	 * `NOTIFIER_SMS_KEY`.
@@ -75,7 +81,7 @@ export interface RunOptions {
 export async function run(app: App, options: RunOptions): Promise<Fleet> {
 	const host = options.host ?? nodeHost();
 	const { services, settings, rerunShare } = await checked(app, options, host);
-	const { policies = {} } = options;
+	const { policies = {}, around } = options;
 	const fabric = await withToken(options.fabric, host, app.name);
 	const { logLevel } = options;
 	const telemetry = new Telemetry({ ...host, ...(logLevel !== undefined && { logLevel }) });
@@ -91,7 +97,7 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 		close = () => closeDatabases(databases, folder);
 		const isMixed = !isEmbedded && app.elsewhere.length > 0;
 		const registry = await openRegistry(fabric, isMixed, {
-			...{ databases: server, folder, host, telemetry },
+			...{ databases: server, folder, host },
 			serves: addressesServed(services),
 		});
 		close = async () => {
@@ -101,7 +107,7 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 		const fleet = new RunningFleet({
 			broker: options.broker,
 			...{
-				app,
+				app: around ? { ...app, features: [() => ({ around }), ...app.features] } : app,
 				services,
 				settings,
 				fabric,
@@ -143,6 +149,12 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	const services = servedServices(app, options);
 	if (options.fabric === undefined) checkNeeds(app.name, services);
 	checkRegistry(options.fabric, options.databases === undefined);
+	if (options.around !== undefined && typeof options.around !== 'function') {
+		throw new FlotillaError(
+			'FLOTILLA_CONFIGURATION',
+			"'around' must be a function: (call, next) => next().",
+		);
+	}
 	const rerunShare = checkedShare(options);
 	const names = contractsOf(app).map(({ name }) => name);
 	checkPolicies(options.policies ?? {}, names);

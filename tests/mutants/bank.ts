@@ -16,6 +16,8 @@ const trips = 'a trip is booked as a whole or not at all';
 const guidedTrips = 'a trip has a guide, or is undone';
 const pausedTrips = 'an instance that stood still has lost its trips';
 const wallets = 'money in two databases agrees';
+const views = 'every view equals a replay of its logs';
+const parkedKeys = 'no event overtakes a parked key';
 const transfers = 'transfers keep the total';
 const registry = 'a fleet finds its instances by its database';
 const spared = 'callers spare an instance that fails';
@@ -320,6 +322,66 @@ export const bank: readonly Mutant[] = [
 			],
 		],
 		simulations: [choreography],
+	},
+	{
+		name: 'parked key overtaken',
+		story: 'A parked key has left the memory, so its next event begins a new queue like any other.',
+		file: 'packages/flotilla/src/messaging/reader-queue.ts',
+		changes: [[' || this.#mayHaveParked) return false;', ') return false;']],
+		simulations: [parkedKeys],
+	},
+	{
+		name: 'cursor before the effect',
+		story:
+			'A projection claims a batch by moving its cursor, and applies it in a second transaction.',
+		file: 'packages/flotilla/src/projections/generation-writer.ts',
+		changes: [
+			['next, await this.#batchOf(page.events))', 'next, async () => {})'],
+			[
+				'this.generation = next;',
+				'this.generation = next; await store.database.transaction(await this.#batchOf(page.events));',
+			],
+		],
+		simulations: [views],
+	},
+	{
+		name: 'lease of a view taken for a lock',
+		story:
+			'Only the holder of the lease writes a view, so its batch applies wherever the cursor is.',
+		file: 'packages/flotilla/src/projections/view-store.ts',
+		changes: [['if (changes > 0) await apply(session);', 'await apply(session);']],
+		simulations: [views],
+	},
+	{
+		name: 'rebuild in place',
+		story: 'A rebuild is quick, so queries read its tables from the start.',
+		file: 'packages/flotilla/src/projections/view-store.ts',
+		changes: [
+			[
+				'			return this.#create(session, projection);',
+				"const next = await this.#create(session, projection); await session.query(sql`update flotilla_views set state = case state when 'building' then 'live' else 'retired' end`); return next;",
+			],
+		],
+		simulations: [views],
+	},
+	{
+		name: 'token ahead of its position',
+		story: 'An event has committed when its token comes back, so the newest position includes it.',
+		file: 'packages/flotilla/src/streams/served-log.ts',
+		changes: [['unnumbered === undefined ? head : this.positionOf(unnumbered)', 'head']],
+		simulations: [views],
+	},
+	{
+		name: 'gap where catching up meets live',
+		story: 'A stream that has replayed the log goes on with the events from now on.',
+		file: 'packages/flotilla/src/streams/event-stream.ts',
+		changes: [
+			[
+				'		isLive = after === page.head;',
+				'const wasLive = isLive; isLive = after === page.head; if (isLive && !wasLive) after = await insist(parts, () => log.position({ place: latest }));',
+			],
+		],
+		simulations: [views],
 	},
 	{
 		name: 'sync skipped',

@@ -21,6 +21,7 @@ const files = [
 	'../simulation/prices.sim.ts',
 	'../simulation/registry.sim.ts',
 	'../simulation/reminders.sim.ts',
+	'../simulation/scores.sim.ts',
 	'../simulation/trips.sim.ts',
 	'../simulation/wallets.sim.ts',
 ].map((path) => new URL(path, import.meta.url).href);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { type Simulation, simulation, type World } from '@flotilla/simulator';
 import { Games, League } from './scores/contracts.ts';
 import { replay } from './scores/replay.ts';
+import { scores } from './scores/services.ts';
 
 const app = import.meta.resolve('./scores/app.ts');
 const versions = { old: app, new: import.meta.resolve('./scores/next.ts') };
@@ -92,6 +93,8 @@ function checkViews(world: World, service: string, lastVersion: number): void {
 		},
 	);
 	world.eventually(`the view of ${service} has all events`, () => {
+		const players = scores(lastVersion).services[0]?.projections?.[0]?.tables.players ?? null;
+		assert.notEqual(world.rows(service)`select 1 from ${players}`.length, 0);
 		assert.equal(reached.get(String(lastVersion)), ROUNDS * TIMES * (service === 'games' ? 3 : 4));
 		assert.equal(
 			world.rows(

@@ -71,5 +71,6 @@ export { type NodeHostOptions, nodeHost } from './node/node-host.ts';
 export { PasswordHasher } from './node/password-hash.ts';
 export { alternativeNames } from './node/peer-identity.ts';
 export { NodeSqliteConnection } from './node/sqlite-connection.ts';
+export { replacePlaceholders, viewsNamed } from './projections/table-names.ts';
 // Rates that several processes count together.
 export type { RateClaim, RateGrant, RateStore, SharedRates } from './resilience/rate-store.ts';

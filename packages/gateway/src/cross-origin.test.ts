@@ -77,7 +77,7 @@ test('a preflight is answered with what the path takes', async () => {
 		'access-control-expose-headers': exposed,
 		'access-control-allow-methods': 'DELETE, OPTIONS, PUT',
 		'access-control-allow-headers':
-			'authorization, content-type, idempotency-key, if-match, if-none-match, prefer, traceparent, tracestate, x-request-id',
+			'authorization, content-type, idempotency-key, if-match, if-none-match, last-event-id, prefer, traceparent, tracestate, x-request-id',
 		'access-control-max-age': '600',
 	});
 	assert.equal((await edge.fetch('/v1/nothing', preflight(origin, 'GET'))).status, 404);

@@ -24,6 +24,7 @@ import { hasBody, unsupportedContent } from './request-head.ts';
 import { entityTag } from './responses/entity-tag.ts';
 import type { JsonResponses } from './responses/json-responses.ts';
 import { type Transform, transformed } from './responses/transform.ts';
+import { checkResumption, resumableText } from './resumption.ts';
 import type { Route } from './routes.ts';
 import { parseStrictJson } from './strict-json.ts';
 
@@ -52,6 +53,7 @@ export class OperationHandler {
 		route: Route,
 		{ fleet, limits, pipeline, crossOrigin, responses, transforms }: HandlerParts,
 	) {
+		checkResumption(route);
 		this.#route = route;
 		this.#pipeline = pipeline;
 		this.#clock = fleet.host.clock;
@@ -127,6 +129,7 @@ export class OperationHandler {
 			query,
 			body: bytes?.length ? parseStrictJson(bytes, this.#largestBody) : undefined,
 			ifMatch: context.request.headers['if-match'],
+			lastEventId: context.request.headers['last-event-id'] as string | undefined,
 			cookie: this.#cookie?.read(context.request),
 		});
 	}
@@ -184,7 +187,7 @@ export class OperationHandler {
 			limits: this.#limits,
 			headers: context.headers,
 			events: {
-				ofValue: (value) => eventText(value),
+				ofValue: (value) => resumableText(value, this.#route.http.resumeField),
 				ofError: (error) => {
 					const problem = problemOf(error, context.id, operation);
 					context.problemCode = problem.code;

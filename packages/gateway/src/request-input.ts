@@ -22,6 +22,8 @@ export interface RequestParts {
 	readonly body: unknown;
 	/** The header `If-Match`. */
 	readonly ifMatch?: string | undefined;
+	/** The header `Last-Event-ID`. */
+	readonly lastEventId?: string | undefined;
 	/** The value of the operation's cookie. */
 	readonly cookie?: string | undefined;
 }
@@ -66,13 +68,15 @@ export class RequestInput {
 	 *   from the wrong source; `FLOTILLA_IF_MATCH_MISSING`; `FLOTILLA_REQUEST_MALFORMED`: a query key occurs
 	 *   twice, or `If-Match` has no version.
 	 */
-	read({ path, query, body, ifMatch, cookie }: RequestParts): unknown {
+	read({ path, query, body, ifMatch, lastEventId, cookie }: RequestParts): unknown {
 		const input: Record<string, unknown> =
 			this.#http.method === 'GET' ? this.#fromQuery(query) : this.#fromBody(query, body);
 		for (const name of this.#http.pathFields) {
 			input[name] = this.#fields.get(name)?.one(path[name] ?? '');
 		}
-		const { matchField } = this.#http;
+		const { matchField, resumeField } = this.#http;
+		// A browser reconnects to the same URL, whose token is older.
+		if (resumeField !== undefined && lastEventId) input[resumeField] = lastEventId;
 		if (matchField !== undefined) input[matchField] = this.#versionIn(ifMatch);
 		if (this.#cookieField !== undefined && cookie !== undefined) input[this.#cookieField] = cookie;
 		if (this.#operation.input === undefined) return undefined;

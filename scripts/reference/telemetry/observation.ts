@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gateway } from '@flotilla/gateway';
-import { app, contract, service, stream } from 'flotilla';
+import { app, contract, projection, service, stream } from 'flotilla';
 import { type LogRecord, nodeHost } from 'flotilla/engine';
 import { type Endpoint, type Fleet, run, staticRegistry } from 'flotilla/run';
 import { z } from 'zod';
@@ -71,12 +71,20 @@ const orders = service(
 	}),
 );
 
+const sales = projection('sales', {
+	version: 1,
+	tables: {},
+	from: { orders: Orders },
+	on: { orders: { placed: () => {} } },
+});
+
 function paymentsService() {
 	let deliveries = 0;
 	return service(
 		Payments,
 		{
 			needs: { orders: Orders },
+			projections: [sales],
 			migrations: [{ name: '0001-paid', sql: 'create table paid (id text primary key)' }],
 		},
 		({ call, read }) => ({

@@ -13,6 +13,12 @@ export function addEvents(program: Command): void {
 		.option('--key <KEY>', 'only events with this ordering key')
 		.addOption(count.argParser(wholeNumber(1, 500)))
 		.option('--follow', 'continue with new events until Ctrl-C');
+	add('views', 'Lists the views of projections, with their lag');
+	add(
+		'rebuild',
+		'Builds a view again beside its tables, then switches to the new ones',
+		'popular',
+	).argument('<PROJECTION>', 'its name, or SERVICE/NAME');
 	add('parked', 'Lists the parked keys, whose first event keeps failing');
 	add('again', 'Retries the events of parked keys now', 'mail', 'mail 7f3a')
 		.argument(...reader)

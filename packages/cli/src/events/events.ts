@@ -11,6 +11,8 @@ import { printRows } from '../terminal/print-rows.ts';
 import { duration, quantity } from '../terminal/quantity.ts';
 import { firstLine, table } from '../terminal/table.ts';
 
+export { rebuild, views } from './views.ts';
+
 const FOLLOW_EVERY_MS = 1_000;
 /** The most events that one poll of `--follow` prints for each log. */
 const FOLLOWED_MAX = 500;

@@ -69,6 +69,8 @@ export interface HttpOperation {
 	readonly matchField: string | undefined;
 	/** The field of the input and the output that travels in a cookie. */
 	readonly cookieField: string | undefined;
+	/** The field of the input and of each value from which a stream resumes. */
+	readonly resumeField: string | undefined;
 }
 
 const statusOfName: ReadonlyMap<string, number> = new Map([
@@ -210,6 +212,7 @@ function compileHttp(
 		'limitAttemptsBy',
 		'version',
 		'cookie',
+		'resume',
 	]);
 	const match =
 		/^(GET|POST|PUT|PATCH|DELETE) (\/(?:[A-Za-z0-9._~-]+|\{[A-Za-z0-9]+\})(?:\/(?:[A-Za-z0-9._~-]+|\{[A-Za-z0-9]+\}))*)$/.exec(
@@ -251,6 +254,7 @@ function compileHttp(
 		versionField,
 		matchField,
 		cookieField: binding.cookie,
+		resumeField: binding.resume,
 	};
 }
 

@@ -64,6 +64,11 @@ export interface HttpBinding {
 	 * answers would keep the secret.
 	 */
 	readonly cookie?: string;
+	/**
+	 * For a streaming query: the field with the token from which a client resumes, such as `token`. Each value has it,
+	 * and the input may. The edge sends it as the id of each server-sent event, and takes it from `Last-Event-ID`.
+	 */
+	readonly resume?: string;
 }
 
 /** How the edge waits for the outcome of a command. */

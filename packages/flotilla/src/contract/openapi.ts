@@ -121,6 +121,7 @@ function parametersOf(
 			if (!http.pathFields.includes(name)) parameters.push(parameter(name, 'query', field));
 		}
 	}
+	if (http.resumeField !== undefined) parameters.push(lastEventId(http.resumeField));
 	if (http.matchField !== undefined) parameters.push(ifMatch(http.matchField));
 	if (http.cookieField !== undefined && fields.has(http.cookieField)) {
 		parameters.push(cookie(cookieName(operation, http.cookieField)));
@@ -185,6 +186,8 @@ function responsesOf(
 			'FLOTILLA_IDEMPOTENCY_KEY_EXPIRED',
 		]);
 	}
+	if (http.resumeField !== undefined)
+		add(platform, ['FLOTILLA_POSITION_INVALID', 'FLOTILLA_POSITION_EXPIRED']);
 	if (http.matchField !== undefined) add(platform, ['FLOTILLA_IF_MATCH_MISSING']);
 	if (http.cookieField !== undefined) add(platform, ['FLOTILLA_ORIGIN_REFUSED']);
 	const refusals = new Map<number, { codes: string[]; schemas: JsonSchema[] }>();
@@ -344,6 +347,17 @@ function ifMatch(field: string): unknown {
 /** The name of a cookie, whose prefix makes browsers keep it for this origin only, and only over TLS. */
 export function cookieName({ service }: Operation, field: string): string {
 	return `__Host-${service}.${field}`;
+}
+
+function lastEventId(field: string): unknown {
+	const description = `The id of the last event that the client has got. It replaces \`${field}\`.`;
+	return {
+		name: 'Last-Event-ID',
+		in: 'header',
+		required: false,
+		description,
+		schema: { type: 'string' },
+	};
 }
 
 function cookie(name: string): unknown {

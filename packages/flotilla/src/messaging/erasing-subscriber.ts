@@ -57,7 +57,7 @@ export function respectingErasure(type: EventType, handler: AnySubscriber): AnyS
 }
 
 /** Removes the texts of personal fields from an error, which goes to logs and to the row of a parked key. */
-function redacted(error: unknown, personal: unknown): unknown {
+export function redacted(error: unknown, personal: unknown): unknown {
 	const [message, stack] = [String(error), describe(error)];
 	const quoted = textsIn(personal)
 		.filter((text) => message.includes(text) || stack.includes(text))

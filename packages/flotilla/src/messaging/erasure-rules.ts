@@ -26,7 +26,11 @@ export function checkErasure({ contract, needs }: Service, { on = {} }: AnyImple
 }
 
 /** Refuses a reader that handles events with personal fields, but not all events that erase them. */
-function checkHandlesErasure(reader: string, emitter: Contract, handled: readonly string[]): void {
+export function checkHandlesErasure(
+	reader: string,
+	emitter: Contract,
+	handled: readonly string[],
+): void {
 	const personal = handled.find((name) => emitter.events.get(name)?.personal !== undefined);
 	const missed = erasuresOf(emitter).find((name) => !handled.includes(name));
 	if (personal === undefined || missed === undefined) return;

@@ -246,7 +246,8 @@ export async function countWaiting(
 
 /**
  * Deletes events that are older than `beforeMs` and that every reader has passed. The newest one stays: it
- * tells the next position. The log stays for ever from the first event of an aggregate on, without gaps.
+ * tells the next position. The log stays for ever from the first event of an aggregate on. Only a prefix goes, so
+ * the oldest position tells a stream whether it has missed events.
  *
  * @returns How many; `limits.eventsDeletedAtOnce`: there may be more.
  */
@@ -257,14 +258,15 @@ export async function deleteOldEvents(session: SqlSession, beforeMs: number): Pr
 	const { read = null, parked = null } = rows[0] ?? {};
 	const until = Math.min(...[read, parked].map((at) => (at === null ? Infinity : Number(at))));
 	const oldest = sql`
-		select position, stream from flotilla_log where position is not null
+		select position, stream, emitted_at_ms from flotilla_log where position is not null
 		order by position limit ${limits.eventsDeletedAtOnce}`;
 	const { changes } = await session.query(sql`
 		delete from flotilla_log where position in (
 			select position from flotilla_log
 			where position <= ${Math.min(until, Number.MAX_SAFE_INTEGER)} and emitted_at_ms < ${beforeMs}
 				and stream is null and position < coalesce(
-					(select min(position) from (${oldest}) as oldest where stream is not null),
+					(select min(position) from (${oldest}) as oldest
+						where stream is not null or emitted_at_ms >= ${beforeMs}),
 					(select max(position) from flotilla_log))
 			order by position limit ${limits.eventsDeletedAtOnce})`);
 	return changes;

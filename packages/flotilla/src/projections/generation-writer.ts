@@ -1,12 +1,13 @@
 import { maxPauseMs } from '../call/retry.ts';
-import { Cancellation } from '../context/cancellation.ts';
-import type { Context } from '../context/context.ts';
+import { backgroundContext } from '../context/background.ts';
 import { runInContext } from '../context/current.ts';
 import { TraceContext } from '../context/trace-context.ts';
 import { writer } from '../database/reading.ts';
 import { errorText } from '../errors/error-text.ts';
 import type { SqlSession } from '../host/database.ts';
 import { limits } from '../limits.ts';
+import { redacted } from '../messaging/erasing-subscriber.ts';
+import { splitPersonal } from '../messaging/personal-fields.ts';
 import { readData } from '../messaging/stored-data.ts';
 import type { Projecting, ProjectionHandler } from '../service/projection.ts';
 import { isTransient } from '../streams/followed-log.ts';
@@ -36,7 +37,6 @@ export class GenerationWriter {
 	readonly #view: View;
 	readonly #tables: Projecting['tables'];
 	readonly #paces = new Map<Source, Pace>();
-	#hasWarned = false;
 
 	constructor(view: View, generation: Generation) {
 		this.#view = view;
@@ -80,7 +80,7 @@ export class GenerationWriter {
 	}
 
 	async #commit(source: Source, page: Page): Promise<boolean> {
-		const { store, logger, moved } = this.#view;
+		const { store, logger, moved, projection } = this.#view;
 		const { generation } = this;
 		const read = page.until - Math.max(this.#cursorOf(source), page.first - 1);
 		const cursors = { ...generation.cursors, [source.name]: page.until };
@@ -88,8 +88,9 @@ export class GenerationWriter {
 		if (!(await store.advance(generation, next, await this.#batchOf(page.events)))) return false;
 		this.generation = next;
 		if (generation.state === 'live') moved();
-		if (page.hasHoles && !this.#hasWarned) {
-			this.#hasWarned = true;
+		if (page.events.some(({ event }) => projection.handlers.get(event)?.type.erases))
+			store.database.purge?.();
+		if ((generation.cursors[source.name] ?? 0) + 1 < page.first) {
 			const fields = { view: generation.view, emitter: source.name };
 			logger.warn('a view may lack events that the log has deleted', fields);
 		}
@@ -109,11 +110,7 @@ export class GenerationWriter {
 		const applyAll = async (t: Projecting['t']): Promise<void> => {
 			for (const step of steps) await step(t);
 		};
-		const context: Context = {
-			...{ trace: TraceContext.root(host.random), cancellation: new Cancellation() },
-			...{ deadlineMs: Number.POSITIVE_INFINITY, priority: 'background' },
-			...{ principal: undefined, peer: undefined, inTransaction: true },
-		};
+		const context = { ...backgroundContext(TraceContext.root(host.random)), inTransaction: true };
 		return (session) => runInContext(context, applyAll, writer(session), undefined);
 	}
 
@@ -125,8 +122,16 @@ export class GenerationWriter {
 		const pauseMs = maxPauseMs(++pace.failures, retryFirstMs, pauseMaxMs);
 		pace.dueMs = this.#view.host.clock.monotonicMs() + pauseMs;
 		if (isTransient(error)) return;
-		const at = event === undefined ? '' : `${event.event} at position ${event.position}: `;
-		pace.error = `${at}${errorText(error)}`;
+		pace.error = event === undefined ? errorText(error) : this.#describe(event, error);
+	}
+
+	/** Names a poison event and its error, without its personal fields. */
+	#describe({ event, position, data }: PageEvent, error: unknown): string {
+		const fields = this.#view.projection.handlers.get(event)?.type.personal;
+		const shown = fields
+			? redacted(error, splitPersonal(JSON.parse(data), fields).personal)
+			: error;
+		return `${event} at position ${position}: ${errorText(shown)}`;
 	}
 
 	async #report(): Promise<void> {

@@ -39,8 +39,14 @@ export function readable(
 	return live.find((one) => one.version === version) ?? live.at(-1);
 }
 
-export function hasReached(cursors: Cursors, wanted: Cursors): boolean {
-	return Object.entries(wanted).every(([source, position]) => (cursors[source] ?? 0) >= position);
+export function hasReached(
+	cursors: Cursors,
+	wanted: Cursors,
+	except: readonly string[] = [],
+): boolean {
+	return Object.entries(wanted).every(
+		([source, position]) => except.includes(source) || (cursors[source] ?? 0) >= position,
+	);
 }
 
 /** The generations that the projections of this process neither read nor write. */

@@ -1,5 +1,6 @@
 import { portabilityProblem } from '../database/portable-sql.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { checkHandlesErasure } from '../messaging/erasure-rules.ts';
 import type { Projection, ProjectionDefinition, ProjectionHandler } from '../service/projection.ts';
 import type { Needs } from '../service/transaction.ts';
 import { placeholder, tablePieces } from './table-names.ts';
@@ -62,6 +63,8 @@ function handlersOf(
 			if (handlers.has(type.address)) refuseProjection(name, `it handles ${type.address} twice`);
 			handlers.set(type.address, { type, apply });
 		}
+		const emitter = from[source];
+		if (emitter) checkHandlesErasure(`The projection '${name}'`, emitter, Object.keys(events));
 	}
 	if (handlers.size === 0) refuseProjection(name, 'it handles no event');
 	return handlers;

@@ -1,6 +1,7 @@
 import { Lease } from '../database/lease.ts';
 import { limits } from '../limits.ts';
 import { Watcher } from '../messaging/change-signal.ts';
+import { latest } from '../messaging/token.ts';
 import { GenerationWriter } from './generation-writer.ts';
 import { hasReached, maintained } from './generations.ts';
 import type { Source, View } from './view.ts';
@@ -76,6 +77,7 @@ export class Projector {
 	async #round(): Promise<void> {
 		const { sources, host } = this.#view;
 		if (host.clock.monotonicMs() - this.#loadedAtMs >= limits.viewsReadEveryMs) await this.#load();
+		await this.#rebuildAsFault();
 		for (const source of sources) this.#watch(source);
 		const heads = Object.fromEntries(
 			sources.map(({ name, log }) => [name, log.head ?? Number.POSITIVE_INFINITY]),
@@ -87,6 +89,14 @@ export class Projector {
 			const { state, cursors } = writer.generation;
 			if (state === 'building' && hasReached(cursors, heads)) await this.#switchTo(writer);
 		}
+	}
+
+	async #rebuildAsFault(): Promise<void> {
+		const { store, projection, host } = this.#view;
+		const isSettled = this.#writers.every(({ generation }) => generation.state === 'live');
+		if (!isSettled || host.faults?.strikes('point.view-rebuilt') !== true) return;
+		await store.rebuild(projection);
+		await this.#load();
 	}
 
 	async #idle(): Promise<void> {
@@ -113,11 +123,22 @@ export class Projector {
 	async #switchTo({ generation }: GenerationWriter): Promise<void> {
 		const { store, logger, moved } = this.#view;
 		this.#loadedAtMs = Number.NEGATIVE_INFINITY;
-		if (!(await store.switchTo(generation))) return;
+		if (!(await store.switchTo(generation, await this.#rewoundLogs()))) return;
 		const { view, version, positionsRead: positions } = generation;
 		logger.info('a view was built', { view, version, positions });
 		moved();
 		this.#work.wake();
+	}
+
+	/** Finds the logs that end before the cursor of the live generation, as after a restore from a backup. */
+	async #rewoundLogs(): Promise<readonly string[]> {
+		const rewound: string[] = [];
+		for (const { name, log } of this.#view.sources) {
+			const cursor = this.#writers[0]?.generation.cursors[name] ?? 0;
+			if ((log.head ?? cursor) < cursor && (await log.position({ place: latest })) < cursor)
+				rewound.push(name);
+		}
+		return rewound;
 	}
 
 	/** Wakes the loop when a log has grown. A log that is away holds up no other. */
@@ -147,7 +168,11 @@ export class Projector {
 	#measure(): void {
 		const { sources, store, projection, telemetry } = this.#view;
 		for (const source of sources) {
-			const labels = { service: store.database.name, view: projection.name, emitter: source.name };
+			const labels = {
+				service: store.database.name,
+				view: `${projection.name}@${projection.version}`,
+				emitter: source.name,
+			};
 			const { positions = 0, seconds = 0 } = this.#writers[0]?.lag(source) ?? {};
 			const gauge = (name: string, help: string) => telemetry.metrics.gauge(name, help, labels);
 			gauge(

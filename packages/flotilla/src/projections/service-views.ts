@@ -25,6 +25,7 @@ export class ServiceViews {
 	readonly #projections: readonly Projection[];
 	readonly #store: ViewStore;
 	readonly #moves: ChangeSignal;
+	/** The newest version of each view. Older ones only keep their tables up to date. */
 	readonly #views: readonly View[];
 	readonly #projectors: readonly Projector[];
 	readonly #closing: Watcher;
@@ -44,7 +45,11 @@ export class ServiceViews {
 		};
 		const shared = { store, host, telemetry, moved, logger: loggerOf(telemetry, contract.name) };
 		const views = withSources(service, parts).map((one) => ({ ...one, ...shared }));
-		const reads = new ViewReads({ views, store, moves, clock: host.clock });
+		const newest = views.filter(
+			({ projection: own }) =>
+				!projections.some(({ name, version }) => name === own.name && version > own.version),
+		);
+		const reads = new ViewReads({ views: newest, store, moves, clock: host.clock });
 		unit.snapshot = (work, request) => reads.snapshot(work, request);
 		unit.database.onNotify((message) => {
 			if (message === messages.moved) moves.changed(undefined);
@@ -55,7 +60,7 @@ export class ServiceViews {
 		this.#projections = projections;
 		this.#store = store;
 		this.#moves = moves;
-		this.#views = views;
+		this.#views = newest;
 		this.#projectors = views.map((view) => new Projector(view, holder));
 		this.#closing = new Watcher(host.clock);
 	}
@@ -97,9 +102,9 @@ export class ServiceViews {
 		view: string,
 	): Promise<readonly Pick<ViewProgress, 'service' | 'view' | 'generation'>[]> {
 		const { database } = this.#store;
-		const projection = this.#projections.find(({ name }) =>
-			[name, `${database.name}/${name}`].includes(view),
-		);
+		const projection = this.#views
+			.map((one) => one.projection)
+			.find(({ name }) => [name, `${database.name}/${name}`].includes(view));
 		if (projection === undefined) return [];
 		const { number } = await this.#store.rebuild(projection);
 		this.#reload();
@@ -141,8 +146,12 @@ function withSources(
 	return projections.map((projection, place) => {
 		const refuse = (reason: string): never =>
 			refuseProjection(projection.name, `'${contract.name}' ${reason}`);
-		if (projections.findIndex(({ name }) => name === projection.name) < place)
-			refuse('has two of that name');
+		if (
+			projections.findIndex(
+				({ name, version }) => name === projection.name && version === projection.version,
+			) < place
+		)
+			refuse('lists it twice');
 		const types = [...projection.handlers.values()].map(({ type }) => type);
 		const sources = [...Map.groupBy(types, (type) => type.service)].map(([name, own]): Source => {
 			const { log } =

@@ -24,7 +24,7 @@ export function viewsNamed(text: string): readonly string[] {
 	return Array.from(text.matchAll(placeholders), ([, view]) => view as string);
 }
 
-/** @param generations One for each view that the text names. */
+/** Puts the names of stored tables into a piece of SQL. @param generations One for each view that the text names. */
 export function replacePlaceholders(text: string, generations: readonly GenerationId[]): string {
 	return text.replaceAll(placeholders, (_, view, table) =>
 		storedName(generations.find((one) => one.view === view) as GenerationId, table),

@@ -39,18 +39,14 @@ export class ViewStore {
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: a projection has changed, but not its version.
 	 */
-	open(projections: readonly Projection[]): Promise<void> {
-		return this.database.exclusive(async (session) => {
+	async open(projections: readonly Projection[]): Promise<void> {
+		// Usually nothing is missing, and nothing should be locked. The first start finds no catalogue.
+		const known = await this.list().catch(() => undefined);
+		if (known !== undefined && withoutTables(projections, known).length === 0) return;
+		await this.database.exclusive(async (session) => {
 			await session.script(catalogue);
-			const all = await this.list(session);
-			for (const projection of projections) {
-				const [known] = maintained(all, projection);
-				if (known === undefined) await this.#create(session, projection);
-				else if (known.definition !== definitionOf(projection)) {
-					const reason = `its tables or events have changed, so raise its version from ${known.version}`;
-					refuseProjection(projection.name, reason);
-				}
-			}
+			const missing = withoutTables(projections, await this.list(session));
+			for (const projection of missing) await this.#create(session, projection);
 		});
 	}
 
@@ -102,18 +98,19 @@ export class ViewStore {
 	/**
 	 * Makes queries read a generation, unless the one that it replaces is ahead: a view never goes back.
 	 *
+	 * @param rewound The logs that have gone back themselves.
 	 * @returns Whether it has switched.
 	 */
-	switchTo(next: GenerationId): Promise<boolean> {
+	switchTo(next: GenerationId, rewound: readonly string[]): Promise<boolean> {
 		const { view: name, version, number } = next;
 		return this.database.transaction(async (session) => {
 			await this.#claim(session, { name, version });
 			const own = maintained(await this.list(session), { name, version });
 			const built = own.find((one) => one.number === number && one.state === 'building');
-			if (!built || !own.every(({ cursors }) => hasReached(built.cursors, cursors))) return false;
-			// Processes of other versions may share the database. They keep their tables while they run.
-			const replaced = this.database.shared ? sql`and version = ${version}` : sql``;
-			await this.#retire(session, sql`name = ${name} and state <> 'retired' ${replaced}`);
+			if (!built || !own.every(({ cursors }) => hasReached(built.cursors, cursors, rewound)))
+				return false;
+			// Other versions keep their tables while their processes run.
+			await this.#retire(session, sql`name = ${name} and version = ${version} and state = 'live'`);
 			await session.query(sql`update flotilla_views set state = 'live' where ${rowOf(next)}`);
 			return true;
 		}, 'read-committed');
@@ -142,6 +139,7 @@ export class ViewStore {
 				}
 			}
 		});
+		database.purge?.();
 	}
 
 	get #now(): Sql {
@@ -191,6 +189,20 @@ export class ViewStore {
 		}
 		return generation;
 	}
+}
+
+function withoutTables(
+	projections: readonly Projection[],
+	all: readonly Generation[],
+): Projection[] {
+	return projections.filter((projection) => {
+		const [known] = maintained(all, projection);
+		if (known !== undefined && known.definition !== definitionOf(projection)) {
+			const reason = `its tables or events have changed, so raise its version from ${known.version}`;
+			refuseProjection(projection.name, reason);
+		}
+		return known === undefined;
+	});
 }
 
 function rowOf({ view, version, number }: GenerationId): Sql {

@@ -30,14 +30,12 @@ export async function* streamEvents(
 	const types = typesOf(emitter, only);
 	const wanted = { events: [...types.keys()], count: limits.eventsReadAtOnce };
 	let after = await insist(parts, () => positionBefore(from, parts));
-	// These starts ask for the events that are left. Old ones have holes where aggregates outlive other events.
-	let allowsHoles = from === 'start' || (from !== 'now' && 'time' in from);
 	for (let isLive = false; ; ) {
 		// Live streams of different keys share their pages.
 		const request: PageRequest = { ...wanted, after, key: isLive ? undefined : key };
 		const page = await insist(parts, () => log.page(request));
 		if (after > page.head) throw invalid(emitter, `it ends at position ${page.head}`);
-		if (after + 1 < page.first || (page.hasHoles && !allowsHoles)) throw expired(emitter, after);
+		if (after + 1 < page.first) throw expired(emitter, after);
 		for (const event of page.events) {
 			if (cancellation.reason !== undefined) throw cancellation.reason;
 			if (key !== undefined && event.orderingKey !== key) continue;
@@ -46,7 +44,6 @@ export async function* streamEvents(
 		after = page.until;
 		isLive = after === page.head;
 		if (!isLive) continue;
-		allowsHoles = false;
 		while ((log.head ?? 0) <= after) await insist(parts, () => log.changed());
 	}
 }

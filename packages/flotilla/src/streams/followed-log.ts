@@ -100,7 +100,6 @@ function decodePage(fields: Fields): Page {
 		until: whole(fields, 'until'),
 		first: whole(fields, 'first'),
 		head: whole(fields, 'head'),
-		hasHoles: fields.hasHoles === true,
 	};
 }
 

@@ -1,7 +1,7 @@
+import { pause } from '../call/pause.ts';
 import type { Cancellation } from '../context/cancellation.ts';
 import type { Clock } from '../host/clock.ts';
 import { limits } from '../limits.ts';
-import { Watcher } from '../messaging/change-signal.ts';
 import { isTransient } from './followed-log.ts';
 
 /** Settles like `work`, or rejects as soon as the caller cancels. */
@@ -23,7 +23,7 @@ export async function insist<T>(
 		} catch (error) {
 			if (!isTransient(error)) throw error;
 		}
-		await new Watcher(clock).wait(limits.callRetryMaxMs, cancellation);
+		await pause(clock, limits.callRetryMaxMs, cancellation);
 	}
 	throw cancellation.reason;
 }

@@ -1,7 +1,9 @@
 import { list, sql } from '../database/sql.ts';
+import type { Cryptography } from '../host/cryptography.ts';
 import type { SqlSession } from '../host/database.ts';
 import { limits } from '../limits.ts';
 import { columns, type StoredEvent, toEvent } from '../messaging/log.ts';
+import { revealPersonal } from '../messaging/personal-fields.ts';
 
 export interface PageRequest {
 	readonly after: number;
@@ -23,15 +25,16 @@ export interface Page {
 	readonly events: readonly PageEvent[];
 	/** The log was read up to this position, which may be beyond the last of the events. */
 	readonly until: number;
-	/** The oldest position that the log has kept, and the newest. */
 	readonly first: number;
 	readonly head: number;
-	/** Whether retention has deleted events of this part. */
-	readonly hasHoles: boolean;
 }
 
 /** Reads the next events. Their number, their bytes and the rows that it looks at are all bounded. */
-export async function readPage(session: SqlSession, request: PageRequest): Promise<Page> {
+export async function readPage(
+	session: SqlSession,
+	crypto: Cryptography,
+	request: PageRequest,
+): Promise<Page> {
 	const { after, events, key, count } = request;
 	const ofKey = key === undefined ? sql`` : sql`and ordering_key = ${key}`;
 	const wanted = sql`position > ${after} and event in (${list(events)}) ${ofKey}`;
@@ -39,20 +42,20 @@ export async function readPage(session: SqlSession, request: PageRequest): Promi
 	const bounds = await session.query(sql`
 		select (select min(position) from flotilla_log) as oldest,
 			(select max(position) from flotilla_log) as head,
-			(select count(*) from flotilla_log where position > ${after} and position <= ${end}) as kept,
 			(select min(position) from (
-				select position, count(*) over so_far as events, sum(octet_length(data)) over so_far as bytes
+				select position, count(*) over so_far as events,
+					sum(octet_length(data) + coalesce(octet_length(personal), 0)) over so_far as bytes
 				from flotilla_log where ${wanted} and position <= ${end}
 				window so_far as (order by position rows unbounded preceding)
 			) as sums where events >= ${count} or bytes >= ${limits.logPageBytes}) as full_at`);
-	const { oldest, kept, full_at: fullAt } = bounds.rows[0] ?? {};
+	const { oldest, full_at: fullAt } = bounds.rows[0] ?? {};
 	const [first, head] = [Number(oldest ?? 1), Number(bounds.rows[0]?.head ?? 0)];
 	const last = Math.min(end, head);
 	const until = Math.max(after, first - 1, Number(fullAt ?? last));
 	const { rows } = await session.query(sql`
 		select ${columns} from flotilla_log where ${wanted} and position <= ${until} order by position`);
-	const hasHoles = Number(kept) < last - after;
-	return { events: rows.map(toEvent).map(forReaders), until, first, head, hasHoles };
+	const found = await revealPersonal(session, crypto, rows.map(toEvent));
+	return { events: found.map(forReaders), until, first, head };
 }
 
 function forReaders({

@@ -31,7 +31,9 @@ export class ServedLog {
 	page(request: PageRequest): Promise<Page> {
 		const isSmall = this.#host.faults?.strikes('point.small-batch') === true;
 		const count = isSmall ? 1 : Math.min(request.count, limits.eventsReadAtOnce);
-		return this.#database.snapshot((session) => readPage(session, { ...request, count }));
+		return this.#database.snapshot((session) =>
+			readPage(session, this.#host.crypto, { ...request, count }),
+		);
 	}
 
 	/** Resolves with the newest position when it is not the known one, or after `limits.logAwaitedMs`. */
@@ -80,6 +82,8 @@ export class ServedLog {
 	async #until(isDone: (head: Head) => boolean | Promise<boolean>): Promise<Head> {
 		const { clock } = this.#host;
 		const endMs = clock.monotonicMs() + limits.logAwaitedMs;
+		// Only the commits of other processes can go unnoticed.
+		const pollMs = this.#database.shared ? limits.pollEveryMs : limits.logAwaitedMs;
 		// It watches before it looks, so no commit falls between the two.
 		using commits = this.#commits.watch('');
 		for (let tries = 0; !this.#isClosed; ) {
@@ -87,7 +91,7 @@ export class ServedLog {
 			if ((await isDone(found)) || clock.monotonicMs() >= endMs) return found;
 			// Positions follow a commit within moments, and nothing announces them.
 			const isSoon = found.unnumbered !== undefined;
-			await commits.idle(isSoon ? maxPauseMs(++tries, 2, limits.pollEveryMs) : limits.pollEveryMs);
+			await commits.idle(isSoon ? maxPauseMs(++tries, 2, pollMs) : pollMs);
 		}
 		const message = `This instance of ${this.#database.name} is stopping.`;
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);

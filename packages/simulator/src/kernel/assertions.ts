@@ -1,4 +1,5 @@
 import { inspect, stripVTControlCharacters } from 'node:util';
+import type { Sql } from 'flotilla';
 
 /** A failure of a run. */
 export interface Failure {
@@ -32,7 +33,7 @@ export type FailureKind =
 /** Reads the committed data of a service. Each row is an object by column. */
 export type ReadRows = (
 	strings: TemplateStringsArray,
-	...values: readonly (string | number | null)[]
+	...values: readonly (string | number | null | Sql)[]
 ) => readonly Readonly<Record<string, unknown>>[];
 
 /** An invariant of the committed data of one service. */

@@ -30,6 +30,7 @@ import { Nemesis } from '../scenario/nemesis.ts';
 import type { ClientOptions, Effort, FaultsByHand, Scenario, World } from '../scenario/scenario.ts';
 import { faultsByHand } from './faults-by-hand.ts';
 import { defaults, type SimulateOptions } from './options.ts';
+import { readRows } from './read-rows.ts';
 import { RunPhases } from './run-phases.ts';
 import { SimulatedHardware } from './simulated-hardware.ts';
 
@@ -343,7 +344,7 @@ export class SimulatedWorld implements World {
 	}
 
 	rows(service: string): ReadRows {
-		return (strings, ...values) => this.#hardware.rows(service, strings.join('?'), values);
+		return readRows((text, values) => this.#hardware.rows(service, text, values));
 	}
 
 	instances(service: string): readonly string[] {

@@ -205,13 +205,14 @@ function* routeFindings(
 	{ http: old }: LockedOperation,
 	{ http: now }: LockedOperation,
 ): Iterable<Finding> {
-	const names = ['route', 'status', 'version', 'cookie'] as const;
+	const names = ['route', 'status', 'version', 'cookie', 'resume'] as const;
 	for (const name of names) {
 		const [before, after] = [old?.[name], now?.[name]];
 		if (before === after || (name !== 'route' && (old === undefined || now === undefined)))
 			continue;
 		const text = `${name} ${before ?? 'none'} → ${after ?? 'none'}`;
-		const finding = old === undefined ? isNew(place) : breaking(place, text, ['REST']);
+		const isAdded = old === undefined || (name === 'resume' && before === undefined);
+		const finding = isAdded ? isNew(place) : breaking(place, text, ['REST']);
 		// A field that was in the bodies before is missed there; a new one is not.
 		const isOpen = name === 'cookie' && before === undefined && old !== undefined;
 		yield { ...finding, text, ...(isOpen && { verdict: 'undecidable' }) };

@@ -45,6 +45,8 @@ export interface LockedOperation {
 		readonly version?: string;
 		/** The field that travels in a cookie. */
 		readonly cookie?: string;
+		/** The field from which a stream resumes. */
+		readonly resume?: string;
 	};
 	/** The HTTP status of each declared error. */
 	readonly errors?: Readonly<Record<string, number>>;
@@ -189,6 +191,7 @@ function lockedOperation(operation: Operation): LockedOperation {
 				status: successStatus(operation, http),
 				...(http.versionField !== undefined && { version: http.versionField }),
 				...(http.cookieField !== undefined && { cookie: http.cookieField }),
+				...(http.resumeField !== undefined && { resume: http.resumeField }),
 			},
 		}),
 		...(errors.size > 0 && {

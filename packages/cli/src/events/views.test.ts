@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { app, contract, projection, service } from 'flotilla';
+import { run } from 'flotilla/run';
+import { z } from 'zod';
+import { flotilla, inFolder } from '../sim/testing-command.ts';
+
+const Door = contract('door', {
+	version: 1,
+	commands: { ring: {} },
+	events: { rung: { data: z.object({ by: z.string() }), key: 'by' } },
+});
+
+test('an operator rebuilds a view, and sees why a rebuild is stuck', async () => {
+	let isBroken = false;
+	const rung = () => assert.ok(!isBroken, 'the bell is broken');
+	const visits = projection('visits', {
+		version: 3,
+		tables: {},
+		from: { door: Door },
+		on: { door: { rung } },
+	});
+	const door = service(Door, { migrations: [], projections: [visits] }, ({ tx }) => ({
+		commands: { ring: () => tx((t) => t.emit.rung({ by: 'ada' })) },
+	}));
+	await inFolder({}, async (folder) => {
+		const dataDir = join(folder, '.flotilla/house');
+		await using fleet = await run(app('house', [door]), { dataDir, logLevel: 'error' });
+		await fleet.client(Door).ring();
+		const done = await flotilla(folder, 'events', 'rebuild', 'visits');
+		assert.equal(done.code, 0);
+		assert.match(done.stdout, /door\/visits: rebuilt\n$/);
+
+		isBroken = true;
+		assert.equal((await flotilla(folder, 'events', 'rebuild', 'door/visits')).code, 1);
+		const { stdout } = await flotilla(folder, 'events', 'views');
+		assert.match(stdout, /^door\/visits +3 +live +up to date$/m);
+		assert.match(stdout, /^door\/visits +3 +building +stuck: door@1\/rung at position 1: /m);
+
+		const unknown = await flotilla(folder, 'events', 'rebuild', 'guests');
+		assert.equal(unknown.code, 2);
+		assert.match(unknown.stderr, /No service here has a view 'guests'/);
+	});
+});

@@ -1,0 +1,26 @@
+import { randomBytes } from 'node:crypto';
+import { test } from 'node:test';
+import { postgres } from '@flotilla/postgres';
+
+/** Defines a test with schemas of its own for these services, and drops them afterwards. Skips it without a server. */
+export function testOnPostgres(
+	name: string,
+	services: readonly string[],
+	work: (database: { readonly url: string; readonly prefix: string }) => Promise<void>,
+): void {
+	const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
+	test(name, { skip: url === '' && 'FLOTILLA_POSTGRES_URL is not set' }, async () => {
+		const prefix = `test_${randomBytes(4).toString('hex')}_`;
+		try {
+			await work({ url, prefix });
+		} finally {
+			const databases = postgres({ url, layout: 'schema', prefix, maxConnections: 1 });
+			const broom = await databases.open('broom', { folder: '' });
+			const drops = [...services, 'broom'].map(
+				(service) => `drop schema if exists ${prefix}${service} cascade`,
+			);
+			await broom.exclusive((session) => session.script(drops.join(';')));
+			await broom.close();
+		}
+	});
+}

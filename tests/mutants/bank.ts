@@ -4,6 +4,8 @@ const fleet = 'customers order, pay and cancel';
 const choreography = 'the checkout is a choreography';
 const oneProcess = 'the same in one process';
 const warehouse = 'clerks correct the stock';
+const cards = 'a card is the sum of its stamps';
+const erasures = 'an erased member stays erased';
 const quiet = 'a day without faults';
 const hiccups = 'nobody notices a hiccup';
 const parcels = 'scans pass through a broker and one process';
@@ -132,6 +134,34 @@ export const bank: readonly Mutant[] = [
 			],
 		],
 		simulations: [choreography],
+	},
+	{
+		name: 'snapshot without its hash',
+		story: 'A snapshot is used although another `evolve` has made it.',
+		file: 'packages/flotilla/src/eventsourcing/snapshots.ts',
+		changes: [['String(model.evolve[name])', "''"]],
+		simulations: [cards],
+	},
+	{
+		name: 'cached state trusted',
+		story: 'A state in memory is used although another instance may have changed its stream.',
+		file: 'packages/flotilla/src/eventsourcing/repository.ts',
+		changes: [['cached?.hash === head.hash', 'cached !== undefined']],
+		simulations: [cards],
+	},
+	{
+		name: 'erasure overtakes an event',
+		story: 'A subscriber stores personal fields that were decrypted before their erasure.',
+		file: 'packages/flotilla/src/messaging/erasing-subscriber.ts',
+		changes: [['rows.length === 0 ? data : rest', 'data']],
+		simulations: [erasures],
+	},
+	{
+		name: 'answer recorded after its erasure',
+		story: 'Only the erasure removes recorded answers, although a command may end later.',
+		file: 'packages/flotilla/src/messaging/mentions.ts',
+		changes: [['secret === erasedSecret', 'false']],
+		simulations: [erasures],
 	},
 	{
 		name: 'failed delivery dropped',

@@ -318,6 +318,8 @@ export const limits = {
 	operationsConnections: 100,
 	/** Characters of a request body on the operations port. */
 	operationsBodyLength: 65_536,
+	/** The same for an import with the token: enough for the longest event, encrypted. */
+	importBodyLength: 8_388_608,
 	/** Time for a complete request on the operations port. */
 	operationsRequestMs: 10_000,
 	/** Latest calls of one operation that a double remembers. */

@@ -56,6 +56,7 @@ export async function askOperations<Row>(
 	ports: readonly OperationsPort[],
 	route: string,
 	query: Readonly<Record<string, string | undefined>> = {},
+	body: string | null = null,
 ): Promise<readonly Row[]> {
 	const [method = '', path = ''] = route.split(' ');
 	const given = Object.entries(query).filter(([, value]) => value !== undefined);
@@ -65,7 +66,7 @@ export async function askOperations<Row>(
 		let response: Response;
 		try {
 			response = await fetch(`${url}${path}?${search}`, {
-				...{ method, headers },
+				...{ method, headers, body },
 				signal: AbortSignal.timeout(ANSWER_MS),
 			});
 		} catch (error) {

@@ -3,29 +3,27 @@ import type { LoggedType } from '../contract/compile-events.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { Migration } from '../database/migration.ts';
 import { checkPersonal } from '../messaging/erasure-rules.ts';
-import type { Feature, FeatureParts } from '../service/feature.ts';
+import type { Feature, FeatureParts, OperationsHandler } from '../service/feature.ts';
 import type { AnyAggregate, Service } from '../service/service.ts';
-import type { UnitOfWork } from '../work/unit-of-work.ts';
+import { aggregateOperations, type EventStore } from './administration.ts';
 import { modelOf, refuseAggregate, repositoriesMember } from './aggregate.ts';
 import { findDeletedEvent } from './event-names.ts';
 import type { Model } from './fold.ts';
 import { aggregatesMigration } from './migration.ts';
 import { Repository } from './repository.ts';
+import { Sealer } from './sealer.ts';
 import { codeHashOf, SnapshotCache } from './snapshots.ts';
-
-interface EventStore {
-	readonly unit: UnitOfWork;
-	readonly aggregates: readonly AnyAggregate[];
-}
 
 /** The event sourcing feature. It adds nothing to the transactions of a service without aggregates. */
 export class EventSourcing implements Feature {
 	readonly migrations: readonly Migration[] = [aggregatesMigration];
+	readonly operations: Readonly<Record<string, OperationsHandler>>;
 	readonly #parts: FeatureParts;
-	readonly #stores: EventStore[] = [];
+	readonly #stores: (EventStore & { readonly sealer: Sealer })[] = [];
 
 	constructor(parts: FeatureParts) {
 		this.#parts = parts;
+		this.operations = aggregateOperations(this.#stores, parts.host);
 	}
 
 	implemented({ contract, aggregates = [] }: Service): void {
@@ -52,18 +50,25 @@ export class EventSourcing implements Feature {
 			);
 		}
 		const members = { [repositoriesMember]: repositories };
-		const run = { members, write: () => {}, committed: () => {} };
+		const sealer = new Sealer(unit.database, this.#parts);
+		const run = { members, write: () => {}, committed: () => sealer.wake() };
 		unit.join({ begin: () => run, read: () => members });
-		this.#stores.push({ unit, aggregates });
+		this.#stores.push({
+			service: contract.name,
+			unit,
+			repositories: [...repositories.values()],
+			sealer,
+		});
 	}
 
 	/** Refuses to start without an event that streams have. Beside other instances, which may be newer, it only warns. */
 	async start(): Promise<void> {
-		for (const { unit, aggregates } of this.#stores) {
+		for (const { unit, repositories, sealer } of this.#stores) {
 			const { database } = unit;
-			for (const made of aggregates) {
+			sealer.wake();
+			for (const { model } of repositories) {
 				const error = await database.transaction(
-					(session) => findDeletedEvent(session, modelOf(made)),
+					(session) => findDeletedEvent(session, model),
 					'read-committed',
 				);
 				if (error === undefined) continue;
@@ -71,6 +76,10 @@ export class EventSourcing implements Feature {
 				this.#parts.telemetry.log('warn', error.message, { service: database.name });
 			}
 		}
+	}
+
+	async close(): Promise<void> {
+		await Promise.all(this.#stores.map(({ sealer }) => sealer.close()));
 	}
 }
 

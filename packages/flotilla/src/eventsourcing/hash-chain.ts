@@ -1,5 +1,6 @@
 import { hex } from '../context/hex.ts';
 import type { Cryptography } from '../host/cryptography.ts';
+import type { SqlRow } from '../host/database.ts';
 import type { StreamEvent } from '../messaging/log.ts';
 
 /**
@@ -26,4 +27,23 @@ export function eventHash(
 		personal,
 	];
 	return hex(crypto.digest(JSON.stringify(fields)));
+}
+
+/** The hash of the chain over all streams of a service, up to a position of its log. */
+export interface ChainHead {
+	readonly position: number;
+	readonly hash: string;
+}
+
+/** Extends the chain by the next event of any stream. The chain begins at position 0 with an empty hash. */
+export function extended(
+	crypto: Cryptography,
+	chain: ChainHead,
+	{ position, hash }: ChainHead,
+): ChainHead {
+	return { position, hash: hex(crypto.digest(`${chain.hash} ${position} ${hash}`)) };
+}
+
+export function toChainHead({ position = 0, hash = '' }: SqlRow = {}): ChainHead {
+	return { position: Number(position), hash: String(hash) };
 }

@@ -39,6 +39,10 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 		this.#parts = parts;
 	}
 
+	get model(): Model {
+		return this.#parts.model;
+	}
+
 	change(
 		t: object,
 		id: string,

@@ -1,6 +1,7 @@
 import { issue } from '../database/issue.ts';
 import { sql } from '../database/sql.ts';
 import type { SqlRow, SqlSession } from '../host/database.ts';
+import { limits } from '../limits.ts';
 import { columns, type StoredEvent, type StreamEvent, toEvent } from '../messaging/log.ts';
 
 /** The last event of a stream. */
@@ -61,4 +62,31 @@ function toStreamEvent(row: SqlRow): StreamEvent & StoredEvent {
 		version: Number(row.version),
 		hash: String(row.hash),
 	});
+}
+
+/** An event, and the rows that vouch for it. */
+export interface LinkedEvent {
+	readonly event: StreamEvent & StoredEvent;
+	/** The hash before it in its stream; `undefined` if that row is gone. */
+	readonly previous: string | undefined;
+	readonly hasHead: boolean;
+}
+
+/** Reads the next events of all streams, in the order of the log. */
+export async function readAllStreams(
+	session: SqlSession,
+	afterPosition: number,
+): Promise<readonly LinkedEvent[]> {
+	const { rows } = await session.query(sql`
+		select ${columns}, stream, version, hash, case when version = 1 then '' else (
+			select hash from flotilla_log as earlier
+			where earlier.stream = flotilla_log.stream and earlier.version = flotilla_log.version - 1) end as previous,
+			(select 1 from flotilla_streams where stream = flotilla_log.stream) as head
+		from flotilla_log where position > ${afterPosition} and stream is not null
+		order by position limit ${limits.streamEventsAtOnce}`);
+	return rows.map((row) => ({
+		event: toStreamEvent(row),
+		previous: row.previous === null ? undefined : String(row.previous),
+		hasHead: row.head !== null,
+	}));
 }

@@ -88,7 +88,7 @@ async function readerStates(session: SqlSession): Promise<readonly object[]> {
 	return states;
 }
 
-function wholeNumber(query: URLSearchParams, name: string): number {
+export function wholeNumber(query: URLSearchParams, name: string): number {
 	const text = query.get(name) ?? '';
 	if (/^\d{1,15}$/.test(text)) return Number(text);
 	throw new FlotillaError('FLOTILLA_INPUT_INVALID', `'${name}' must be a whole number.`);

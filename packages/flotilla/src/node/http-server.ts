@@ -34,16 +34,18 @@ export interface HttpServer {
  * Binds an address and responds to HTTP requests with small bodies.
  *
  * @param answer Must not reject.
+ * @param bodyLengthMax The most characters of a body, for a request whose body is still empty.
  * @throws {FlotillaError} `FLOTILLA_ADDRESS_IN_USE` or `FLOTILLA_ADDRESS_UNAVAILABLE`.
  */
 export async function serveHttp(
 	at: Address,
 	answer: (request: HttpRequest) => Promise<HttpResponse>,
+	bodyLengthMax: (head: HttpRequest) => number,
 ): Promise<HttpServer> {
 	const server = createServer(
 		{ headersTimeout: limits.operationsRequestMs, requestTimeout: limits.operationsRequestMs },
 		async (request, response) => {
-			const body = await bodyOf(request);
+			const body = await bodyOf(request, bodyLengthMax(requestOf(request, '')));
 			const {
 				status,
 				contentType,
@@ -105,13 +107,13 @@ const tooLarge: HttpResponse = {
 /**
  * Reads the body; `undefined` if it is too large. Never settles if the client disconnects early.
  */
-function bodyOf(request: IncomingMessage): Promise<string | undefined> {
+function bodyOf(request: IncomingMessage, lengthMax: number): Promise<string | undefined> {
 	return new Promise((resolve) => {
 		let text = '';
 		request.setEncoding('utf8');
 		request.on('data', (part: string) => {
 			text += part;
-			if (text.length <= limits.operationsBodyLength) return;
+			if (text.length <= lengthMax) return;
 			text = '';
 			resolve(undefined);
 		});

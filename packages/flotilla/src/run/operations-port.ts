@@ -2,6 +2,7 @@ import { errorTable } from '../errors/error-table.ts';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { Address } from '../host/network.ts';
+import { limits } from '../limits.ts';
 import {
 	type HttpRequest,
 	type HttpResponse,
@@ -48,7 +49,14 @@ export class OperationsPort {
 	static async open(at: Address, parts: OperationsPortParts): Promise<OperationsPort> {
 		const { crypto, disk } = parts.host;
 		const token = Buffer.from(crypto.randomBytes(32)).toString('base64url');
-		const server = await serveHttp(at, (request) => answer(request, token, parts));
+		const server = await serveHttp(
+			at,
+			(request) => answer(request, token, parts),
+			(head) =>
+				head.route.endsWith('/import') && hasToken(head, token, parts.host)
+					? limits.importBodyLength
+					: limits.operationsBodyLength,
+		);
 		const port = new OperationsPort(server, parts);
 		try {
 			const text = `${JSON.stringify({ format: 1, url: port.url, processId: thisProcess().id, token })}\n`;
@@ -71,7 +79,7 @@ async function answer(
 	token: string,
 	{ host, telemetry, health, routes }: OperationsPortParts,
 ): Promise<HttpResponse> {
-	const { route, authorization = '', query, body } = request;
+	const { route, query, body } = request;
 	switch (route) {
 		case 'GET /health/live':
 			return json(200, { live: true });
@@ -91,8 +99,7 @@ async function answer(
 		const known = ['GET /health/live', 'GET /health/ready', 'GET /metrics', ...routes.keys()];
 		return json(404, { error: `There is no ${route}, only ${known.join(', ')}.` });
 	}
-	const { crypto } = host;
-	if (!crypto.equal(crypto.digest(authorization), crypto.digest(`Bearer ${token}`))) {
+	if (!hasToken(request, token, host)) {
 		return json(401, {
 			error: `${route} needs the token in ${descriptionFile} of the data folder.`,
 		});
@@ -106,6 +113,10 @@ async function answer(
 		const status = isFlotillaError(error) ? errorTable[error.code].status : 500;
 		return json(status, { error: (error as Error).message });
 	}
+}
+
+function hasToken({ authorization = '' }: HttpRequest, token: string, { crypto }: Host): boolean {
+	return crypto.equal(crypto.digest(authorization), crypto.digest(`Bearer ${token}`));
 }
 
 function json(status: number, value: unknown): HttpResponse {

@@ -1,0 +1,77 @@
+import { backgroundContext } from '../context/background.ts';
+import { TraceContext } from '../context/trace-context.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { Host } from '../host/host.ts';
+import { wholeNumber } from '../messaging/administration.ts';
+import { type LogWriter, logOf } from '../messaging/log-writer.ts';
+import type { OperationsHandler } from '../service/feature.ts';
+import type { UnitOfWork } from '../work/unit-of-work.ts';
+import type { Repository } from './repository.ts';
+import { exportEvents, importEvent } from './transfer.ts';
+import { verifyNext } from './verification.ts';
+
+/** The aggregates of a service that runs in this process. */
+export interface EventStore {
+	readonly service: string;
+	readonly unit: UnitOfWork;
+	readonly repositories: readonly Repository[];
+}
+
+/** The requests of `flotilla events show`, `verify`, `export` and `import`. Each handles one page of one service. */
+export function aggregateOperations(
+	stores: readonly EventStore[],
+	{ crypto, random }: Host,
+): Readonly<Record<string, OperationsHandler>> {
+	const context = () => backgroundContext(TraceContext.root(random), undefined);
+	const storeOf = (query: URLSearchParams): EventStore =>
+		stores.find(({ service }) => service === query.get('service')) ?? refuse(query, 'service');
+	return {
+		'GET /aggregates': async () =>
+			stores.map(({ service, repositories }) => ({
+				service,
+				aggregates: repositories.map(({ model }) => model.name),
+			})),
+		'GET /aggregates/stream': ({ query }) => {
+			const { service, unit, repositories } = storeOf(query);
+			const repository =
+				repositories.find(({ model }) => model.name === query.get('aggregate')) ??
+				refuse(query, 'aggregate');
+			const id = query.get('id') ?? '';
+			const time = query.has('atMs') ? { time: new Date(wholeNumber(query, 'atMs')) } : undefined;
+			const moment = query.has('version') ? { version: wholeNumber(query, 'version') } : time;
+			return unit.read(context(), async (t) => {
+				const { state, version } = await repository.at(t, id, moment);
+				const count = Math.min(version, wholeNumber(query, 'count'));
+				const history = await repository.history(t, id, { after: version - count, count });
+				return [{ service, version, state, history }];
+			});
+		},
+		'GET /aggregates/verify': ({ query }) =>
+			storeOf(query).unit.database.snapshot(async (session) => [
+				await verifyNext(session, crypto, JSON.parse(query.get('from') ?? '{}')),
+			]),
+		'GET /aggregates/export': ({ query }) =>
+			storeOf(query).unit.database.snapshot((session) =>
+				exportEvents(session, wholeNumber(query, 'after'), query.has('keys')),
+			),
+		'POST /aggregates/import': async ({ query, body }) => {
+			const { unit, repositories } = storeOf(query);
+			const models = repositories.map(({ model }) => model);
+			let imported = 0;
+			await unit.transaction(context(), undefined, async (t) => {
+				imported = 0;
+				for (const line of body.split('\n')) {
+					if (await importEvent(logOf(t) as LogWriter, models, line)) imported++;
+				}
+			});
+			return [{ imported }];
+		},
+	};
+}
+
+function refuse(query: URLSearchParams, name: string): never {
+	throw new FlotillaError(
+		'FLOTILLA_INPUT_INVALID',
+		`This process keeps no streams of the ${name} '${query.get(name)}'.`,
+	);
+}

@@ -1,0 +1,103 @@
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { SqlSession } from '../host/database.ts';
+import type { StreamEvent } from '../messaging/log.ts';
+import type { LogWriter } from '../messaging/log-writer.ts';
+import {
+	ensureSecret,
+	erasedSecret,
+	personsOf,
+	readSecrets,
+} from '../messaging/personal-fields.ts';
+import { type Model, readEvent } from './fold.ts';
+import { eventHash } from './hash-chain.ts';
+import { lockHead, moveHead, readAllStreams, readStream } from './streams.ts';
+
+/** A line of an export: a row of the log as it is, so that its hash still matches. */
+interface ExportedEvent extends StreamEvent {
+	/** The key of its person if keys were asked for, and always the mark of an erased one. */
+	readonly secret?: string | undefined;
+}
+
+/** Reads the next page of an export. @param after A position. */
+export async function exportEvents(
+	session: SqlSession,
+	after: number,
+	hasKeys: boolean,
+): Promise<readonly ExportedEvent[]> {
+	const events = (await readAllStreams(session, after)).map(({ event }) => event);
+	const secrets = await readSecrets(session, personsOf(events));
+	return events.map((event) => {
+		const secret = event.person === undefined ? undefined : secrets.get(event.person);
+		return hasKeys || secret === erasedSecret ? { ...event, secret } : event;
+	});
+}
+
+/**
+ * Appends a line of an export at a new position. Returns false if its stream has it already.
+ *
+ * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`, `FLOTILLA_STREAM_UNREADABLE`
+ */
+export async function importEvent(
+	log: LogWriter,
+	models: readonly Model[],
+	line: string,
+): Promise<boolean> {
+	const { session, crypto } = log.access;
+	const { secret, ...event } = parseLine(line);
+	const { stream, version, person, hash } = event;
+	const refuse = (reason: string): never => {
+		throw new FlotillaError('FLOTILLA_INPUT_INVALID', `Version ${version} of ${stream} ${reason}.`);
+	};
+	const model =
+		models.find(({ name }) => stream.startsWith(`${name}/`)) ??
+		refuse('belongs to no aggregate of this service');
+	if (person !== undefined && secret !== undefined) {
+		// An erased person stays erased, whatever an older export holds.
+		const own = await ensureSecret(session, person, secret);
+		if (own !== secret && own !== erasedSecret)
+			refuse(`is about ${person}, who has another key here or was erased there`);
+	}
+	const head = await lockHead(session, stream);
+	if (version <= head.version) {
+		const [known] = await readStream(session, stream, { after: version - 1, until: version });
+		return known?.hash !== hash && refuse('is another event in this log');
+	}
+	if (version !== head.version + 1) refuse(`cannot follow version ${head.version}`);
+	if (eventHash(crypto, head.hash, event) !== hash) refuse('does not match its hash');
+	const { name } = readEvent(model, event);
+	await log.append([event]);
+	moveHead(session, event);
+	if (model.events.get(name)?.erases) await log.erase(event.orderingKey);
+	return true;
+}
+
+function parseLine(line: string): ExportedEvent {
+	try {
+		const fields = JSON.parse(line);
+		const {
+			stream,
+			id,
+			event,
+			orderingKey,
+			data,
+			context,
+			hash,
+			person = '',
+			personal = '',
+			secret = erasedSecret,
+		} = fields;
+		const isValid =
+			[stream, id, event, orderingKey, data, context, hash, person, personal].every(
+				(one) => typeof one === 'string',
+			) &&
+			[fields.version, fields.emittedAtMs].every(Number.isSafeInteger) &&
+			(secret === erasedSecret || /^[\w-]{43}$/.test(secret));
+		if (isValid) return fields;
+	} catch {
+		// The message would quote the line, which may hold a key.
+	}
+	throw new FlotillaError(
+		'FLOTILLA_INPUT_INVALID',
+		'A line is not an event of `flotilla events export`.',
+	);
+}

@@ -1,0 +1,111 @@
+import { sql } from '../database/sql.ts';
+import type { Cryptography } from '../host/cryptography.ts';
+import type { SqlSession } from '../host/database.ts';
+import { limits } from '../limits.ts';
+import { type ChainHead, eventHash, extended, toChainHead } from './hash-chain.ts';
+import { type LinkedEvent, readAllStreams } from './streams.ts';
+
+/** How far a verification has come. It walks the log, then the heads of the streams, a page in each step. */
+export interface Verification {
+	readonly events: number;
+	readonly chain: ChainHead;
+	/** The position of the last compared seal. */
+	readonly sealed: number;
+	/** A head of the chain from outside of the database, until the walk has met it. */
+	readonly anchor?: ChainHead | undefined;
+	/** The last checked stream; absent while it walks the log. */
+	readonly stream?: string;
+	readonly isDone?: boolean;
+	/** The damage that the last step has found, in sentences. */
+	readonly findings: readonly string[];
+}
+
+const start: Verification = { events: 0, chain: toChainHead(), sealed: 0, findings: [] };
+
+/** Takes the next step. Changes nothing. */
+export function verifyNext(
+	session: SqlSession,
+	crypto: Cryptography,
+	given: Partial<Verification>,
+): Promise<Verification> {
+	const from = { ...start, ...given };
+	return from.stream === undefined
+		? verifyEvents(session, crypto, from)
+		: verifyHeads(session, from);
+}
+
+async function verifyEvents(
+	session: SqlSession,
+	crypto: Cryptography,
+	from: Verification,
+): Promise<Verification> {
+	let { chain, sealed, anchor } = from;
+	const page = await readAllStreams(session, chain.position);
+	const isLast = page.length < limits.streamEventsAtOnce;
+	const { rows } = await session.query(sql`
+		select position, hash from flotilla_seals
+		where position > ${sealed} order by position limit ${limits.eventsReadAtOnce}`);
+	const seals = rows.map(toChainHead);
+	const findings: string[] = [];
+	const passSeals = (until: number): void => {
+		for (let seal = seals[0]; seal !== undefined && seal.position <= until; seal = seals[0]) {
+			if (seal.hash !== chain.hash)
+				findings.push(
+					`Events at positions ${sealed + 1} to ${seal.position} differ from their seal.`,
+				);
+			// Continues from the seal, so that one damage does not break all later seals.
+			[chain, sealed] = [{ position: chain.position, hash: seal.hash }, seal.position];
+			seals.shift();
+		}
+	};
+	for (const linked of page) {
+		const { position } = linked.event;
+		passSeals(position - 1);
+		findings.push(...damageOf(crypto, linked));
+		chain = extended(crypto, chain, linked.event);
+		if (anchor?.position === position && anchor.hash === chain.hash) anchor = undefined;
+	}
+	if (isLast) passSeals(Number.POSITIVE_INFINITY);
+	if (isLast && anchor !== undefined)
+		findings.push(`The log up to position ${anchor.position} differs from the given head.`);
+	return {
+		events: from.events + page.length,
+		chain,
+		sealed,
+		anchor,
+		findings,
+		...(isLast && { stream: '' }),
+	};
+}
+
+function damageOf(
+	crypto: Cryptography,
+	{ event, previous, hasHead }: LinkedEvent,
+): readonly string[] {
+	const { stream, version, position } = event;
+	if (previous === undefined) return [`Version ${version - 1} of ${stream} is missing.`];
+	if (eventHash(crypto, previous, event) !== event.hash) {
+		return [`Version ${version} of ${stream}, at position ${position}, does not match its hash.`];
+	}
+	return version === 1 && !hasHead ? [`${stream} has lost its head.`] : [];
+}
+
+/** No later event covers the last one of a stream, so its head does. */
+async function verifyHeads(session: SqlSession, from: Verification): Promise<Verification> {
+	const { rows } = await session.query(sql`
+		select stream, version, hash,
+			(select hash from flotilla_log where stream = head.stream order by version desc limit 1) as found
+		from flotilla_streams as head where stream > ${from.stream} order by stream limit ${limits.eventsReadAtOnce}`);
+	const findings = rows
+		.filter(({ hash, found }) => hash !== (found ?? ''))
+		.map(
+			({ stream, version }) =>
+				`${stream} does not end with the event that was its version ${version}.`,
+		);
+	return {
+		...from,
+		findings,
+		stream: String(rows.at(-1)?.stream),
+		isDone: rows.length < limits.eventsReadAtOnce,
+	};
+}

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { sql } from 'flotilla';
+import { run } from 'flotilla/run';
+import { databasesOn } from '../behaviour/testing-processes.ts';
+import club from '../simulation/members/app.ts';
+import { Members } from '../simulation/members/contracts.ts';
+
+const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
+const options = { skip: url === '' && 'FLOTILLA_POSTGRES_URL is not set', timeout: 180_000 };
+const launcher = join(import.meta.dirname, '../../packages/flotilla/bin/flotilla.js');
+const writers = Array.from({ length: 16 }, (_, writer) => writer);
+
+test(
+	'16 writers in two instances on PostgreSQL lose no version, and an erasure among them holds',
+	options,
+	async () => {
+		await using opened = new AsyncDisposableStack();
+		const folder = opened.use(mkdtempDisposableSync(join(tmpdir(), 'writers-'))).path;
+		const server = { url, prefix: `test_${randomBytes(4).toString('hex')}_` };
+		const database = await databasesOn(server).open('members', { folder });
+		opened.defer(() => database.close());
+		const drop = `drop schema if exists ${server.prefix}members, ${server.prefix}letters cascade`;
+		opened.defer(() => database.exclusive((session) => session.script(drop)));
+		const start = async (name: string) => {
+			const fleet = await run(club, {
+				dataDir: join(folder, name),
+				databases: databasesOn(server),
+				logLevel: 'error',
+			});
+			return opened.use(fleet).client(Members);
+		};
+		const [one, other] = [await start('one'), await start('other')];
+		const patient = { timeoutMs: 120_000 };
+		const clientOf = (writer: number) => (writer % 2 === 0 ? one : other);
+
+		const created = await Promise.all(
+			writers.map((writer) =>
+				clientOf(writer).try.stamp({ id: 'hot', times: 1, expect: 0 }, patient),
+			),
+		);
+		assert.deepEqual(
+			created.flatMap((result) => (result.ok ? [] : result.error.code)),
+			Array(15).fill('stale'),
+		);
+		await one.sign({ id: 'hot', person: 'ada', name: 'Lovelace' });
+		const versions = new Set<number>();
+		const write = async (writer: number): Promise<void> => {
+			for (let round = 1; round <= 8; round++) {
+				const { version, points } = await clientOf(writer).stamp({ id: 'hot', times: 1 }, patient);
+				assert.equal(points, version);
+				versions.add(version);
+				assert.equal(
+					(await clientOf(writer + round).stamp({ id: `w${writer}`, times: 1 }, patient)).points,
+					round,
+				);
+				if (writer === 0 && round === 4) await one.forget({ person: 'ada' }, patient);
+			}
+		};
+		await Promise.all(writers.map(write));
+		assert.equal(versions.size, 128);
+		assert.deepEqual(await other.card({ id: 'hot' }), { points: 130, version: 130, worth: 1 });
+		const copies = sql`select key from flotilla_once where value like '%Lovelace%'`;
+		assert.deepEqual((await database.snapshot((session) => session.query(copies))).rows, []);
+
+		const sealed = sql`select 1 from flotilla_seals where position = 259`;
+		while ((await database.snapshot((session) => session.query(sealed))).rows.length === 0);
+		const { stdout } = await promisify(execFile)(process.execPath, [
+			launcher,
+			'events',
+			'verify',
+			'--data',
+			folder,
+		]);
+		assert.match(stdout, /^members: 258 events, intact. Head: members:259:\w{64}\n$/);
+	},
+);

@@ -1,0 +1,3 @@
+import { club } from './services.ts';
+
+export default club((card) => ({ ...card, points: card.points + 2 }));

@@ -6,7 +6,8 @@ import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { app, service } from 'flotilla';
-import { nodeHost, run } from 'flotilla/run';
+import { nodeHost } from 'flotilla/engine';
+import { run } from 'flotilla/run';
 import club from '../simulation/members/app.ts';
 import { Letters, Members } from '../simulation/members/contracts.ts';
 

@@ -6,7 +6,12 @@ import { contractInvalid } from './contract-invalid.ts';
  */
 export const errorTable = {
 	// Mistakes in definitions, found when the program starts.
-	FLOTILLA_CONTRACT_INVALID: contractInvalid as typeof contractInvalid,
+	FLOTILLA_CONTRACT_INVALID: {
+		when: 'A contract breaks a rule, such as a schema without a JSON form or HTTP without `auth`.',
+		effect: contractInvalid.effect as 'none',
+		status: 500,
+		remedy: contractInvalid.remedy as string,
+	},
 	FLOTILLA_SERVICE_INVALID: {
 		when: 'A service does not implement its contract, or an app lacks a service that another needs.',
 		effect: 'none',

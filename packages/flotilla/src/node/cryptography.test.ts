@@ -102,3 +102,16 @@ test('what comes out is never a Buffer', () => {
 	];
 	for (const bytes of results) assert.equal(Object.getPrototypeOf(bytes), Uint8Array.prototype);
 });
+
+test('decryption gives test case 14 of the GCM specification, and refuses every changed byte', () => {
+	const key = new Uint8Array(32);
+	const known = `${'00'.repeat(12)}cea7403d4d606b6e074ec5d3baf39d18d0d1c8a799996bf0265b98b5d48ab919`;
+	assert.deepEqual(crypto.decrypt(key, Buffer.from(known, 'hex')), new Uint8Array(16));
+	const encrypted = crypto.encrypt(key, 'A');
+	assert.deepEqual(crypto.decrypt(key, encrypted), Uint8Array.of(65));
+	assert.notDeepEqual(crypto.encrypt(key, 'A'), encrypted);
+	for (const [index, byte] of encrypted.entries()) {
+		assert.equal(crypto.decrypt(key, encrypted.with(index, byte ^ 1)), undefined);
+		assert.equal(crypto.decrypt(key, encrypted.subarray(0, index)), undefined);
+	}
+});

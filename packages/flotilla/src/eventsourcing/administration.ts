@@ -7,6 +7,7 @@ import { type LogWriter, logOf } from '../messaging/log-writer.ts';
 import type { OperationsHandler } from '../service/feature.ts';
 import type { UnitOfWork } from '../work/unit-of-work.ts';
 import type { Repository } from './repository.ts';
+import type { Sealer } from './sealer.ts';
 import { exportEvents, importEvent } from './transfer.ts';
 import { verifyNext } from './verification.ts';
 
@@ -15,6 +16,7 @@ export interface EventStore {
 	readonly service: string;
 	readonly unit: UnitOfWork;
 	readonly repositories: readonly Repository[];
+	readonly sealer: Sealer;
 }
 
 /** The requests of `flotilla events show`, `verify`, `export` and `import`. Each handles one page of one service. */
@@ -55,7 +57,7 @@ export function aggregateOperations(
 				exportEvents(session, wholeNumber(query, 'after'), query.has('keys')),
 			),
 		'POST /aggregates/import': async ({ query, body }) => {
-			const { unit, repositories } = storeOf(query);
+			const { unit, repositories, sealer } = storeOf(query);
 			const models = repositories.map(({ model }) => model);
 			let imported = 0;
 			await unit.transaction(context(), undefined, async (t) => {
@@ -64,6 +66,7 @@ export function aggregateOperations(
 					if (await importEvent(logOf(t) as LogWriter, models, line)) imported++;
 				}
 			});
+			sealer.wake();
 			return [{ imported }];
 		},
 	};

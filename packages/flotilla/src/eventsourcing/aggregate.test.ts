@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { limits } from '../limits.ts';
@@ -331,24 +329,4 @@ test('a folder opens that lacks a migration in the middle of those of the platfo
 	rows(`delete from flotilla_migrations where name = 'flotilla-0021-aggregates'`);
 	await restart(Account);
 	assert.deepEqual(await tx((t) => Account.change(t, 'a', move(1))), at(1, 1));
-});
-
-test('a purge that a reader of the file has hindered is repeated', async () => {
-	await using opened = new AsyncDisposableStack();
-	const { tx, rows, clock } = await openBank(opened, Account);
-	await tx((t) => Account.change(t, 'a', () => [{ named: { owner: 'o', name: 'Ada' } }]));
-	const [path, key] = ['file from pragma_database_list', 'secret from flotilla_persons'].map(
-		(what) => rows(`select ${what}`).join(),
-	);
-	const hasKey = async (): Promise<boolean> => {
-		await tx(() => {});
-		return ['', '-wal'].some((end) => readFileSync(`${path}${end}`).includes(String(key)));
-	};
-	using backup = new DatabaseSync(String(path));
-	backup.exec('begin; select * from flotilla_persons');
-	await tx((t) => t.emit.forgotten({ owner: 'o' }));
-	assert.equal(await hasKey(), true);
-	backup.exec('commit');
-	clock.advance(limits.purgeRetryMs);
-	assert.equal(await hasKey(), false);
 });

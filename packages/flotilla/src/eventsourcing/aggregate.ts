@@ -33,7 +33,8 @@ export function aggregate<S extends Schema, E extends AggregateEvents>(
 ): Aggregate<OutputOf<S>, E> {
 	type Repository = Pick<Aggregate<OutputOf<S>, E>, 'change' | 'at' | 'history'>;
 	const repositoryOf = (t: object): Repository => {
-		const handle: { readonly [repositoriesMember]?: ReadonlyMap<AnyAggregate, Repository> } = t;
+		const handle: { readonly [repositoriesMember]?: Pick<Map<AnyAggregate, Repository>, 'get'> } =
+			t;
 		return (
 			handle[repositoriesMember]?.get(made) ??
 			refuseAggregate(name, 'the service that uses it does not list it in `aggregates`')

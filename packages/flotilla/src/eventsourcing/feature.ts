@@ -5,6 +5,7 @@ import type { Migration } from '../database/migration.ts';
 import { checkPersonal } from '../messaging/erasure-rules.ts';
 import type { Feature, FeatureParts, OperationsHandler } from '../service/feature.ts';
 import type { AnyAggregate, Service } from '../service/service.ts';
+import type { TransactionPart } from '../work/transaction-part.ts';
 import { aggregateOperations, type EventStore } from './administration.ts';
 import { modelOf, refuseAggregate, repositoriesMember } from './aggregate.ts';
 import { findDeletedEvent } from './event-names.ts';
@@ -19,7 +20,7 @@ export class EventSourcing implements Feature {
 	readonly migrations: readonly Migration[] = [aggregatesMigration];
 	readonly operations: Readonly<Record<string, OperationsHandler>>;
 	readonly #parts: FeatureParts;
-	readonly #stores: (EventStore & { readonly sealer: Sealer })[] = [];
+	readonly #stores: EventStore[] = [];
 
 	constructor(parts: FeatureParts) {
 		this.#parts = parts;
@@ -49,10 +50,8 @@ export class EventSourcing implements Feature {
 				new Repository({ model, codeHash, cache, isShared: unit.database.shared }),
 			);
 		}
-		const members = { [repositoriesMember]: repositories };
 		const sealer = new Sealer(unit.database, this.#parts);
-		const run = { members, write: () => {}, committed: () => sealer.wake() };
-		unit.join({ begin: () => run, read: () => members });
+		unit.join(partOf(repositories, sealer));
 		this.#stores.push({
 			service: contract.name,
 			unit,
@@ -81,6 +80,27 @@ export class EventSourcing implements Feature {
 	async close(): Promise<void> {
 		await Promise.all(this.#stores.map(({ sealer }) => sealer.close()));
 	}
+}
+
+/** Gives each handle `t` the repositories, and wakes the sealer after transactions that have used one. */
+function partOf(
+	repositories: ReadonlyMap<AnyAggregate, Repository>,
+	sealer: Sealer,
+): TransactionPart {
+	return {
+		read: () => ({ [repositoriesMember]: repositories }),
+		begin: () => {
+			let isUsed = false;
+			const get = (made: AnyAggregate): Repository | undefined => {
+				isUsed = true;
+				return repositories.get(made);
+			};
+			const committed = (): void => {
+				if (isUsed) sealer.wake();
+			};
+			return { members: { [repositoriesMember]: { get } }, write: () => {}, committed };
+		},
+	};
 }
 
 /** Replaces the events of an aggregate by those of the contract that have their names. */

@@ -19,6 +19,7 @@ const guidedTrips = 'a trip has a guide, or is undone';
 const pausedTrips = 'an instance that stood still has lost its trips';
 const wallets = 'money in two databases agrees';
 const views = 'every view equals a replay of its logs';
+const pausedViews = 'an instance that stood still applies no event again';
 const parkedKeys = 'no event overtakes a parked key';
 const transfers = 'transfers keep the total';
 const registry = 'a fleet finds its instances by its database';
@@ -380,7 +381,7 @@ export const bank: readonly Mutant[] = [
 			'Only the holder of the lease writes a view, so its batch applies wherever the cursor is.',
 		file: 'packages/flotilla/src/projections/view-store.ts',
 		changes: [['if (changes > 0) await apply(session);', 'await apply(session);']],
-		simulations: [views],
+		simulations: [pausedViews],
 	},
 	{
 		name: 'rebuild in place',

@@ -30,6 +30,25 @@ export const embedded: Simulation = simulation(
 	(world) => play(world, 2),
 );
 
+export const paused: Simulation = simulation(
+	'an instance that stood still applies no event again',
+	app,
+	{ forMs, faults: 'none' },
+	async (world) => {
+		const standStill = async (): Promise<void> => {
+			await world.sleep(500);
+			const [lease] = world.rows(
+				'league',
+			)`select holder from flotilla_leases where name = 'view totals@1'`;
+			const holder = world
+				.instances('league')
+				.find((name) => String(lease?.holder).startsWith(name));
+			world.faults.pause(holder ?? assert.fail('no instance writes the view'), 8_000);
+		};
+		await Promise.all([play(world, 1), standStill()]);
+	},
+);
+
 export const parked: Simulation = simulation(
 	'no event overtakes a parked key',
 	import.meta.resolve('./scores/referee.ts'),

@@ -108,8 +108,7 @@ test('queries read the old version until the new one is built, and those of new 
 	const marks = select(notes, sql`select mark as line from ${all}`);
 	assert.equal(await shown(notes, await notes.write(['d'])), 'a1 b1 c1 d1');
 	poison.clear();
-	notes.clock.advance(1_000);
-	assert.equal(await marks, '! ! ! !');
+	assert.equal(await meanwhile(notes.clock, marks, 1), '! ! ! !');
 	assert.equal(await shown(notes), 'a2 b2 c2 d2');
 });
 

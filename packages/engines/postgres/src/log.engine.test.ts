@@ -131,3 +131,43 @@ test('events that wait survive a dump and a restore into other databases', { ski
 	await restored.place('b');
 	assert.deepEqual(await restored.arrived('a', 'b'), ['a', 'b']);
 });
+
+test('numbering a burst takes linear work, whatever the log had when the server made its plan', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const prefix = `burst_${randomUUID().slice(0, 8)}_`;
+	opened.defer(dropDatabases(prefix));
+	const shop = await openShop(opened, prefix);
+	const log = opened.adopt(connect(server ?? '', { max: 1, database: `${prefix}orders` }), (one) =>
+		one.end(),
+	);
+	// Records the statement that numbers events, and plans it as the platform's connections do.
+	await log.unsafe(`
+		create table said (statement text);
+		create function say() returns trigger language plpgsql
+			as 'begin insert into said values (current_query()); return null; end';
+		create trigger say after update on flotilla_log execute function say();
+		set enable_seqscan = off`);
+	await shop.place(prefix);
+	await shop.arrived(prefix);
+	await shop.close();
+	await log.unsafe(`prepare numbering as ${(await log`select statement from said`)[0]?.statement}`);
+	const insert = (count: number, first: number | null) => log`
+		insert into flotilla_log (position, id, event, ordering_key, data, context, emitted_at_ms)
+		select n + ${first}::bigint, n, 'other', n, '{}', '{}', 0 from generate_series(1, ${count}) as n`;
+	const [settled, burst] = [20_000, 1_000];
+	for (const known of [0, 1, 20, settled]) {
+		await log`truncate flotilla_log`;
+		await insert(known, 0);
+		await log.unsafe(`${known > 0 ? 'analyze flotilla_log;' : ''} execute numbering`);
+		await insert(settled - known, known);
+		await insert(burst, null);
+		const plan = (
+			await log.unsafe('explain (analyze, timing off) execute numbering').values()
+		).join('\n');
+		const steps = [...plan.matchAll(/(?:actual rows=|Filter: )([\d.]+)(?: loops=(\d+))?/g)];
+		const most = Math.max(...steps.map(([, rows, loops = 1]) => Number(rows) * Number(loops)));
+		assert.equal(most, burst, `planned with ${known} events:\n${plan}`);
+	}
+});

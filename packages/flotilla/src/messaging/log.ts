@@ -113,14 +113,16 @@ export async function hasUnnumbered(session: SqlSession): Promise<boolean> {
  * @returns These events in order; `limits.eventsNumberedAtOnce` of them: there may be more.
  */
 export async function numberEvents(session: SqlSession): Promise<readonly StoredEvent[]> {
+	// PostgreSQL plans for a single event, and would compare each one of a burst with 512 others. `materialized`, `+ 0`,
+	// `between` and `coalesce` make it find the events once, and then each row by its key. An engine test checks the plan.
 	const { rows } = await session.query(sql`
-		update flotilla_log set position = next.position
-		from (
+		with next as materialized (
 			select entry, row_number() over (order by entry)
 				+ (select coalesce(max(position), 0) from flotilla_log) as position
-			from flotilla_log where position is null order by entry ${numberedAtOnce}
-		) as next
-		where flotilla_log.entry = next.entry and flotilla_log.position is null
+			from (select entry from flotilla_log where position is null order by entry + 0 ${numberedAtOnce}) as first
+		)
+		update flotilla_log set position = next.position from next
+		where flotilla_log.entry between next.entry and next.entry and coalesce(flotilla_log.position, 0) = 0
 		returning flotilla_log.position, id, event, ordering_key, data, context, emitted_at_ms, person, personal`);
 	return rows.map(toEvent).sort((left, right) => left.position - right.position);
 }

@@ -13,6 +13,7 @@ import type { Projecting, ProjectionHandler } from '../service/projection.ts';
 import { isTransient } from '../streams/followed-log.ts';
 import type { Page, PageEvent } from '../streams/log-pages.ts';
 import type { Generation } from './generations.ts';
+import { pipelined } from './pipelined.ts';
 import { storedName, tablePieces } from './table-names.ts';
 import type { Source, View } from './view.ts';
 
@@ -108,7 +109,7 @@ export class GenerationWriter {
 			steps.push((t) => apply(data, { t, tables: this.#tables, id, position, emittedAtMs }));
 		}
 		const applyAll = async (t: Projecting['t']): Promise<void> => {
-			for (const step of steps) await step(t);
+			await pipelined(t, steps);
 		};
 		const context = { ...backgroundContext(TraceContext.root(host.random)), inTransaction: true };
 		return (session) => runInContext(context, applyAll, writer(session), undefined);

@@ -29,15 +29,21 @@ export function judge({ types, decode = fromCloudEvent }: Feed, message: BrokerM
 		const { data, id, traceparent } = foreign;
 		const stored = storedJson(type.data, data, limits.eventLength);
 		if ('problem' in stored) throw new Error(`It is no ${type.address}: ${stored.problem}.`);
-		const key = (data as Record<string, string>)[type.key] as string;
-		if (key.length > limits.orderingKeyLength || key.includes('\0') || !key.isWellFormed()) {
-			const rule = `at most ${limits.orderingKeyLength} characters of Unicode, without NUL`;
-			throw new Error(`Its ordering key '${type.key}' must have ${rule}.`);
-		}
+		checkKey(data, type.key);
+		if (type.personal !== undefined) checkKey(data, type.personal.of);
 		const identity = id === undefined ? `at ${message.cursor}` : `id ${id}`;
 		return { kind: 'accepted', name: type.name, data, identity, traceparent };
 	} catch (error) {
 		// Errors of parsers quote their input, which must reach neither a database nor a terminal as it is.
 		return { kind: 'rejected', error: errorText(error).replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ') };
 	}
+}
+
+/** Checks a field that the log stores in a column of its own. */
+function checkKey(data: unknown, field: string): void {
+	const key = (data as Record<string, string>)[field] as string;
+	if (key.length <= limits.orderingKeyLength && !key.includes('\0') && key.isWellFormed()) return;
+	throw new Error(
+		`Its '${field}' must have at most ${limits.orderingKeyLength} characters of Unicode, without NUL.`,
+	);
 }

@@ -34,7 +34,7 @@ export function relay<const N extends Needs>(name: string, options: RelayOptions
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 	}
 	const events = Object.entries<readonly string[]>(options.events).flatMap(([need, names]) =>
-		names.map((event) => durableEvent(`The relay '${name}'`, from[need], event).address),
+		names.map((event) => durableEvent(`The relay '${name}'`, from[need], event)),
 	);
 	return {
 		'~flotilla': 'service',

@@ -113,6 +113,12 @@ function withContract(model: Model, contract: Contract): Model {
 			checkPersonal(own, contract);
 			return own;
 		}
+		if (published.reach !== 'durable') {
+			refuseAggregate(
+				model.name,
+				`${published.address} is not stored: its reach is 'every instance'`,
+			);
+		}
 		const { from = published.from, personal = published.personal } = own;
 		const isSame =
 			sameJson([own.data.json, personal], [published.data.json, published.personal]) &&

@@ -7,7 +7,9 @@ import { z } from 'zod';
 import { compareLocks } from '../contract/compatibility/changes.ts';
 import { lockContracts } from '../contract/compatibility/lock.ts';
 import { contract } from '../contract/contract.ts';
+import { aggregate } from '../eventsourcing/aggregate.ts';
 import { limits } from '../limits.ts';
+import { projection } from '../projections/projection.ts';
 import { run } from '../run/run.ts';
 import { app } from '../service/app.ts';
 import { service } from '../service/service.ts';
@@ -26,6 +28,24 @@ test('a change of the reach breaks subscribers, and an unknown one is refused', 
 	const [change] = compareLocks(lockContracts([withReach('durable')]), lockContracts([Prices]));
 	assert.deepEqual([change?.verdict, change?.text], ['breaking', 'reach durable → every instance']);
 	assert.throws(() => withReach('all' as never), /its `reach` is 'all'/);
+});
+
+test('erasures, views and aggregates refuse an event that may be lost', async () => {
+	const gone = { ...changed, reach: 'every instance', erases: true } as const;
+	assert.throws(() => contract('prices', { version: 1, events: { gone } }), /it may be lost/);
+	const view = { version: 1, tables: {}, from: { Prices }, on: { Prices: { changed: () => {} } } };
+	assert.throws(() => projection('view', view), /has no event 'changed'/);
+	const Price = aggregate('price', {
+		state: z.int(),
+		initial: 0,
+		events: { changed: changed.data },
+		evolve: { changed: () => 1 },
+	});
+	const prices = service(Prices, { migrations: [], aggregates: [Price] }, () => ({
+		commands: { change: () => {} },
+	}));
+	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
+	await assert.rejects(run(app('shop', [prices]), { dataDir: folder.path }), /is not stored/);
 });
 
 test('a subscriber that hangs loses the events beyond its limit, and a metric counts them', async () => {

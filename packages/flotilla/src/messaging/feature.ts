@@ -218,12 +218,15 @@ export class Messaging implements Feature {
 	}
 
 	#dispatcherOf(service: string): LogDispatcher {
-		const { host, telemetry, peers } = this.#parts;
+		const { app, host, telemetry, peers } = this.#parts;
+		const relays = app.services.filter((one) => one.relays).map(({ contract }) => contract.name);
 		return new LogDispatcher({
 			...{ database: this.#databaseOf(service), host, telemetry },
 			keptMs: this.#parts.services.find(({ contract }) => contract.name === service)?.keepEventsMs,
 			subscriberOf: (name) =>
-				revealingTo(this.#subscriberOf(name), this.#databaseOf(service), host.crypto),
+				relays.includes(name)
+					? this.#subscriberOf(name)
+					: revealingTo(this.#subscriberOf(name), this.#databaseOf(service), host.crypto),
 			instance: `${peers.instance}/${uuidV7(host.clock, host.random)}`,
 		});
 	}

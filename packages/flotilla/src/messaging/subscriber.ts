@@ -15,6 +15,7 @@ import { recordExpiry, type UnitOfWork } from '../work/unit-of-work.ts';
 import { countLost } from './broadcaster.ts';
 import { respectingErasure } from './erasing-subscriber.ts';
 import type { StoredEvent } from './log.ts';
+import { splitPersonal } from './personal-fields.ts';
 import type { Subscriber } from './reader-queue.ts';
 import { readData } from './stored-data.ts';
 
@@ -75,10 +76,22 @@ export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, S
 /** A relay takes events as they are stored, and records nothing: the readers of its broker drop duplicates. */
 function relayed(
 	{ service, implementation }: SubscriptionParts,
-	events: readonly string[],
+	events: readonly EventType[],
 ): ReadonlyMap<string, Subscriber> {
-	const deliver = implementation.publish as Subscriber['deliver'];
-	return new Map(events.map((address) => [address, { service: service.contract.name, deliver }]));
+	const publish = implementation.publish as Subscriber['deliver'];
+	const { name } = service.contract;
+	return new Map(
+		events.map((type) => [
+			type.address,
+			{ service: name, deliver: (event) => publish(impersonal(type, event)) },
+		]),
+	);
+}
+
+/** No erasure reaches a broker. An emitter whose app lacks this relay takes it for a subscriber, and reveals the fields. */
+function impersonal({ personal }: EventType, event: StoredEvent): StoredEvent {
+	if (personal === undefined) return event;
+	return { ...event, data: JSON.stringify(splitPersonal(JSON.parse(event.data), personal).rest) };
 }
 
 function subscriberOf(

@@ -1,3 +1,4 @@
+import type { EventType } from '../contract/compile-events.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { OutputOf, Schema } from '../contract/schema.ts';
 import type { Migration } from '../database/migration.ts';
@@ -20,8 +21,8 @@ export interface Service {
 	readonly aggregates?: readonly AnyAggregate[];
 	/** The older versions of the contract that this service serves too; `app()` adds them. */
 	readonly olderVersions?: readonly OlderVersion[];
-	/** The topic and the addresses of the events that a `relay()` publishes. */
-	readonly relays?: { readonly topic: string; readonly events: readonly string[] };
+	/** The topic and the events that a `relay()` publishes. */
+	readonly relays?: { readonly topic: string; readonly events: readonly EventType[] };
 	/** Creates the handlers. Called once for each start of the service. */
 	readonly implement: (environment: never) => AnyImplementation;
 }

@@ -82,6 +82,7 @@ const ENGINES = {
 		start: (path) => ({ environment: { FLOTILLA_GRPCURL: path } }),
 	},
 	'durable-peers': packagesOf('benchmarks/src/peers/durable'),
+	'emmett-peers': packagesOf('benchmarks/src/peers/emmett'),
 	'graphql-peers': packagesOf('benchmarks/src/peers/graphql'),
 	'grpc-peers': packagesOf('benchmarks/src/peers/grpc'),
 	'node-24': {

@@ -2,14 +2,17 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { bench as append } from './append.ts';
 import type { Row } from './harness/figures.ts';
+import { bench as projection } from './projection.ts';
 import { bench as queue } from './queue.ts';
 import { bench as saga } from './saga.ts';
+import { bench as subscribe } from './subscribe.ts';
 import { bench as twoPhase } from './two-phase.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
 
-for (const bench of [saga, twoPhase, queue]) {
+for (const bench of [saga, twoPhase, queue, append, projection, subscribe]) {
 	test(`a smoke run of ${bench.name} has a row for each subject that is there, and says who is not`, () => {
 		const args = ['--conditions=flotilla-src', main, bench.name, '--smoke', '--json'];
 		const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });

@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { bench as append } from './append.ts';
 import { bench as balancing } from './balancing.ts';
 import { bench as checkout } from './checkout.ts';
 import { bench as edge } from './edge.ts';
@@ -15,11 +16,13 @@ import { figuresTable, observationsTable, plainText, ratiosTable } from './harne
 import { runWithEngines } from './harness/with-engines.ts';
 import { bench as localCall } from './local-call.ts';
 import { bench as policies } from './policies.ts';
+import { bench as projection } from './projection.ts';
 import { bench as proxy } from './proxy.ts';
 import { bench as queue } from './queue.ts';
 import { bench as remoteCall } from './remote-call.ts';
 import { bench as saga } from './saga.ts';
 import { bench as simulator } from './simulator.ts';
+import { bench as subscribe } from './subscribe.ts';
 import { bench as twoPhase } from './two-phase.ts';
 
 const benches: readonly Bench[] = [
@@ -35,6 +38,9 @@ const benches: readonly Bench[] = [
 	saga,
 	twoPhase,
 	queue,
+	append,
+	projection,
+	subscribe,
 	simulator,
 ];
 

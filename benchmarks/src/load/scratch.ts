@@ -22,10 +22,8 @@ export async function startWithScratch<Answer>(
 	start: (scratch: Scratch) => Promise<Subject<Answer>>,
 ): Promise<Subject<Answer>> {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'flotilla-bench-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
-	const database = onPostgres ? await newDatabase(opened) : undefined;
-	const subject = await start({ folder, ...(database && { databaseUrl: database.url }) });
+	const { scratch, database } = await openScratch(opened, onPostgres);
+	const subject = await start(scratch);
 	opened.defer(() => subject.close?.());
 	const close = opened.move();
 	return {
@@ -36,6 +34,17 @@ export async function startWithScratch<Answer>(
 		},
 		close: () => close.disposeAsync(),
 	};
+}
+
+/** Makes a place that lasts as long as `opened`. */
+export async function openScratch(
+	opened: AsyncDisposableStack,
+	onPostgres: boolean,
+): Promise<{ readonly scratch: Scratch; readonly database: OwnDatabase | undefined }> {
+	const folder = await mkdtemp(join(tmpdir(), 'flotilla-bench-'));
+	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const database = onPostgres ? await newDatabase(opened) : undefined;
+	return { scratch: { folder, ...(database && { databaseUrl: database.url }) }, database };
 }
 
 interface OwnDatabase {

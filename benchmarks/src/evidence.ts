@@ -1,0 +1,49 @@
+// `npm run evidence -- NAME`: experiments on the event log that take minutes. Each prints lines of JSON.
+import { parseArgs } from 'node:util';
+import { costsBySize } from './event-store/log-size.ts';
+import { emmett, ofEventStores, onPostgres } from './event-store/systems.ts';
+import { raceWriters } from './event-store/writers.ts';
+import { runWithEngines } from './harness/with-engines.ts';
+
+const usage = `npm run evidence -- writers
+    16 writers append for 60 s on PostgreSQL. Counts the events that a reader skips, also on Emmett.
+npm run evidence -- log-size [--postgres] [--short]
+    Costs and memory with 10,000, 1 million and (unless --short) 10 million events. Needs 7 GB of disk.`;
+
+async function writers(): Promise<void> {
+	for (const system of [onPostgres, emmett]) {
+		let endMs: number | undefined;
+		const goesOn = (): boolean => {
+			endMs ??= performance.now() + 60_000;
+			return performance.now() < endMs;
+		};
+		const missing = system.missing?.();
+		const counts = missing === undefined ? await raceWriters(system, goesOn) : undefined;
+		console.log(JSON.stringify({ subject: system.subject, missing, ...counts }));
+		if (system === onPostgres && (counts?.skipped !== 0 || counts.repeated !== 0))
+			process.exitCode = 1;
+	}
+}
+
+async function logSize(): Promise<void> {
+	const sizes = [10_000, 1_000_000, ...(values.short ? [] : [10_000_000])];
+	for await (const costs of costsBySize(sizes, values.postgres)) console.log(JSON.stringify(costs));
+}
+
+const flag = { type: 'boolean', default: false } as const;
+const { values, positionals } = parseArgs({
+	allowPositionals: true,
+	options: { postgres: flag, short: flag },
+});
+const experiment = new Map([
+	['writers', writers],
+	['log-size', logSize],
+]).get(positionals.join(' '));
+if (experiment === undefined) {
+	console.error(usage);
+	process.exit(2);
+}
+process.exitCode = runWithEngines(
+	experiment === writers || values.postgres ? ofEventStores.engines : [],
+);
+if (process.exitCode === undefined) await experiment();

@@ -80,9 +80,9 @@ async function stampCards(world: World): Promise<void> {
 
 async function eraseMembers(world: World): Promise<void> {
 	const client = world.client(Members);
-	const sign = (id: string, person: string, name: string) =>
+	const sign = (id: string, person: string, name: string, idempotencyKey = id) =>
 		world.insist(() =>
-			client.sign({ id, person, name }, { idempotencyKey: id }).catch((error) => {
+			client.try.sign({ id, person, name }, { idempotencyKey }).catch((error) => {
 				if (!isFlotillaError(error, 'FLOTILLA_ANSWER_ERASED')) throw error;
 			}),
 		);
@@ -92,6 +92,8 @@ async function eraseMembers(world: World): Promise<void> {
 		await world.sleep(world.random.next() * 10_000);
 		await sign(`${person}-1`, person, 'Secret');
 		await Promise.all([
+			// The refusal quotes the name, and is recorded in a transaction of its own.
+			sign(`${person}-1`, person, 'Secret', `${person}-again`),
 			sign(`${person}-2`, person, 'Secret'),
 			world.insist(() => client.forget({ person }, { idempotencyKey: person })),
 		]);

@@ -13,7 +13,7 @@ const letters = service(
 			members: {
 				signed: ({ id, person, name }, { t }) => {
 					if (id === 'poison') throw new Error(`no address for ${name}`);
-					return t.run`insert into names (id, person, name) values (${id}, ${person}, ${name})`;
+					return t.run`insert into names (id, person, name) values (${id}, ${person}, ${name}) on conflict do nothing`;
 				},
 				forgotten: ({ person }, { t }) =>
 					t.run`update names set name = null where person = ${person}`,

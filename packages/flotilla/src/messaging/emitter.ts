@@ -18,6 +18,8 @@ export interface EmitterParts {
 	readonly contract: Contract;
 	readonly unit: UnitOfWork;
 	readonly host: Host;
+	/** Only aggregates need the log behind the handle of a snapshot. */
+	readonly hasAggregates?: boolean;
 }
 
 /** Adds the events of one service to its transactions, and announces them after the commit. */
@@ -62,7 +64,8 @@ export class Emitter implements TransactionPart {
 		};
 	}
 
-	read(context: Context, session: SqlSession): object {
+	read(context: Context, session: SqlSession): object | undefined {
+		if (!this.#parts.hasAggregates) return undefined;
 		const { crypto } = this.#parts.host;
 		const log: LogHandle = { access: { session, context, crypto, mentions: this.#mentions } };
 		return { [logMember]: log };

@@ -66,10 +66,11 @@ export class Messaging implements Feature {
 	constructor(parts: FeatureParts) {
 		this.#parts = parts;
 		const { services, units, host, telemetry, peers } = parts;
-		for (const { contract } of services) {
+		for (const { contract, aggregates = [] } of services) {
+			const hasAggregates = aggregates.length > 0;
 			const unit = units.get(contract.name);
 			if (unit !== undefined)
-				this.#emitters.set(contract.name, new Emitter({ contract, unit, host }));
+				this.#emitters.set(contract.name, new Emitter({ contract, unit, host, hasAggregates }));
 		}
 		this.#announcements = new Announcements({
 			...{ host, telemetry },

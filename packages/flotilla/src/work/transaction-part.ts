@@ -7,7 +7,7 @@ export interface TransactionPart {
 	/** Called for each run of a transaction, which runs again after a conflict. */
 	begin(context: Context, session: SqlSession): TransactionRun;
 	/** The members that it adds to the handle `t` of a snapshot. */
-	read?(context: Context, session: SqlSession): object;
+	read?(context: Context, session: SqlSession): object | undefined;
 }
 
 /** The part of a feature in one run of a transaction. */

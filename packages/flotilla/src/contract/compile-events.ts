@@ -52,9 +52,6 @@ export function compileEvents(
 		if (reach !== 'durable' && reach !== 'every instance') {
 			refuse(`its \`reach\` is '${reach}', but must be 'durable' or 'every instance'`);
 		}
-		if (reach !== 'durable' && (given.personal || given.erases)) {
-			refuse('it may be lost, so it can neither have `personal` fields nor erase them');
-		}
 		let wire: WireSchema;
 		try {
 			wire = wireSchema(data);

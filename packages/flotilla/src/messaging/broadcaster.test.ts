@@ -31,8 +31,6 @@ test('a change of the reach breaks subscribers, and an unknown one is refused', 
 });
 
 test('erasures, views and aggregates refuse an event that may be lost', async () => {
-	const gone = { ...changed, reach: 'every instance', erases: true } as const;
-	assert.throws(() => contract('prices', { version: 1, events: { gone } }), /it may be lost/);
 	const view = { version: 1, tables: {}, from: { Prices }, on: { Prices: { changed: () => {} } } };
 	assert.throws(() => projection('view', view), /has no event 'changed'/);
 	const Price = aggregate('price', {
@@ -46,6 +44,10 @@ test('erasures, views and aggregates refuse an event that may be lost', async ()
 	}));
 	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
 	await assert.rejects(run(app('shop', [prices]), { dataDir: folder.path }), /is not stored/);
+	const gone = { ...changed, reach: 'every instance', erases: true } as const;
+	const People = contract('people', { version: 1, events: { gone } });
+	const people = service(People, { migrations: [] }, () => ({}));
+	await assert.rejects(run(app('shop', [people]), { dataDir: folder.path }), /it may be lost/);
 });
 
 test('a subscriber that hangs loses the events beyond its limit, and a metric counts them', async () => {

@@ -19,7 +19,13 @@ function erasuresOf({ events }: Contract): readonly string[] {
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`
  */
 export function checkErasure({ contract, needs }: Service, { on = {} }: AnyImplementation): void {
-	for (const type of contract.events.values()) checkPersonal(type, contract);
+	for (const type of contract.events.values()) {
+		if (type.reach !== 'durable' && (type.personal || type.erases)) {
+			const message = `The event ${type.address} is invalid: it may be lost, so it can neither have \`personal\` fields nor erase them.`;
+			throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
+		}
+		checkPersonal(type, contract);
+	}
 	for (const [need, emitter] of Object.entries(needs)) {
 		checkHandlesErasure(`The service '${contract.name}'`, emitter, Object.keys(on[need] ?? {}));
 	}

@@ -35,8 +35,9 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 	],
 	'packages/simulator/src/': [
 		...['kernel', 'network', 'disk', 'cryptography', 'database', 'globals', 'drive', 'modules'],
-		...['machine', 'scenario', 'simulation', 'findings', 'batch'],
+		...['machine', 'scenario', 'simulation', 'findings', 'batch', 'cores'],
 	],
+	'packages/protocols/src/': ['core', 'log', 'raft', 'paxos', 'pbft'],
 };
 
 const REAL_WORLD = 'node';

@@ -3,7 +3,7 @@ import type { Repository } from './repository.ts';
 
 /** From the bottom to the top: a package depends only on packages of lower rows. */
 const ROWS: readonly RegExp[] = [
-	/^packages\/checkers$/,
+	/^packages\/(?:checkers|protocols)$/,
 	/^packages\/flotilla$/,
 	/^packages\/(?:conformance|simulator|api-page)$/,
 	/^packages\/(?:gateway|engines\/.+)$/,

@@ -3,7 +3,7 @@ import { type Finding, lineAt } from './finding.ts';
 import { isTest, type Repository } from './repository.ts';
 
 /** All simulated processes share these modules. Adapters of the real world are in no simulation. */
-const SHARED = /^packages\/(?:flotilla|checkers)\/src\/(?!node\/)/;
+const SHARED = /^packages\/(?:flotilla|checkers|protocols)\/src\/(?!node\/)/;
 
 /** Module state that simulated processes may share, with the reason. */
 const ALLOWED: Readonly<Record<string, string>> = {

@@ -1,3 +1,4 @@
+import { coreBugs } from './core-bugs.ts';
 import type { Mutant } from './mutant.ts';
 
 const fleet = 'customers order, pay and cancel';
@@ -30,6 +31,7 @@ const crowd = 'a crowd changes one row in two databases';
 
 /** The bugs that the simulator must find. */
 export const bank: readonly Mutant[] = [
+	...coreBugs,
 	{
 		name: 'handler outside of the transaction',
 		story: 'The event is recorded as seen first, and handled in a transaction of its own.',

@@ -7,7 +7,8 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { type BatchOptions, isSimulation, runBatch } from '@flotilla/simulator';
 import { bank } from './bank.ts';
-import { type Mutant, replacementsOf } from './mutant.ts';
+import { huntInCores } from './hunt-in-cores.ts';
+import { type Found, type Mutant, replacementsOf } from './mutant.ts';
 
 const SEEDS_IN_RANGE = 200;
 const RANGES = 5;
@@ -43,14 +44,6 @@ const ranges = Array.from({ length: Number(values.ranges) }, (_, index) =>
 const wanted = bank.filter(
 	({ name }) => positionals.length === 0 || positionals.some((word) => name.includes(word)),
 );
-
-/** The result for a mutant in one range of seeds. */
-interface Found {
-	/** The number of runs; `undefined` if the mutant was not found. */
-	readonly runs: number | undefined;
-	/** The failure that revealed it. */
-	readonly by: string;
-}
 
 /** The names of the simulations in each file. */
 const namesIn = new Map<string, readonly string[]>();
@@ -88,6 +81,7 @@ if (values.write)
 process.exitCode = missed > 0 ? 1 : 0;
 
 async function hunt(mutant: Mutant, seeds: readonly number[]): Promise<Found> {
+	if (mutant.file.startsWith('packages/protocols/')) return huntInCores(mutant, seeds);
 	if (mutant.isUnrepeatable) return huntByRepeating(mutant, seeds);
 	let runs = 0;
 	const { findings } = await runBatch({

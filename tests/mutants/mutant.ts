@@ -10,10 +10,20 @@ export interface Mutant {
 	readonly file: string;
 	/** Each text and its replacement. The file must contain the text exactly once. */
 	readonly changes: readonly (readonly [before: string, after: string])[];
-	/** The names of the simulations that should find it. */
+	/** The names of the simulations that should find it; for a core, the name of its protocol. */
 	readonly simulations: readonly string[];
+	/** A test in `packages/protocols/src` whose hand-written schedule finds it. */
+	readonly schedule?: readonly [file: string, test: string];
 	/** Whether the only symptom is that two runs of the same seed differ. */
 	readonly isUnrepeatable?: boolean;
+}
+
+/** The result for a mutant in one range of seeds. */
+export interface Found {
+	/** The number of runs; `undefined` if the mutant was not found. */
+	readonly runs: number | undefined;
+	/** The failure that revealed it. */
+	readonly by: string;
 }
 
 const root = new URL('../../', import.meta.url);

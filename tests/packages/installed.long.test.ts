@@ -66,6 +66,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/gateway',
 		'@flotilla/nats',
 		'@flotilla/postgres',
+		'@flotilla/protocols',
 		'@flotilla/redis',
 		'@flotilla/simulator',
 		'flotilla',

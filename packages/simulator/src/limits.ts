@@ -16,4 +16,6 @@ export const limits = {
 	seedsOfFinding: 1_000,
 	/** Seeds after which a condition that never occurred is a finding. */
 	seedsThatShowAll: 20,
+	/** Events of one run of cores, after which it counts as stuck. */
+	eventsOfCores: 3_000_000,
 };

@@ -39,6 +39,17 @@ export function addSim(program: Command): void {
 		.option('--no-save', 'write no findings into files')
 		.option('--trace', 'print all events of one run')
 		.option('--json', 'JSON: an object for each run, then a summary')
+		.addOption(
+			new Option('--cores <PROTOCOL>', 'simulate a consensus protocol alone, without services')
+				.choices(['raft', 'paxos'])
+				.conflicts(['simulation', 'faults', 'for', 'jobs', 'shrinkTries']),
+		)
+		.addOption(
+			new Option(
+				'--svg',
+				'with --cores: print a picture of the finding, or else of a short run',
+			).conflicts(['trace', 'json']),
+		)
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string, options: SimArguments) => {
 			const { runSim } = await import('./run.ts');
@@ -52,5 +63,7 @@ Examples:
   flotilla sim shop.sim.ts --random --seeds 1000 --faults network.*,process.crash --for 2m
   flotilla sim shop.sim.ts --seed 42 --trace
   flotilla sim regressions/stock-is-never-negative-42-1c9f0e.json --trace
+  flotilla sim --cores raft --random --seeds 1000
+  flotilla sim --cores paxos --seed 1 --svg > paxos.svg
 
 Exit codes: 0 nothing found, 1 findings, 2 it could not run, 130 stopped by Ctrl-C`;

@@ -22,6 +22,8 @@ export interface SimArguments {
 	readonly save: boolean;
 	readonly trace?: boolean;
 	readonly json?: boolean;
+	readonly cores?: 'raft' | 'paxos';
+	readonly svg?: boolean;
 }
 
 /** The simulations to run, and how to show them. */
@@ -68,7 +70,12 @@ export function requestOf(path: string, typed: SimArguments): SimRequest {
 	};
 }
 
-function seedsOf({ seed, seeds, random = false, trace = false }: SimArguments): readonly number[] {
+export function seedsOf({
+	seed,
+	seeds,
+	random = false,
+	trace = false,
+}: SimArguments): readonly number[] {
 	const first = seed ?? (random ? randomInt(RANDOM_MAX) : 1);
 	const length = seeds ?? (seed === undefined && !trace ? SEEDS : 1);
 	return Array.from({ length }, (_, index) => first + index);

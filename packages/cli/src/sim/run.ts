@@ -3,6 +3,7 @@ import { isFlotillaError } from 'flotilla';
 import { exitCodes } from '../exit-codes.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { UsageError } from '../usage-error.ts';
+import { runCores } from './cores.ts';
 import { JsonLines } from './json-lines.ts';
 import { requestOf, type SimArguments, type SimRequest } from './request.ts';
 import { EXAMPLE } from './simulation-files.ts';
@@ -12,6 +13,11 @@ import type { View } from './view.ts';
 
 /** @returns The exit code. */
 export async function runSim(path: string, typed: SimArguments): Promise<number> {
+	if (typed.cores !== undefined) {
+		if (path !== '.') throw new UsageError(`--cores runs no services: leave out ${path}.`);
+		return runCores(typed.cores, typed);
+	}
+	if (typed.svg) throw new UsageError('--svg draws a run of cores: add --cores raft.');
 	const request = requestOf(path, typed);
 	const view = viewOf(request, typed);
 	using interruption = new Interruption();

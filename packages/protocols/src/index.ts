@@ -1,0 +1,30 @@
+/**
+ * Consensus protocols as pure state machines. A runtime gives them a network, a disk and a clock.
+ *
+ * @module
+ */
+
+export type { Codec } from './core/codec.ts';
+export type { Core, Effects, Envelope, Formats, Input, Member } from './core/core.ts';
+export type {
+	Change,
+	Decided,
+	LogCore,
+	LogEffects,
+	LogInput,
+	LogOptions,
+	LogProtocol,
+	Membership,
+	Piece,
+	PieceRequest,
+	Position,
+	Proposal,
+	Refusal,
+	Snapshot,
+	Status,
+	Tuning,
+} from './log/protocol.ts';
+export type { PaxosMessage, PaxosRecord } from './paxos/messages.ts';
+export { paxos } from './paxos/paxos.ts';
+export type { RaftMessage, RaftRecord } from './raft/messages.ts';
+export { raft } from './raft/raft.ts';

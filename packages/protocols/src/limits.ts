@@ -1,0 +1,9 @@
+/** The limits of everything in this package that can grow, except those of `Tuning`. */
+export const limits = {
+	/** Voters and learners of a group: seven, and one that replaces another. */
+	members: 8,
+	/** The data of one proposal: 4 MiB. A larger one is refused. */
+	proposalBytes: 4_194_304,
+	/** Reads that wait at one member. Further ones are refused. */
+	waitingReads: 65_536,
+};

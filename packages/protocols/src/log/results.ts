@@ -1,0 +1,33 @@
+import type { Effects } from '../core/core.ts';
+import type { Decided, LogEffects, Piece, PieceRequest, Refusal, Snapshot } from './protocol.ts';
+
+/** Collects the effects that a replicated log has besides records and messages. */
+export class Results {
+	restore: Snapshot | undefined;
+	readonly decided: Decided[] = [];
+	readonly readable: { id: string; index: number }[] = [];
+	readonly refused: Refusal[] = [];
+	readonly piecesToLoad: PieceRequest[] = [];
+	readonly piecesToStore: Piece[] = [];
+
+	drain<M, R>({ records, startsOver, messages, wakeAtMs }: Effects<M, R>): LogEffects<M, R> {
+		const { restore } = this;
+		this.restore = undefined;
+		return {
+			records,
+			startsOver,
+			messages,
+			wakeAtMs,
+			restore,
+			decided: take(this.decided),
+			readable: take(this.readable),
+			refused: take(this.refused),
+			piecesToLoad: take(this.piecesToLoad),
+			piecesToStore: take(this.piecesToStore),
+		};
+	}
+}
+
+function take<T>(items: T[]): readonly T[] {
+	return items.length === 0 ? [] : items.splice(0);
+}

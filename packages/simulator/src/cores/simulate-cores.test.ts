@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { paxos, raft } from '@flotilla/protocols';
+import { simulateCores } from './simulate-cores.ts';
+
+for (const protocol of [raft, paxos]) {
+	test(`${protocol.name}: a seed gives the same run, told or not, and another seed another`, () => {
+		const hashes = [1, 2, 3].map((seed) => {
+			const { failure, traceHash } = simulateCores(protocol, { seed });
+			assert.equal(failure, undefined);
+			assert.equal(simulateCores(protocol, { seed, isTold: true }).traceHash, traceHash);
+			return traceHash;
+		});
+		assert.equal(new Set(hashes).size, 3);
+	});
+}

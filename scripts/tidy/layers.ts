@@ -26,7 +26,6 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 			'two-phase-commit',
 			'sagas',
 			'eventsourcing',
-			'eventsourcing',
 			'consensus',
 			'replication',
 			'coordination',

@@ -11,6 +11,7 @@ import { exitCodes } from './exit-codes.ts';
 import { addExplain } from './explain/command.ts';
 import { addFeeds } from './feeds/command.ts';
 import { addJobs } from './jobs/command.ts';
+import { addMaelstrom } from './maelstrom/command.ts';
 import { addNew } from './new/command.ts';
 import { addRoute } from './route/command.ts';
 import { addRun } from './run/command.ts';
@@ -103,6 +104,7 @@ export function commands(programArguments: readonly string[] = []): Command {
 	addContract(program);
 	addSim(program);
 	addVerify(program);
+	addMaelstrom(program);
 	addExplain(program);
 	addCompletion(program);
 	return program;

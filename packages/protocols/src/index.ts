@@ -26,5 +26,18 @@ export type {
 } from './log/protocol.ts';
 export type { PaxosMessage, PaxosRecord } from './paxos/messages.ts';
 export { paxos } from './paxos/paxos.ts';
+export type { PbftMessage, PbftRecord } from './pbft/messages.ts';
+export { pbft } from './pbft/pbft.ts';
+export type {
+	DeterministicMachine,
+	PbftCall,
+	PbftClientEffects,
+	PbftEffects,
+	PbftOptions,
+	PbftParty,
+	PbftProtocol,
+	PbftTuning,
+	Signing,
+} from './pbft/protocol.ts';
 export type { RaftMessage, RaftRecord } from './raft/messages.ts';
 export { raft } from './raft/raft.ts';

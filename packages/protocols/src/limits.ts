@@ -6,4 +6,6 @@ export const limits = {
 	proposalBytes: 4_194_304,
 	/** Reads that wait at one member. Further ones are refused. */
 	waitingReads: 65_536,
+	/** One operation of a client of PBFT. A view change carries thousands of them. */
+	operationBytes: 4_096,
 };

@@ -41,7 +41,7 @@ export function addSim(program: Command): void {
 		.option('--json', 'JSON: an object for each run, then a summary')
 		.addOption(
 			new Option('--cores <PROTOCOL>', 'simulate a consensus protocol alone, without services')
-				.choices(['raft', 'paxos'])
+				.choices(['raft', 'paxos', 'pbft'])
 				.conflicts(['simulation', 'faults', 'for', 'jobs', 'shrinkTries']),
 		)
 		.addOption(

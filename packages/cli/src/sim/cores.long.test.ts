@@ -17,6 +17,12 @@ const OF_LOGS = [
 const SEARCHES = [
 	{ name: 'raft', seeds: 1_750, eventsMin: 16_000_000, expected: OF_LOGS },
 	{ name: 'paxos', seeds: 1_550, eventsMin: 14_000_000, expected: OF_LOGS },
+	{
+		name: 'pbft',
+		seeds: 100,
+		eventsMin: 500_000,
+		expected: ['answers', 'view changes', 'stable checkpoints', 'falsified messages'],
+	},
 ];
 
 describe('30 million events of cores', { concurrency: true }, () => {

@@ -1,10 +1,10 @@
-import { paxos, raft } from '@flotilla/protocols';
+import { paxos, pbft, raft } from '@flotilla/protocols';
 import { type SequenceStep, simulateCores, toSvg } from '@flotilla/simulator';
 import { exitCodes } from '../exit-codes.ts';
 import { UsageError } from '../usage-error.ts';
 import { type SimArguments, seedsOf } from './request.ts';
 
-const PROTOCOLS = { raft, paxos };
+const PROTOCOLS = { raft, paxos, pbft };
 
 type Name = NonNullable<SimArguments['cores']>;
 

@@ -22,7 +22,7 @@ export interface SimArguments {
 	readonly save: boolean;
 	readonly trace?: boolean;
 	readonly json?: boolean;
-	readonly cores?: 'raft' | 'paxos';
+	readonly cores?: 'raft' | 'paxos' | 'pbft';
 	readonly svg?: boolean;
 }
 

@@ -4,13 +4,15 @@ import { LogJudge } from './log-judge.ts';
 import { type LogGroup, LogReplica, type LogSettings } from './log-replica.ts';
 import { RegisterHistory } from './register-history.ts';
 import { storm } from './storm.ts';
-import { calmWeather, drawWeather } from './weather.ts';
+import { calmWeather, drawWeather, FAIR } from './weather.ts';
 import type { CoreWorld, Patience } from './world.ts';
 
 const NAMES = [...'abcdefghij'];
 /** In election timeouts. The time to recover includes the end of pauses, which last up to 6. */
 const STORM = 100;
 const RECOVERY = 30;
+/** Two messages and a sync at their slowest, without faults. */
+const ROUND_TRIP_MS = 3 * FAIR.latencyMs + 2 * FAIR.syncMs;
 
 /** Runs clients and operators under faults, then demands that the group works again. */
 export function runLog(world: CoreWorld, protocol: LogProtocol<unknown, unknown>): void {
@@ -128,7 +130,9 @@ function recover(group: LogGroup, patience: Patience): void {
 		if (leader !== undefined) ids.push(leader.write().id);
 		return false;
 	});
-	world.eventually('every member votes, and reads the last write', patience, () => {
+	// With the smallest tuning, a member that joined late gets one entry for each round trip.
+	const catchUp = { ...patience, withinMs: patience.withinMs + judge.latest.index * ROUND_TRIP_MS };
+	world.eventually('every member votes, and reads the last write', catchUp, () => {
 		const { index, membership } = judge.latest;
 		const voters = membership.voters.flatMap((voter) => replicas.get(voter) ?? []);
 		const behind = voters.filter(({ lastReadIndex }) => lastReadIndex < index);

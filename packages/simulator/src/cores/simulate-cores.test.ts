@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { paxos, raft } from '@flotilla/protocols';
+import { paxos, pbft, raft } from '@flotilla/protocols';
 import { simulateCores } from './simulate-cores.ts';
 
-for (const protocol of [raft, paxos]) {
+for (const protocol of [raft, paxos, pbft]) {
 	test(`${protocol.name}: a seed gives the same run, told or not, and another seed another`, () => {
 		const hashes = [1, 2, 3].map((seed) => {
 			const { failure, traceHash } = simulateCores(protocol, { seed });
@@ -14,3 +14,10 @@ for (const protocol of [raft, paxos]) {
 		assert.equal(new Set(hashes).size, 3);
 	});
 }
+
+test('pbft: one liar too many splits the correct members, or deceives a client', () => {
+	const failures = [4, 18].map(
+		(seed) => simulateCores(pbft, { seed, hasExtraLiar: true }).failure?.name,
+	);
+	assert.deepEqual(failures, ['correct members execute the same', 'the history is linearizable']);
+});

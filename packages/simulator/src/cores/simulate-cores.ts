@@ -1,7 +1,8 @@
-import type { LogProtocol } from '@flotilla/protocols';
+import type { LogProtocol, PbftProtocol } from '@flotilla/protocols';
 import type { Sequence } from '../findings/sequence.ts';
 import type { Failure } from '../kernel/assertions.ts';
 import { runLog, tourLog } from './log-run.ts';
+import { runPbft, tourPbft } from './pbft-run.ts';
 import { CoreWorld } from './world.ts';
 
 /** The options of one run of cores. */
@@ -12,6 +13,8 @@ export interface CoresOptions {
 	readonly isTold?: boolean;
 	/** Whether to run a short story that fits a picture, in place of random faults. */
 	readonly isTour?: boolean;
+	/** For PBFT: whether f + 1 members lie, so that the checks should object. */
+	readonly hasExtraLiar?: boolean;
 }
 
 /** The result of one run of cores. */
@@ -33,11 +36,13 @@ export interface CoresReport {
  * linearizability at the end, and progress once the faults have ended.
  */
 export function simulateCores(
-	protocol: LogProtocol<unknown, unknown>,
-	{ seed, isTold = false, isTour = false }: CoresOptions,
+	protocol: LogProtocol<unknown, unknown> | PbftProtocol,
+	{ seed, isTold = false, isTour = false, hasExtraLiar = false }: CoresOptions,
 ): CoresReport {
 	const world = new CoreWorld(seed, { isTold });
-	(isTour ? tourLog : runLog)(world, protocol);
+	if (protocol.name !== 'pbft') (isTour ? tourLog : runLog)(world, protocol);
+	else if (isTour) tourPbft(world, protocol);
+	else runPbft(world, { protocol, hasExtraLiar });
 	const { failure, events, counts, trace, machines, steps = [] } = world;
 	const sequence = { title: `${protocol.name}, seed ${seed}`, machines, steps };
 	return { failure, events, counts, traceHash: trace.hash, sequence };

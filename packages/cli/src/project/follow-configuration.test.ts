@@ -12,6 +12,8 @@ const saying = (word: string, more = ''): string => `
 	import { Greeter } from './app.ts';
 	export default {
 		transforms: [transform(Greeter, 'hold', { output: z.literal('${word}'), map: () => '${word}' })],
+		around: (call, next) => next(),
+		broker: { open() {} },
 		${more}
 	};`;
 
@@ -27,6 +29,7 @@ test('a changed configuration takes over without a restart, and a wrong one is r
 			['', /object/],
 			[saying('two', "trustedProxies: ['nobody']"), /'nobody' in trustedProxies/],
 			[saying('two', "zone: 'b'"), /zone needs a restart/],
+			[saying('two', 'around: () => {}'), /of around needs a restart/],
 			[undefined, /There is no file/],
 		] as const) {
 			writeFileSync(next, text ?? '');

@@ -69,8 +69,10 @@ async function takeOver(
 }
 
 function differs(name: keyof Settings, before: Settings, after: Settings): boolean {
+	if (typeof before[name] === 'function') return String(before[name]) !== String(after[name]);
 	// Each run of the file makes new clients, such as `postgres({ url })`, which do not show their options.
 	const isClient =
-		['database', 'registry', 'rateStore'].includes(name) && typeof before[name] === 'object';
+		['broker', 'database', 'registry', 'rateStore'].includes(name) &&
+		typeof before[name] === 'object';
 	return isClient ? typeof after[name] !== 'object' : !isDeepStrictEqual(before[name], after[name]);
 }

@@ -9,6 +9,7 @@ export interface Sessions {
 	 * @param user.subject The id of the user, which becomes the `subject` of the principal.
 	 * @param user.scopes What the user may do: the values that `auth` has in contracts. They stay the same for the
 	 *   whole session, so end the sessions of a user whose scopes change.
+	 * @throws {TypeError} A scope contains a space.
 	 */
 	begin(
 		t: Writer,

@@ -20,7 +20,11 @@ const Desk = contract('desk', {
 	version: 1,
 	queries: { keys: { output: Keys }, dump: { output: z.object({ text: z.string() }) } },
 	commands: {
-		begin: { input: Subject, output: Tokens, idempotent: true },
+		begin: {
+			input: Subject.extend({ scope: z.string().default('editor') }),
+			output: Tokens,
+			idempotent: true,
+		},
 		renew: { input: Refresh, output: Tokens, idempotent: true },
 		end: { input: Refresh, idempotent: true },
 		endAll: { input: Subject, idempotent: true },
@@ -39,7 +43,8 @@ const desk = service(Desk, { migrations: [sessionTables] }, ({ tx, read, session
 			}),
 		},
 		commands: {
-			begin: ({ subject }) => tx((t) => signedIn.begin(t, { subject, scopes: ['user', 'editor'] })),
+			begin: ({ subject, scope }) =>
+				tx((t) => signedIn.begin(t, { subject, scopes: ['user', scope] })),
 			renew: ({ refreshToken }) => tx((t) => signedIn.renew(t, refreshToken)),
 			end: ({ refreshToken }) => tx((t) => signedIn.end(t, refreshToken)),
 			endAll: ({ subject }) => tx((t) => signedIn.endAll(t, subject)),
@@ -215,4 +220,10 @@ test('a service without the tables of its sessions does not start', async () => 
 		code: 'FLOTILLA_SERVICE_INVALID',
 		message: /lack `sessionTables`/,
 	});
+});
+
+test('a scope with a space, which a token would carry as two, begins no session', async () => {
+	await using desk = await openDesk();
+	await assert.rejects(desk.begin({ subject: 'eve', scope: 'team:a operator' }));
+	assert.deepEqual(await desk.dump(), { text: '[]' });
 });

@@ -41,6 +41,10 @@ export class StoredSessions implements Sessions {
 		t: Writer,
 		{ subject, scopes }: { readonly subject: string; readonly scopes: readonly string[] },
 	): Promise<SessionTokens> {
+		// A token separates scopes by spaces, so the name of a team could grant another scope.
+		if (scopes.some((scope) => scope.includes(' '))) {
+			throw new TypeError('A scope of a session must not contain a space. No session has begun.');
+		}
 		const nowMs = this.#nowMs();
 		await this.#sweep(t, subject, nowMs);
 		const [family, seed] = [this.#secret(), this.#secret()];

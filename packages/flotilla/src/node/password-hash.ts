@@ -9,7 +9,7 @@ import type { PasswordOptions } from '../host/cryptography.ts';
 import { limits } from '../limits.ts';
 
 /**
- * 2^15 rounds of 1 KiB: 32 MiB and about 60 ms per hash (OWASP's second choice for scrypt, 2024).
+ * 2^15 rounds of 1 KiB: 32 MiB and about 60 ms per hash. OWASP recommends three times that work (p = 3).
  */
 const usualCost: ScryptCost = { logarithm: 15, blockSize: 8, parallelism: 1 };
 const saltBytes = 16;

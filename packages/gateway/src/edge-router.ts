@@ -32,7 +32,7 @@ export interface EdgeRules
 	readonly addresses: ClientAddresses;
 	readonly rates: Rates;
 	/** Makes the handler of `/graphql`; absent when it is not served. */
-	readonly graphql: ((pipeline: OperationPipeline) => GraphqlHandler) | undefined;
+	readonly graphql: ((parts: LastingParts) => GraphqlHandler) | undefined;
 }
 
 /** The part of a gateway that outlasts a changed configuration, with everything that its limits count. */
@@ -143,7 +143,7 @@ export class EdgeRouter {
 	}
 
 	#addGraphql(): void {
-		const handler = this.options.graphql?.(this.options.pipeline);
+		const handler = this.options.graphql?.(this.options);
 		if (handler === undefined) return;
 		this.#app.route({
 			method: ['GET', 'POST'],

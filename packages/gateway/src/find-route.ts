@@ -6,7 +6,7 @@ import { graphqlPath, ownPaths } from './own-routes.ts';
 import { loadPages } from './pages/page-folder.ts';
 import { PageRoutes } from './pages/page-routes.ts';
 import type { Reachable } from './pipeline/operation-pipeline.ts';
-import { ambiguityOf } from './proxy/ambiguous-path.ts';
+import { ambiguityOf, traversalOf } from './proxy/ambiguous-path.ts';
 import type { ProxyRoute } from './proxy/proxy.ts';
 import { countedRates, rateInWords } from './rates/request-rate.ts';
 import { AllowedMethods, routerPath, routesOf } from './routes.ts';
@@ -84,7 +84,7 @@ export async function findRoute(
 		({ operations }) => reachable && operations?.has(reachable) !== false,
 	);
 	const isOperation = reachable?.kind !== undefined;
-	const refusal = reachable && !isOperation ? ambiguityOf(path) : undefined;
+	const refusal = reachable && (isOperation ? traversalOf(path) : ambiguityOf(path));
 	return { route, auth, rates: rates.map(rateInWords), targets, ...(refusal && { refusal }) };
 }
 

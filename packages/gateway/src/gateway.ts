@@ -96,7 +96,7 @@ export interface Gateway extends AsyncDisposable {
 	readonly url: string;
 	/**
 	 * Replaces all rules at once; an absent one gets its default. New requests follow them, also on open connections.
-	 * Requests in progress, streams and WebSockets continue as they began. Calls take effect in their order.
+	 * Requests in progress, streams and WebSockets continue as they began, while their credentials stay valid. Calls take effect in their order.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the gateway could not start with these rules, or they name another
 	 *   authority of client certificates. The old rules stay, all of them.
@@ -147,7 +147,7 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 	const rates = await openRates(fleet, options);
 	opened.defer(() => rates.close());
 	const grpc = options.grpc && (await loadGrpc(options.grpc));
-	const fixed = { fleet, limits, rates, authority: options.auth?.certificate?.authority };
+	const fixed = { fleet, rates, authority: options.auth?.certificate?.authority };
 	const server = new EdgeServer({ fleet, limits, tls, grpc }, await loadRules(options, fixed));
 	await server.start();
 	listener.attach((socket) => server.connections.accept(socket));
@@ -162,7 +162,6 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 
 interface FixedParts {
 	readonly fleet: Fleet;
-	readonly limits: GatewayLimits;
 	readonly rates: Rates;
 	/** The authority of client certificates, by which the handshakes of open connections were judged. */
 	readonly authority: string | undefined;
@@ -170,7 +169,7 @@ interface FixedParts {
 
 async function loadRules(
 	rules: GatewayRules,
-	{ fleet, limits, rates, authority }: FixedParts,
+	{ fleet, rates, authority }: FixedParts,
 ): Promise<EdgeRules> {
 	const { auth, routes = [] } = rules;
 	if (auth?.certificate !== undefined && auth.certificate.authority !== authority) {
@@ -188,7 +187,7 @@ async function loadRules(
 		transforms: rules.transforms ?? [],
 		addresses: new ClientAddresses(rules.trustedProxies ?? []),
 		rates: rates.with(countedRates(rules.rates ?? [], fleet.contracts, routes)),
-		graphql: rules.graphql && (await loadGraphql(fleet, limits, rules.graphql)),
+		graphql: rules.graphql && (await loadGraphql(fleet, rules.graphql)),
 	};
 }
 
@@ -228,13 +227,12 @@ async function loadGrpc(
 /** Loads GraphQL only where it is served: its packages take a while. */
 async function loadGraphql(
 	fleet: Fleet,
-	limits: GatewayLimits,
 	options: NonNullable<GatewayOptions['graphql']>,
 ): Promise<NonNullable<EdgeRules['graphql']>> {
 	const { graphqlSchema } = await import('./graphql/schema.ts');
 	const { GraphqlHandler } = await import('./graphql/graphql-handler.ts');
 	const schema = graphqlSchema(fleet.contracts, options === true ? [] : options.links);
-	return (pipeline) => new GraphqlHandler({ fleet, limits, pipeline, schema });
+	return (parts) => new GraphqlHandler({ ...parts, schema });
 }
 
 function pagesOf(fleet: Fleet, { pages = [], docs }: GatewayOptions): readonly Pages[] {

@@ -96,7 +96,7 @@ export const fixedLimits = {
 	presentStateMs: 1_000,
 	/** How long an event stream waits for its first value before it sends its headers. */
 	firstEventMs: 1_000,
-	/** How often an event stream compares the expiry of its token with the clock, which may have been set meanwhile. */
+	/** How often an event stream verifies its credentials again, and compares their expiry with the clock, which may have been set meanwhile. */
 	expiryCheckMs: 60_000,
 	/** How long a refused body is read and dropped, so that the client can read the response. */
 	refusedBodyMs: 2_000,

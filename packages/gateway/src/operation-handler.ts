@@ -17,6 +17,7 @@ import {
 } from './pipeline/operation-pipeline.ts';
 import { preferredWaitSeconds } from './prefer.ts';
 import { problemOf } from './problem.ts';
+import { traversalOf } from './proxy/ambiguous-path.ts';
 import { parseQuery } from './query-string.ts';
 import { rateHeaders } from './rates/rates.ts';
 import type { RequestContext } from './request-context.ts';
@@ -74,6 +75,8 @@ export class OperationHandler {
 				throw new FlotillaError('FLOTILLA_ROUTE_UNKNOWN', 'The path has an empty segment.');
 			}
 		}
+		const traversal = traversalOf(request.url ?? '');
+		if (traversal !== undefined) throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', traversal);
 		tellDeprecation(operation, context.response);
 		context.operation = operation;
 		this.#cookie?.refuseForged(request);
@@ -145,9 +148,18 @@ export class OperationHandler {
 		if (!hasBody) return void reply.send();
 		if (this.#transform !== undefined) body = await this.#inNewForm(this.#transform, body, context);
 		const json = JSON.stringify(body) ?? 'null';
-		if (http.method === 'GET') return this.#responses.send(reply, json, tags.etag);
+		if (http.method === 'GET') {
+			const mayDiffer = this.#versionMayDiffer(context);
+			return this.#responses.send(reply, json, { tag: tags.etag, mayDiffer });
+		}
 		// Commands return secrets beside their input, which the size of a compressed body would reveal (BREACH).
 		reply.headers(tags).type('application/json').send(json);
+	}
+
+	/** Whether the client may have another body of the same version: in an earlier form, or from its time as a guest. */
+	#versionMayDiffer({ admission }: RequestContext): boolean {
+		if (this.#transform !== undefined) return true;
+		return this.#route.operation.auth === 'public' && admission?.principal !== undefined;
 	}
 
 	async #inNewForm(
@@ -155,10 +167,8 @@ export class OperationHandler {
 		answer: unknown,
 		context: RequestContext,
 	): Promise<unknown> {
-		const { operation, http } = this.#route;
-		const { admission, id: requestId, request } = context;
-		// The same version may have had another form, so its tag does not prove that the client has this one.
-		if (http.versionField !== undefined) request.headers['if-none-match'] = undefined;
+		const { operation } = this.#route;
+		const { admission, id: requestId } = context;
 		try {
 			return await transformed(transform, answer, { principal: admission?.principal, requestId });
 		} catch (cause) {

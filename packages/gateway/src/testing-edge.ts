@@ -83,7 +83,7 @@ const Probe = contract('probe', {
 			idempotent: true,
 		},
 		enter: {
-			input: z.object({ name: z.string(), secret: z.string() }),
+			input: z.object({ name: z.string().trim(), secret: z.string() }),
 			errors: { refused: error(z.object({}), { status: 401 }) },
 			http: { route: 'POST /enter', limitAttemptsBy: 'name' },
 			auth: 'public',

@@ -4,7 +4,8 @@ import type { Verified, Verifier } from './verifier.ts';
 export interface ApiKeysOptions {
 	/**
 	 * Returns the principal of an API key by its digest: the SHA-256 as 64 hexadecimal digits, so that the place
-	 * holds no secrets. Returns `undefined` for a key that is unknown or withdrawn. It is asked for each request.
+	 * holds no secrets. Returns `undefined` for a key that is unknown or withdrawn. It is asked for each request,
+	 * and once a minute for each open stream.
 	 */
 	readonly find: (digest: string) => Promise<Verified | undefined>;
 }

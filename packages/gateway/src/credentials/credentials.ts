@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { FlotillaError, type Principal } from 'flotilla';
+import { FlotillaError, isFlotillaError, type Principal } from 'flotilla';
 import { fixedLimits } from '../limits.ts';
 import type { Verified, Verifier } from './verifier.ts';
 
@@ -49,6 +49,16 @@ export class Credentials {
 	sender(verify: Verifier | undefined): Promise<Sender | undefined> {
 		this.#sender ??= this.#verified(verify);
 		return this.#sender;
+	}
+
+	/** Verifies the credentials again: whether they have lost their principal or one of its scopes. Not if nobody can tell. */
+	async haveLost({ scopes }: Principal, verify: Verifier | undefined): Promise<boolean> {
+		try {
+			const { principal } = (await this.#verified(verify)) ?? {};
+			return principal === undefined || scopes.some((scope) => !principal.scopes.includes(scope));
+		} catch (error) {
+			return isFlotillaError(error, 'FLOTILLA_UNAUTHENTICATED');
+		}
 	}
 
 	async #verified(verify: Verifier | undefined): Promise<Sender | undefined> {

@@ -2,7 +2,7 @@ import type { Principal } from 'flotilla';
 import { isFlotillaError } from 'flotilla';
 import { errors, type JSONWebKeySet, type JWTPayload, jwtVerify } from 'jose';
 import { KeySet } from './key-set.ts';
-import { providerKeys } from './provider-keys.ts';
+import { checkProviderUrl, providerKeys } from './provider-keys.ts';
 import { type Expiring, VerifiedTokens } from './verified-tokens.ts';
 import type { Verifier } from './verifier.ts';
 
@@ -71,6 +71,7 @@ export function jwt(options: JwtOptions): Verifier {
 	if (isProvider && audience === undefined) {
 		throw new TypeError(`${issuer} has tokens for other systems, too: jwt() needs your audience.`);
 	}
+	if (isProvider) checkProviderUrl(issuer);
 	const usual = ['EdDSA', 'Ed25519', 'ES256', ...(isProvider ? ['RS256'] : [])];
 	const algorithms: string[] = [...(options.algorithms ?? usual)];
 	const symmetric = algorithms.find((name) => !/^(?:Ed25519|EdDSA|(?:ES|PS|RS)\d+)$/.test(name));

@@ -1,6 +1,16 @@
 import type { JSONWebKeySet } from 'jose';
 import { fixedLimits } from '../limits.ts';
 
+/** @throws {TypeError} The issuer is no URL, or anybody on the way to it could replace its keys. */
+export function checkProviderUrl(issuer: string): void {
+	const { protocol, hostname = '' } = URL.parse(issuer) ?? {};
+	const isLoopback = ['localhost', '127.0.0.1', '[::1]'].includes(hostname);
+	if (protocol === 'https:' || (protocol === 'http:' && isLoopback)) return;
+	throw new TypeError(
+		`jwt() cannot fetch the keys of '${issuer}' safely. Name an issuer with https:, or pass \`keys\`.`,
+	);
+}
+
 /**
  * Fetches the public keys of an OpenID Connect provider.
  *

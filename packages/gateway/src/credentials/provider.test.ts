@@ -117,6 +117,13 @@ test('a provider without an audience is refused at the start', () => {
 	assert.throws(() => jwt({ issuer: provider.url }), /needs your audience/);
 });
 
+test('a provider whose keys anybody on the way could replace is refused at the start', () => {
+	for (const issuer of ['http://login.example', 'http://localhost.example', 'login.example']) {
+		assert.throws(() => jwt({ issuer, audience }), /https:/);
+	}
+	jwt({ issuer: 'https://login.example', audience });
+});
+
 test('a configuration of another issuer, and one that cannot be read, give no keys', async () => {
 	const { access_token: access } = await signIn('ada');
 	for (const [status, body] of [

@@ -24,6 +24,7 @@ import { parseQuery } from '../query-string.ts';
 import { rateHeaders } from '../rates/rates.ts';
 import type { RequestContext } from '../request-context.ts';
 import { unsupportedContent } from '../request-head.ts';
+import type { JsonResponses } from '../responses/json-responses.ts';
 import { parseStrictJson } from '../strict-json.ts';
 import { Documents } from './documents.ts';
 import {
@@ -38,6 +39,7 @@ interface HandlerParts {
 	readonly fleet: Fleet;
 	readonly limits: GatewayLimits;
 	readonly pipeline: OperationPipeline;
+	readonly responses: JsonResponses;
 	readonly schema: GraphQLSchema;
 }
 
@@ -70,7 +72,7 @@ export class GraphqlHandler {
 		// Introspection and wrong documents call no operation, and cost more than most calls.
 		await this.#parts.pipeline.prepay(context.edgeRequest());
 		const graphqlRequest = this.#read(context, request);
-		const result = await this.#run(context, graphqlRequest);
+		const { result, isQuery } = await this.#run(context, graphqlRequest);
 		if (Symbol.asyncIterator in result) {
 			reply.hijack();
 			return this.#stream(context, result);
@@ -83,8 +85,11 @@ export class GraphqlHandler {
 		reply
 			.code(isRefused ? 400 : 200)
 			.header('cache-control', 'no-store')
-			.type(`${type}; charset=utf-8`)
-			.send(JSON.stringify(this.#shown(result, context)));
+			.type(`${type}; charset=utf-8`);
+		const json = JSON.stringify(this.#shown(result, context));
+		// Mutations return secrets beside their input, which the size of a compressed body would reveal (BREACH).
+		if (isQuery) await this.#parts.responses.sendUntagged(reply, json);
+		else reply.send(json);
 	}
 
 	#read({ request: { method, url = '' } }: RequestContext, { body }: FastifyRequest) {
@@ -100,9 +105,9 @@ export class GraphqlHandler {
 	async #run(
 		context: RequestContext,
 		{ query, operationName, variables }: GraphqlRequest,
-	): Promise<ExecutionResult | Responses> {
+	): Promise<{ readonly result: ExecutionResult | Responses; readonly isQuery: boolean }> {
 		const prepared = this.#documents.prepare(query);
-		if (prepared.errors !== undefined) return prepared;
+		if (prepared.errors !== undefined) return { result: prepared, isQuery: false };
 		const { document } = prepared;
 		const operation = getOperationAST(document, operationName)?.operation;
 		if (operation === OperationTypeNode.MUTATION && context.request.method !== 'POST') {
@@ -117,7 +122,8 @@ export class GraphqlHandler {
 			variableValues: variables,
 			contextValue: this.#callsOf(context),
 		};
-		return operation === OperationTypeNode.SUBSCRIPTION ? subscribe(args) : execute(args);
+		const result = operation === OperationTypeNode.SUBSCRIPTION ? subscribe(args) : execute(args);
+		return { result: await result, isQuery: operation === OperationTypeNode.QUERY };
 	}
 
 	#callsOf(context: RequestContext): RequestCalls {

@@ -10,7 +10,7 @@ const limits = { attemptsPerAddress: 5, attemptsPerAccount: 3 };
 const trustedProxies = ['127.0.0.1'];
 
 /** Signs in as `name` from an address. Returns the status. */
-async function enter(edge: TestEdge, name: string, secret: string, from = '192.0.2.1') {
+async function enter(edge: TestEdge, name: unknown, secret: string, from = '192.0.2.1') {
 	const response = await edge.fetch('/v1/enter', {
 		method: 'POST',
 		headers: { 'content-type': 'application/json', 'x-forwarded-for': from },
@@ -33,6 +33,20 @@ test('guesses for an account are limited, wherever they come from, and do not re
 	const seconds = Number(refused.headers.get('retry-after'));
 	assert.ok(seconds > 0 && seconds <= 20, `${seconds}`);
 	assert.equal((await enter(edge, 'bob', 'right')).status, 204);
+});
+
+test('all spellings that the schema reads as one account share its guesses', async () => {
+	await using edge = await openTestEdge({ limits, trustedProxies });
+	const statuses: number[] = [];
+	for (const name of ['ada', ' ada', 'ada ', 'ada\t']) {
+		statuses.push((await enter(edge, name, 'guess')).status);
+	}
+	assert.deepEqual(statuses, [401, 401, 401, 429]);
+});
+
+test('an account that is no text is invalid input', async () => {
+	await using edge = await openTestEdge();
+	assert.equal((await enter(edge, { toString: 1 }, 'guess')).status, 422);
 });
 
 test('strangers at one address are refused, and others are not', async () => {

@@ -13,6 +13,8 @@ export interface StreamReader {
 	readonly address: string;
 	/** When its credentials expire, in milliseconds since 1970. */
 	readonly expiresAtMs: number;
+	/** Verifies its credentials again. Never rejects. */
+	readonly isWithdrawn: () => Promise<boolean>;
 }
 
 /** The streaming results that clients of a gateway are reading, by any protocol. */
@@ -46,7 +48,7 @@ export class OpenStreams {
 			);
 		}
 		const release = this.#admit(client);
-		const stream = new OpenStream(this.#clock, values, client.expiresAtMs, () => {
+		const stream = new OpenStream(this.#clock, values, client, () => {
 			if (this.#open.delete(stream)) release();
 		});
 		this.#open.add(stream);
@@ -77,13 +79,13 @@ export class OpenStreams {
 
 /**
  * The values of one streaming result. Fails with `FLOTILLA_UNAUTHENTICATED` when the credentials of its reader
- * expire, and with `FLOTILLA_UNAVAILABLE` when the gateway closes, so that neither looks like the end of the
+ * expire or are withdrawn, and with `FLOTILLA_UNAVAILABLE` when the gateway closes, so that neither looks like the end of the
  * values. Call `return` when the client has left.
  */
 export class OpenStream implements AsyncIterableIterator<unknown> {
 	readonly #clock: Clock;
 	readonly #reader: AsyncIterator<unknown>;
-	readonly #expiresAtMs: number;
+	readonly #client: StreamReader;
 	readonly #closed: () => void;
 	#first: Promise<IteratorResult<unknown>> | undefined;
 	#expiry: Timer | undefined;
@@ -92,12 +94,12 @@ export class OpenStream implements AsyncIterableIterator<unknown> {
 	constructor(
 		clock: Clock,
 		values: AsyncIterable<unknown>,
-		expiresAtMs: number,
+		client: StreamReader,
 		closed: () => void,
 	) {
 		this.#clock = clock;
 		this.#reader = values[Symbol.asyncIterator]();
-		this.#expiresAtMs = expiresAtMs;
+		this.#client = client;
 		this.#closed = closed;
 	}
 
@@ -149,15 +151,18 @@ export class OpenStream implements AsyncIterableIterator<unknown> {
 	}
 
 	#watchExpiry(): void {
-		if (this.#expiresAtMs === Infinity) return;
-		const validMs = this.#expiresAtMs - this.#clock.wallMs();
+		if (this.#client.principal === undefined) return;
+		const validMs = this.#client.expiresAtMs - this.#clock.wallMs();
 		if (validMs <= 0) {
 			this.fail(expired());
 			return;
 		}
 		// The wall clock may jump meanwhile.
 		const waitMs = Math.min(validMs, fixedLimits.expiryCheckMs);
-		this.#expiry = this.#clock.setTimer(waitMs, () => this.#watchExpiry());
+		this.#expiry = this.#clock.setTimer(waitMs, async () => {
+			this.#watchExpiry();
+			if (await this.#client.isWithdrawn()) this.fail(withdrawn());
+		});
 	}
 }
 
@@ -168,6 +173,10 @@ function tooMany(client: string): FlotillaError {
 
 function expired(): FlotillaError {
 	return new FlotillaError('FLOTILLA_UNAUTHENTICATED', 'The bearer token has expired.');
+}
+
+function withdrawn(): FlotillaError {
+	return new FlotillaError('FLOTILLA_UNAUTHENTICATED', 'The credentials have been withdrawn.');
 }
 
 function closing(): FlotillaError {

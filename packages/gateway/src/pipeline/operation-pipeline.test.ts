@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Operation } from 'flotilla/edge';
 import { TraceContext } from 'flotilla/edge';
+import { apiKeys } from '../credentials/api-keys.ts';
 import { Credentials } from '../credentials/credentials.ts';
 import { completeLimits } from '../limits.ts';
 import { LocalRateCounter } from '../rates/rate-counter.ts';
@@ -58,3 +59,37 @@ test('a client can shorten the time of an operation, but not extend it', async (
 		edge.handlers.release(name === 'held' ? 'held' : 'ada');
 	}
 });
+
+const till = { subject: 'till', issuer: 'keys', scopes: ['user'] };
+for (const [change, find, ends] of [
+	['stays', async () => till, false],
+	['cannot be verified', () => Promise.reject(new Error('away')), false],
+	['is withdrawn', async () => undefined, true],
+	['loses a scope', async () => ({ ...till, scopes: [] }), true],
+] as const) {
+	test(`a stream whose API key ${change} ${ends ? 'ends' : 'continues'}`, async () => {
+		const timers = new Set<() => void>();
+		const setTimer = (_ms: number, fire: () => void) => {
+			timers.add(fire);
+			return { cancel: () => void timers.delete(fire), keepAlive: () => {} };
+		};
+		const clock = { wallMs: () => 0, monotonicMs: () => 0, defer: setImmediate, setTimer };
+		const { contracts, host } = edge.fleet;
+		const rates = new Rates([], new LocalRateCounter(clock));
+		const own = new OperationPipeline({
+			fleet: { ...edge.fleet, contracts, host: { ...host, clock } },
+			limits: completeLimits(),
+			verify: apiKeys({ find: async () => till }),
+			rates,
+		});
+		const request = guest({ credentials: new Credentials({ apiKey: 'a-key' }) });
+		let hasEnded = false;
+		await own.hold(await own.admit(operation('watch'), request), () => {
+			hasEnded = true;
+		});
+		own.replace({ verify: apiKeys({ find }), rates });
+		for (const fire of [...timers]) fire();
+		await new Promise(setImmediate);
+		assert.equal(hasEnded, ends);
+	});
+}

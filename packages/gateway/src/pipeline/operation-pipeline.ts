@@ -7,7 +7,7 @@ import type { GatewayLimits } from '../limits.ts';
 import type { Rates, UsedRates } from '../rates/rates.ts';
 import { type Attempt, Attempts, accountDigest } from './attempts.ts';
 import { awaitOutcome, type OutcomeWait, outcomeWaitsOf } from './await-outcome.ts';
-import { type OpenStream, OpenStreams } from './open-streams.ts';
+import { type OpenStream, OpenStreams, type StreamReader } from './open-streams.ts';
 
 /** The aim of a request: an operation, or a route beside the contracts, which has no kind. */
 export interface Reachable {
@@ -140,7 +140,7 @@ export class OperationPipeline {
 		const accountField = operation.http?.limitAttemptsBy;
 		const answer = await (accountField === undefined
 			? call()
-			: this.#attempt((input as Readonly<Record<string, unknown>>)[accountField], admission, call));
+			: this.#attempt(await accountIn(input, operation, accountField), admission, call));
 		const wait = this.#outcomeWaits.get(operation);
 		if (wait === undefined || admission.hasExpired) return answer;
 		const { waitMs = wait.condition.waitMs } = admission.request;
@@ -159,18 +159,17 @@ export class OperationPipeline {
 	 * @throws {FlotillaError} What `Fleet.stream` throws; `FLOTILLA_OVERLOADED`: too many streams are open.
 	 */
 	stream(operation: Operation, input: unknown, admission: Admission): Promise<OpenStream> {
-		const { principal, expiresAtMs, request } = admission;
 		const values = this.#fleet.stream(operation, input, callerOf(operation, admission));
-		return this.#streams.open(values, { principal, address: request.address, expiresAtMs });
+		return this.#streams.open(values, this.#readerOf(admission));
 	}
 
 	/**
 	 * Counts a connection that stays open, such as a WebSocket, as a stream. Call `return` when it has closed.
 	 *
-	 * @param close Called when the credentials of its client expire, or the gateway closes.
+	 * @param close Called when the credentials of its client expire or are withdrawn, or the gateway closes.
 	 * @throws {FlotillaError} `FLOTILLA_OVERLOADED`: too many streams are open.
 	 */
-	hold({ principal, expiresAtMs, request }: Admission, close: () => void): Promise<OpenStream> {
+	hold(admission: Admission, close: () => void): Promise<OpenStream> {
 		async function* whileOpen(): AsyncGenerator<void> {
 			try {
 				yield;
@@ -178,7 +177,17 @@ export class OperationPipeline {
 				close();
 			}
 		}
-		return this.#streams.open(whileOpen(), { principal, address: request.address, expiresAtMs });
+		return this.#streams.open(whileOpen(), this.#readerOf(admission));
+	}
+
+	#readerOf({
+		principal,
+		expiresAtMs,
+		request: { address, credentials },
+	}: Admission): StreamReader {
+		const isWithdrawn = async (): Promise<boolean> =>
+			principal !== undefined && credentials.haveLost(principal, this.#verify);
+		return { principal, address, expiresAtMs, isWithdrawn };
 	}
 
 	/** Ends all streams and refuses new ones. */
@@ -195,6 +204,15 @@ export function reachableOperations({ operations }: Contract): readonly Operatio
 /** Whether the answers of an operation are recorded under idempotency keys. */
 export function recordsAnswers({ kind, idempotent }: Reachable): boolean {
 	return kind === 'command' && !idempotent;
+}
+
+/** The account as the handler gets it. A schema may trim or normalise it, and each spelling would have guesses of its own. */
+async function accountIn(input: unknown, operation: Operation, field: string): Promise<unknown> {
+	const fieldOf = (value: unknown) =>
+		(value as Readonly<Record<string, unknown>> | undefined)?.[field];
+	const checked = await operation.input?.check(input);
+	const name = fieldOf(checked?.issues === undefined ? checked?.value : input) ?? fieldOf(input);
+	return typeof name === 'object' ? JSON.stringify(name) : name;
 }
 
 /** @param wanted `public`, or the required scope. */

@@ -15,3 +15,12 @@ export function ambiguityOf(target: string): string | undefined {
 	}
 	return path.includes('//') ? 'The path has an empty segment.' : undefined;
 }
+
+/**
+ * Like `ambiguityOf`, for the path of an operation. Its fields may contain slashes, but no `..` between them: a handler
+ * may put them into the name of a file, or into a URL.
+ */
+export function traversalOf(target: string): string | undefined {
+	const hasDots = /^[^?]*(?:[/\\]|%2f|%5c)(?:\.|%2e){1,2}(?:[/\\?]|%2f|%5c|$)/i.test(target);
+	return hasDots ? "The path has a segment '.' or '..'." : undefined;
+}

@@ -9,7 +9,7 @@ import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { type GatewayOptions, gateway } from '../gateway.ts';
 import { fixedLimits } from '../limits.ts';
-import { RawConnection } from '../testing-edge.ts';
+import { RawConnection, testTokens } from '../testing-edge.ts';
 import { transform } from './transform.ts';
 
 const Note = z.object({ text: z.string(), version: z.int() });
@@ -61,6 +61,29 @@ test('a client that has the answer gets 304, whether it got it compressed or not
 		assert.equal((await edge.ask('/v1/notes/2', known)).status, 200);
 	}
 	assert.equal((await edge.ask('/v1/notes/x', { 'if-none-match': '*' })).status, 422);
+});
+
+test('a browser that has the answer for guests gets that for its user after signing in', async () => {
+	await using edge = await openNotes({ auth: testTokens });
+	const headers = { 'if-none-match': '"7"', authorization: 'Bearer user-token-ada' };
+	const response = await edge.ask('/v1/versioned/1', headers);
+	assert.deepEqual([response.status, response.headers.get('etag')], [200, '"7"']);
+});
+
+test('large answers to queries of GraphQL are compressed, and those of mutations never', async () => {
+	await using edge = await openNotes({ graphql: true });
+	for (const [query, coding] of [
+		['{ note: notesGet(size: 5000) { text version } }', 'gzip'],
+		['mutation { note: notesWrite(size: 5000) { text version } }', null],
+	]) {
+		const response = await fetch(`http://127.0.0.1:${edge.port}/graphql`, {
+			method: 'POST',
+			headers: { 'content-type': 'application/json', 'accept-encoding': 'gzip' },
+			body: JSON.stringify({ query }),
+		});
+		assert.deepEqual(await response.json(), { data: { note: note({ size: 5_000 }) } });
+		assert.equal(response.headers.get('content-encoding'), coding);
+	}
 });
 
 test('large answers to GET are compressed as the client likes, and those of commands never', async () => {

@@ -8,7 +8,7 @@ const ROWS: readonly RegExp[] = [
 	/^packages\/(?:conformance|simulator|api-page)$/,
 	/^packages\/(?:gateway|engines\/.+)$/,
 	/^packages\/cli$/,
-	/^examples\/shop\/contracts$/,
+	/^examples\/(?:events|shop\/contracts)$/,
 	/^examples\/shop\/(?!app$).+$/,
 	/^examples\/shop\/app$/,
 	/^benchmarks$/,

@@ -90,7 +90,7 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		await page.keyboard.press('ArrowDown');
 		await page.keyboard.press('ArrowDown');
 		await page.keyboard.press('Enter');
-		await titled(page, 'orders.place');
+		await titled(page, 'orders.ofCustomer');
 	});
 
 	test('an operation shows its scopes, its input and its responses', async () => {

@@ -280,6 +280,16 @@ class KillTest {
 			'the ledger holds what the confirmed orders cost',
 		);
 
+		const { days } = await this.#client.want(200, '/v1/revenue', { token: this.#operator });
+		assert.equal(
+			(days as { revenue: Order['total'] }[]).reduce(
+				(sum, day) => sum + day.revenue.amountMinor,
+				0,
+			),
+			balances.find(({ name }) => name === 'cash')?.balanceMinor,
+			'the view of the revenue has each confirmed order once',
+		);
+
 		const reserved = new Map(skus.map((sku) => [sku, 0]));
 		for (const { sku, quantity } of confirmed.flatMap(({ lines }) => lines)) {
 			reserved.set(sku, (reserved.get(sku) ?? 0) + quantity);

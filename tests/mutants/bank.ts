@@ -535,21 +535,28 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'orders of others are found',
 		story: 'An id is unique, so the user is not needed to find an order.',
-		file: 'examples/shop/orders/src/order-rows.ts',
-		changes: [['} and user_id = $', '} and user_id <= $']],
+		file: 'examples/shop/orders/src/order.ts',
+		changes: [['owner === userId', 'owner <= userId']],
 		simulations: [fleet],
 	},
 	{
 		name: 'a page loses its last order',
 		story:
 			'The next page begins behind the last order that was read, which was one more than shown.',
-		file: 'examples/shop/orders/src/service.ts',
+		file: 'examples/shop/orders/src/by-customer.ts',
 		changes: [
 			[
 				'found.length > limit ? items.at(-1) : undefined',
 				'found.length > limit ? found.at(-1) : undefined',
 			],
 		],
+		simulations: [fleet],
+	},
+	{
+		name: 'a cancellation takes out revenue that never came',
+		story: 'A cancelled order leaves the sums, and nobody asks whether it was confirmed before.',
+		file: 'examples/shop/orders/src/sales.ts',
+		changes: [['and is_counted = $', 'and is_counted <= $']],
 		simulations: [fleet],
 	},
 	{

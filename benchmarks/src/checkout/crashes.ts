@@ -134,7 +134,7 @@ async function lossesWhenStill(
 
 async function booksOf(shop: RunningShop): Promise<Books> {
 	// Reads the orders first: once all are decided, their reservations and charges exist.
-	const orders = await shop.rows('orders', 'select id, status from orders');
+	const orders = await shop.rows('orders', shop.ordersSql);
 	const pieces = 'select order_id, cast(quantity as integer) as quantity from reservations';
 	const captured = "select order_id from payments where state = 'captured'";
 	return {

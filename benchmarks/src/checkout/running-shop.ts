@@ -28,6 +28,7 @@ export interface RunningShop {
 	restart(service: string): Promise<void>;
 	/** Reads the tables of a service that has its own process. */
 	rows(service: string, sql: string): Promise<readonly object[]>;
+	readonly ordersSql: string;
 	stop(): Promise<void>;
 }
 
@@ -92,6 +93,7 @@ export async function startShop(
 				using database = new DatabaseSync(file, { readOnly: true });
 				return database.prepare(sql).all();
 			},
+			ordersSql: kind.ordersSql ?? 'select id, status from orders',
 			stop,
 		};
 	} catch (error) {

@@ -12,6 +12,8 @@ export interface ShopKind {
 	environment?(serve: readonly string[], place: ShopPlace): Readonly<Record<string, string>>;
 	/** The longest pause before it resumes interrupted work after a crash; 0 if it never does. */
 	readonly resumesAfterMs: number;
+	/** Selects `id` and `status` of all orders, if no table `orders` has them. */
+	readonly ordersSql?: string;
 	/** A server that it uses but does not start, such as a database server. */
 	readonly server?: () => Promise<ShopServer>;
 }

@@ -36,6 +36,9 @@ export const flotillaOneProcess: ShopKind = {
 	command: () => [...ofSources, flotillaMain],
 	environment: () => ({ STORE_FLEET_TOKEN: fleetToken }),
 	resumesAfterMs: PARKED_PAUSE_MS,
+	ordersSql: `
+		select ordering_key as id, replace(replace(event, 'orders@1/', ''), 'opened', 'pending') as status
+		from flotilla_streams join flotilla_log using (stream, version)`,
 };
 export const flotillaSaga: ShopKind = {
 	...flotillaOneProcess,

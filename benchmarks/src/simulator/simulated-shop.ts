@@ -64,8 +64,8 @@ async function orderAllTheTime(world: World, placed: () => void): Promise<void> 
 					select id from flotilla_log where position is null
 					union all select ordering_key from flotilla_parked
 					union all select reader from flotilla_readers
-					where events is not '{}' and position < (select coalesce(max(position), 0) from flotilla_log)`
-					.length === 0
+					where events is not '{}' and reader not like '%/%'
+					and position < (select coalesce(max(position), 0) from flotilla_log)`.length === 0
 			);
 		});
 	}

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { type Simulation, simulation } from '@flotilla/simulator';
 import { Orders } from '@shop/contracts';
 import { principalOf } from './testing-customers.ts';
+import { replayedOrders, viewsEqualReplay } from './testing-replay.ts';
 import { checkoutsEnd, neverWrong } from './testing-rules.ts';
 
 const app = import.meta.resolve('./app-by-saga.ts');
@@ -14,11 +15,9 @@ export const hasty: Simulation = simulation(
 	async (world) => {
 		neverWrong(world);
 		checkoutsEnd(world);
+		viewsEqualReplay(world);
 		world.eventually('nothing is reserved or paid for a cancelled order', () => {
-			for (const { id } of world.rows(
-				'orders',
-			)`select id from orders where status <> 'confirmed'`) {
-				const orderId = String(id);
+			for (const { id: orderId } of replayedOrders(world)) {
 				assert.deepEqual(
 					world.rows('products')`select sku from reservations where order_id = ${orderId}`,
 					[],
@@ -36,7 +35,7 @@ export const hasty: Simulation = simulation(
 			const lines = [{ sku: 'COF-001', quantity: 1 }];
 			const idempotencyKey = `order ${number}`;
 			const { id } = await world.insist(() => orders.place({ lines }, { idempotencyKey }));
-			await world.sleep(world.random.next() * 200);
+			await world.sleep(world.random.next() ** 3 * 100);
 			await world.insist(() => orders.cancel({ id }));
 			const { isOver } = await world.insist(() => orders.timeline({ id }));
 			world.sometimes('an order is cancelled during its checkout', !isOver);

@@ -141,6 +141,8 @@ test('the response depends on the caller: 401, 403 and 404', async () => {
 	assert.equal(await status(`GET /v1/orders/${order.id}/events`, stranger), 404);
 	assert.equal(await status('GET /v1/orders/no-such-order', token), 404);
 	assert.equal(await status('GET /v1/ledger', token), 403);
+	assert.equal(await status('GET /v1/revenue', token), 403);
+	assert.equal(await status('GET /v1/customers/ada/orders', token), 403);
 	assert.equal(await status('GET /v1/products/COF-001/stock', token), 403);
 	assert.equal(await status('GET /v1/orders', shop.operatorToken), 403);
 	assert.equal(await status('GET /v1/ledger', shop.operatorToken), 200);
@@ -326,6 +328,7 @@ test('the public interface matches its OpenAPI document', async () => {
 	assert.deepEqual(routes.toSorted(), [
 		'DELETE /v1/sessions',
 		'GET /v1/categories',
+		'GET /v1/customers/{userId}/orders',
 		'GET /v1/keys',
 		'GET /v1/ledger',
 		'GET /v1/orders',
@@ -333,9 +336,11 @@ test('the public interface matches its OpenAPI document', async () => {
 		'GET /v1/orders/{id}/events',
 		'GET /v1/orders/{id}/timeline',
 		'GET /v1/payment-limit',
+		'GET /v1/popular-products',
 		'GET /v1/products',
 		'GET /v1/products/{sku}',
 		'GET /v1/products/{sku}/stock',
+		'GET /v1/revenue',
 		'GET /v1/wallet',
 		'GET /v2/ledger',
 		'GET /v2/payment-limit',

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Orders } from '@shop/contracts';
 import { isDeclaredError, isFlotillaError } from 'flotilla';
 import { eventually, type TestShop } from './testing-shop.ts';
 
@@ -137,6 +138,22 @@ export const orderScenarios: Readonly<Record<string, (shop: TestShop) => Promise
 		const keptMinor = kept.reduce((sum, { total }) => sum + total.amountMinor, 0);
 		assert.ok(kept.length > 1);
 		await eventually(async () => assert.equal(await shop.cashMinor(), keptMinor));
+	},
+
+	'the views count confirmed orders, and forget cancelled ones': async (shop) => {
+		const [ada, operator] = [shop.customer('ada'), shop.fleet.client(Orders)];
+		await ada.cancel({ id: (await ada.order('TEA-001', 5)).id });
+		await ada.order('COF-011', 1);
+		const { createdAt, total } = await shop.customer('bob').order('COF-001', 2);
+		await operator.importOld();
+		const { items } = await operator.ofCustomer({ userId: 'ada' });
+		assert.deepEqual(items.map(({ status }) => status).toSorted(), ['cancelled', 'rejected']);
+		await eventually(async () => {
+			assert.deepEqual(await operator.popular(), { products: [{ sku: 'COF-001', pieces: 2 }] });
+			assert.deepEqual(await operator.revenue(), {
+				days: [{ day: createdAt.slice(0, 10), orders: 1, revenue: total }],
+			});
+		});
 	},
 
 	'an order with unknown products names them and leaves nothing behind': async (shop) => {

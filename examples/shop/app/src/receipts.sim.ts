@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { type Simulation, simulation } from '@flotilla/simulator';
 import { Orders, Users } from '@shop/contracts';
 import { principalOf } from './testing-customers.ts';
+import { confirmedOrders } from './testing-replay.ts';
 
 /** Every confirmed order has one receipt, sent to the customer who placed it, and no other one has any. */
 export const receipts: Simulation = simulation(
@@ -20,10 +21,10 @@ export const receipts: Simulation = simulation(
 		});
 		const expected = new Map<string, string>();
 		world.eventually('the confirmed orders have their receipts, and no others', () => {
-			const confirmed = world.rows('orders')`select id from orders where status = 'confirmed'`;
+			const confirmed = confirmedOrders(world);
 			assert.deepEqual(
 				[...mails].toSorted(),
-				confirmed.map(({ id }) => [`receipt-${id}`, expected.get(String(id))]).toSorted(),
+				confirmed.map(({ id }) => [`receipt-${id}`, expected.get(id)]).toSorted(),
 			);
 			world.sometimes('there is a receipt', mails.size > 0);
 		});

@@ -4,6 +4,7 @@ import { type NewOrder, type Order, Orders, Payments, Products, Users } from '@s
 import { PaymentsV1 } from '@shop/payments';
 import { type Client, isFlotillaError, type Principal } from 'flotilla';
 import { type Purchase, Records } from './testing-records.ts';
+import { viewsEqualReplay } from './testing-replay.ts';
 import { neverWrong, refusedForAReason, rightInTheEnd, SKUS } from './testing-rules.ts';
 
 const CUSTOMERS = 6;
@@ -35,7 +36,7 @@ interface Shop {
 
 /**
  * Simulates customers who order, watch and cancel, visitors who browse, and an operator who checks
- * the ledger. Together they use every operation of the shop.
+ * the ledger.
  *
  * @param manner `patient` clients retry until they get a response; for `strict` ones every error is
  * a finding.
@@ -45,6 +46,7 @@ export async function busyDay(world: World, manner: 'patient' | 'strict'): Promi
 	const shop = { world, records, manner: manner === 'patient' ? patient(world) : strict(world) };
 	refusedForAReason(world, records, neverWrong(world));
 	rightInTheEnd(world, records);
+	viewsEqualReplay(world);
 	await Promise.all([
 		world.times(ORDERS, (number) => order(shop, number)),
 		world.times(VISITORS, (number) => browse(shop, number)),
@@ -253,6 +255,8 @@ async function audit({ world, manner, records }: Shop, number: number): Promise<
 	const principal = principalOf('clerk', 'operator');
 	const payments = world.client(Payments, { principal });
 	await manner.insist(() => payments.limit());
+	const orders = world.client(Orders, { principal });
+	await manner.insist(() => Promise.all([orders.popular(), orders.revenue()]));
 	// Every other clerk has an old program.
 	const old = world.client(PaymentsV1, { principal });
 	const read = async (): Promise<readonly (readonly [string, number])[]> => {

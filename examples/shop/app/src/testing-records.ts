@@ -13,6 +13,7 @@ import {
 } from '@flotilla/checkers';
 import { type History, history, type World } from '@flotilla/simulator';
 import type { NewOrder, Order, OrderStatus } from '@shop/contracts';
+import { replayedOrders } from './testing-replay.ts';
 
 /** An acknowledged order, and everything that its customer has seen of it. */
 export interface Purchase {
@@ -107,9 +108,8 @@ export class Records {
 
 	/** Returns the orders as additions to a set. Takes those without a response from the database. */
 	#ordersOf(customer: string): Parameters<typeof checkSet>[0] {
-		const rows = this.#world.rows('orders')`select id from orders where user_id = ${customer}`;
-		return rows.map((row, index) => {
-			const element = String(row.id);
+		const orders = replayedOrders(this.#world).filter(({ userId }) => userId === customer);
+		return orders.map(({ id: element }, index) => {
 			const purchase = this.purchases.get(element);
 			const input = { kind: 'add', element } as const;
 			const process = `order ${index}`;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { ReadRows, World } from '@flotilla/simulator';
 import { defaultOptions } from './app.ts';
 import type { Records } from './testing-records.ts';
+import { confirmedOrders, replayedOrders, totalMinorOf } from './testing-replay.ts';
 
 /** Scarce and expensive products, so that some orders are refused or declined. */
 export const SKUS = ['COF-001', 'COF-004', 'TEA-011', 'GAM-011', 'AUD-011'];
@@ -42,9 +43,12 @@ export function neverWrong(world: World): ReadonlyMap<unknown, Since> {
 		'': ['captured', 'declined', 'void'],
 		captured: ['refunded'],
 	});
-	return onlyAllowed(world, 'orders', (rows) => rows`select id, status as state from orders`, {
-		'': ['pending'],
-		pending: ['confirmed', 'rejected', 'cancelled'],
+	const lastEvents = (rows: ReadRows) => rows`
+		select ordering_key as id, replace(event, 'orders@1/', '') as state, max(version)
+		from flotilla_log where stream is not null group by stream`;
+	return onlyAllowed(world, 'orders', lastEvents, {
+		'': ['opened'],
+		opened: ['confirmed', 'rejected', 'cancelled'],
 		confirmed: ['cancelled'],
 	});
 }
@@ -73,7 +77,7 @@ export function checkoutsEnd(world: World): void {
 	world.eventually('no checkout is left for an operator', () => {
 		const left = world.rows('orders')`
 			select id, state, error from flotilla_sagas where state <> 'ended'
-			union all select id, state, error from flotilla_jobs`;
+			union all select id, state, error from flotilla_jobs where operation like '%checkOut'`;
 		assert.deepEqual(left, []);
 	});
 }
@@ -81,18 +85,20 @@ export function checkoutsEnd(world: World): void {
 /** Checks the final state, after all faults are repaired and all events have arrived. */
 export function rightInTheEnd(world: World, records: Records): void {
 	checkoutsEnd(world);
+	// Cursors stand still for a reader without subscriptions, and for a view, which has its own.
 	world.eventually('every event has taken effect', () => {
 		for (const service of ['orders', 'products', 'payments']) {
 			const behind = world.rows(service)`
 				select reader from flotilla_parked
 				union all select id from flotilla_log where position is null
 				union all select reader from flotilla_readers
-				where events is not '{}' and position < (select coalesce(max(position), 0) from flotilla_log)`;
+				where events is not '{}' and reader not like '%/%'
+					and position < (select coalesce(max(position), 0) from flotilla_log)`;
 			assert.deepEqual(behind, []);
 		}
 	});
 	world.eventually('no acknowledged order is lost, and none was placed twice', () => {
-		const placed = world.rows('orders')`select id from orders`;
+		const placed = replayedOrders(world);
 		const ids = new Set(placed.map(({ id }) => id));
 		for (const id of records.purchases.keys()) assert.ok(ids.has(id), `order ${id} is lost`);
 		const more = ids.size - records.purchases.size;
@@ -101,8 +107,7 @@ export function rightInTheEnd(world: World, records: Records): void {
 	const statuses = ['confirmed', 'cancelled', 'rejected'];
 	for (const status of statuses) world.sometimes(`an order ends ${status}`, false);
 	world.eventually('all services agree about every order', () => {
-		for (const { id, status } of world.rows('orders')`select id, status from orders`) {
-			const orderId = String(id);
+		for (const { id: orderId, status } of replayedOrders(world)) {
 			const reserved = world.rows('products')`
 				select sku from reservations where order_id = ${orderId}`;
 			const paid = world.rows('payments')`
@@ -114,11 +119,9 @@ export function rightInTheEnd(world: World, records: Records): void {
 		}
 	});
 	world.eventually('the cash is that of the confirmed orders', () => {
-		const [confirmed] = world.rows('orders')`
-			select coalesce(sum(total_minor), 0) as total from orders where status = 'confirmed'`;
 		const [cash] = world.rows('payments')`
 			select coalesce(sum(amount_minor), 0) as total from entries where account = 'cash'`;
-		assert.equal(cash?.total, confirmed?.total);
+		assert.equal(cash?.total, totalMinorOf(confirmedOrders(world)));
 	});
 }
 
@@ -150,12 +153,11 @@ export function refusedForAReason(
 			return atMs <= untilMs && nextMs >= sinceMs && available < quantity;
 		});
 	world.eventually('every refusal has its reason', () => {
-		const rejected = world.rows('orders')`
-			select id, reason, total_minor from orders where status = 'rejected'`;
-		for (const { id, reason, total_minor: total } of rejected) {
-			const isDear = Number(total) > defaultOptions.declineAboveMinor;
-			const purchase = records.purchases.get(String(id));
-			if (reason === 'declined') assert.ok(isDear, `${id} was declined for ${total}`);
+		const rejected = replayedOrders(world).filter(({ status }) => status === 'rejected');
+		for (const { id, reason, total } of rejected) {
+			const isDear = total.amountMinor > defaultOptions.declineAboveMinor;
+			const purchase = records.purchases.get(id);
+			if (reason === 'declined') assert.ok(isDear, `${id} was declined for ${total.amountMinor}`);
 			else if (purchase !== undefined) {
 				const { order, calledAt } = purchase;
 				const rejectedMs = orders.get(id)?.atMs ?? Infinity;

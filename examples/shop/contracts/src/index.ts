@@ -9,6 +9,7 @@ export {
 	OrderStatus,
 	Orders,
 	RejectionReason,
+	SoldProduct,
 	Timeline,
 } from './orders.ts';
 export { Account, Payments } from './payments.ts';

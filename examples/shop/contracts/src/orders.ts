@@ -62,6 +62,8 @@ export const Timeline = z
 	.meta({ id: 'Timeline' });
 export type Timeline = z.infer<typeof Timeline>;
 
+export const SoldProduct = z.object({ sku: z.string(), pieces: z.int().min(1) });
+
 const AboutOrder = z.object({ orderId: z.string() });
 
 const Placed = AboutOrder.extend({
@@ -107,6 +109,34 @@ export const Orders = contract('orders', {
 			http: 'GET /orders/{id}/timeline',
 			auth: 'user',
 		},
+		ofCustomer: {
+			description: 'Lists the orders of a customer, newest first.',
+			input: z.object({ userId: z.string().regex(/^[A-Za-z0-9-]{1,64}$/), ...paging }),
+			output: pageOf(Order),
+			errors: { invalidCursor: error(InvalidCursor, { status: 422 }) },
+			http: 'GET /customers/{userId}/orders',
+			auth: 'operator',
+		},
+		popular: {
+			description: 'Lists the ten products with the most pieces in confirmed orders.',
+			output: z.object({ products: z.array(SoldProduct) }),
+			http: 'GET /popular-products',
+			auth: 'public',
+		},
+		revenue: {
+			description: 'Sums up the confirmed orders of the last 90 days that have some, newest first.',
+			output: z.object({
+				days: z.array(
+					z.object({
+						day: z.iso.date().describe('When they were placed, in UTC.'),
+						orders: z.int(),
+						revenue: Money,
+					}),
+				),
+			}),
+			http: 'GET /revenue',
+			auth: 'operator',
+		},
 	},
 	commands: {
 		place: {
@@ -137,8 +167,15 @@ export const Orders = contract('orders', {
 			input: Placed,
 			errors: { notConfirmed: AboutOrder },
 		},
+		importOld: { description: 'Gives streams to the orders from before event sourcing.' },
 	},
 	events: {
+		opened: {
+			description:
+				'The history of an order begins: of a new one, or of one from before event sourcing.',
+			data: AboutOrder.extend({ userId: z.string(), order: Order }),
+			key: 'orderId',
+		},
 		placed: {
 			description: 'A customer placed an order. Nothing is reserved or paid yet.',
 			data: Placed.extend({

@@ -2,7 +2,7 @@ import type { Order, Timeline } from '@shop/contracts';
 import { isDeclaredError } from 'flotilla';
 import { z } from 'zod';
 import type { Handlers, OrdersEnvironment } from './needs.ts';
-import { cancel, report } from './order-rows.ts';
+import { cancel, report } from './order.ts';
 import type { News } from './status.ts';
 
 /**

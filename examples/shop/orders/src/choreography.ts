@@ -1,5 +1,5 @@
 import type { Handlers } from './needs.ts';
-import { report } from './order-rows.ts';
+import { report } from './order.ts';
 
 /**
  * The checkout as a choreography: there is no coordinator, and each service reacts to the events of the others.

@@ -1,2 +1,5 @@
+export { byCustomer } from './by-customer.ts';
+export { migrations } from './migrations.ts';
+export { sales } from './sales.ts';
 export { type OrdersOptions, orders } from './service.ts';
 export { isFinal, type News, type Verdict, whenReported } from './status.ts';

@@ -22,4 +22,13 @@ export const migrations: readonly Migration[] = [
 		name: '0002-checkouts',
 		sql: 'create table checkouts (order_id text primary key, saga_id text not null);',
 	},
+	{
+		name: '0003-streams',
+		sql: `
+			alter table orders add column has_stream boolean not null default false;
+			create index orders_to_import on orders (has_stream);
+		`,
+		// An older version would change rows that nobody reads any more.
+		compatible: false,
+	},
 ];

@@ -1,12 +1,15 @@
 import { Orders, userOf } from '@shop/contracts';
-import { type Service, service } from 'flotilla';
+import { type Call, type OutputOf, type Service, service } from 'flotilla';
+import { byCustomer, findOrders } from './by-customer.ts';
 import { checkOut, checkoutOf } from './checkout-saga.ts';
 import { choreography } from './choreography.ts';
-import { cursorBehind, placeOf } from './cursor.ts';
+import { placeOf } from './cursor.ts';
 import { migrations } from './migrations.ts';
 import { type Handlers, needs, type OrdersEnvironment } from './needs.ts';
 import { addedUp, pendingOrder } from './new-order.ts';
-import { cancel, findOrder, findOrders, insertOrder } from './order-rows.ts';
+import { cancel, findOrder, OrderStream, open } from './order.ts';
+import { takeOldOrders } from './order-rows.ts';
+import { sales, salesQueries } from './sales.ts';
 import { isFinal } from './status.ts';
 
 export interface OrdersOptions {
@@ -15,30 +18,40 @@ export interface OrdersOptions {
 }
 
 export function orders(options: OrdersOptions): Service {
-	return service(Orders, { needs, migrations }, (environment) => ({
+	const parts = { needs, migrations, aggregates: [OrderStream], projections: [byCustomer, sales] };
+	return service(Orders, parts, (environment) => ({
 		queries: queries(environment),
 		commands: commands(environment, options),
 		on: choreography,
+		every: { importOld: { everyMs: 60_000 } },
 	}));
 }
 
+type ListOf = typeof Orders.definition.queries.ofCustomer;
+
 function queries(environment: OrdersEnvironment): Handlers['queries'] {
 	const { read, live } = environment;
+	const pageOf = (
+		{ userId, limit, cursor }: OutputOf<ListOf['input']>,
+		errors: Call<ListOf>['errors'],
+	) => {
+		const after = cursor === undefined ? undefined : placeOf(cursor);
+		if (cursor !== undefined && after === undefined) throw errors.invalidCursor({ cursor });
+		// A customer who has just ordered must find the order, so the read waits for the view.
+		return read((t) => findOrders(t, userId, { after, limit }), { after: 'orders:latest' });
+	};
 	return {
+		...salesQueries(environment),
+
 		get: async ({ id }, { principal, errors }) => {
 			const order = await read((t) => findOrder(t, userOf(principal), id));
 			if (order === undefined) throw errors.notFound({ id });
 			return order;
 		},
 
-		list: async ({ limit, cursor }, { principal, errors }) => {
-			const after = cursor === undefined ? undefined : placeOf(cursor);
-			if (cursor !== undefined && after === undefined) throw errors.invalidCursor({ cursor });
-			const found = await read((t) => findOrders(t, userOf(principal), after, limit + 1));
-			const items = found.slice(0, limit);
-			const last = found.length > limit ? items.at(-1) : undefined;
-			return last === undefined ? { items } : { items, nextCursor: cursorBehind(last) };
-		},
+		list: (page, { principal, errors }) => pageOf({ ...page, userId: userOf(principal) }, errors),
+
+		ofCustomer: (page, { errors }) => pageOf(page, errors),
 
 		watch: async function* ({ id }, { principal, errors }) {
 			const userId = userOf(principal);
@@ -72,7 +85,7 @@ function commands(
 			if (!quote.ok) throw errors.unknownProduct(quote.error.data);
 			const order = pendingOrder(lines, quote.value.prices);
 			return tx(async (t) => {
-				await insertOrder(t, userId, order);
+				await open(t, userId, order);
 				const placed = { orderId: order.id, userId, lines, total: order.total };
 				t.emit.placed({ ...placed, hasSaga });
 				// A job begins the saga, so the customer gets an answer while payments is away.
@@ -93,5 +106,12 @@ function commands(
 			}),
 
 		checkOut: checkOut(environment),
+
+		importOld: () =>
+			tx(async (t) => {
+				const old = await takeOldOrders(t);
+				for (const { userId, ...order } of old) await open(t, userId, order);
+				if (old.length > 0) t.send.orders.importOld();
+			}),
 	};
 }

@@ -62,6 +62,7 @@ function Categories({ query, category }: Search) {
 	const names = value?.categories.map(({ name }) => name) ?? [];
 	return (
 		<nav class="categories" aria-label="Categories">
+			<a href="/popular">Popular</a>
 			{['', ...names].map((name) => (
 				<a
 					key={name}

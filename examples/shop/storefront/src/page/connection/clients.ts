@@ -6,6 +6,9 @@ import { checkPresence } from './presence.ts';
 export const users = httpClient(Users, { fetch: observedFetch });
 export const products = httpClient(Products, { fetch: observedFetch });
 export const payments = httpClient(Payments, { fetch: observedFetch });
+/** For the public queries of orders, which must not wait for a session. */
+export const sales = httpClient(Orders, { fetch: observedFetch });
+
 const asCustomer = { fetch: renewingFetch, token: () => session.peek()?.token ?? nextToken() };
 export const orders = httpClient(Orders, asCustomer);
 export const wallets = httpClient(Wallets, asCustomer);

@@ -10,8 +10,10 @@ import { ProductView } from '../catalogue/product-view.tsx';
 import { isAway } from '../connection/presence.ts';
 import { OrderView } from '../orders/order-view.tsx';
 import { OrdersView } from '../orders/orders-view.tsx';
+import { OperatorView } from '../sales/operator-view.tsx';
+import { PopularProducts } from '../sales/popular-products.tsx';
 import { address } from './navigation.ts';
-import { MessagePage } from './page.tsx';
+import { MessagePage, Page } from './page.tsx';
 import { SearchBox } from './search-box.tsx';
 
 const system = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
@@ -46,6 +48,7 @@ export function Shop() {
 			<View />
 			<footer>
 				<p>Quayside is the demonstration shop of Flotilla. Nothing is sold or charged.</p>
+				<a href="/operator">Operator</a>
 				<a href="/docs" target="_self">
 					API
 				</a>
@@ -104,6 +107,14 @@ function View() {
 		return view === undefined ? <OrdersView /> : <OrderView key={id} id={id} />;
 	}
 	if (pathname === '/wallet') return session.value === undefined ? <AccountView /> : <WalletView />;
+	if (pathname === '/popular') {
+		return (
+			<Page title="Popular products" class="medium">
+				<PopularProducts />
+			</Page>
+		);
+	}
+	if (pathname === '/operator') return <OperatorView />;
 	if (pathname === '/basket') return <BasketView />;
 	if (pathname === '/sign-in' || pathname === '/sign-up') return <AccountView />;
 	if (pathname === '/') {

@@ -1,0 +1,18 @@
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { app, type Service } from 'flotilla';
+import { type Fleet, run } from 'flotilla/run';
+
+/** Runs services on a temporary data folder until `work` ends. */
+export async function withFleet(
+	services: readonly Service[],
+	work: (fleet: Fleet) => Promise<void>,
+): Promise<void> {
+	await using folder = await mkdtempDisposable(join(tmpdir(), 'example-'));
+	await using fleet = await run(app('example', services), {
+		dataDir: folder.path,
+		logLevel: 'error',
+	});
+	await work(fleet);
+}

@@ -45,7 +45,7 @@ test('the picture of the tutorial can be drawn again', async () => {
 		await promisify(execFile)(process.execPath, args);
 		const svg = await readFile(path, 'utf8');
 		assert.match(svg, /no answered correction is lost/);
-		assert.match(svg, /update stock/);
+		assert.match(svg, /update &#34;stock/);
 	} finally {
 		await rm(folder, { recursive: true });
 	}

@@ -319,13 +319,6 @@ export const bank: readonly Mutant[] = [
 		simulations: [trips],
 	},
 	{
-		name: 'a repeated job gets the refusal of its saga',
-		story: 'A repeated command gets the recorded answer, and a job is a command like any other.',
-		file: 'packages/flotilla/src/sagas/saga-calls.ts',
-		changes: [['.startsWith(madeKeys.job)', " === ''"]],
-		simulations: [fleet],
-	},
-	{
 		name: 'deadline ignored',
 		story: 'A call waits for its answer as long as it takes.',
 		file: 'packages/flotilla/src/call/call-pipeline.ts',

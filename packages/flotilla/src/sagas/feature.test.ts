@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
+import { madeKeys } from '../call/made-keys.ts';
 import { ManualClock } from '../call/testing-manual-clock.ts';
 import { meanwhile } from '../call/testing-meanwhile.ts';
 import type { Client } from '../contract/client.ts';
@@ -278,6 +279,18 @@ test('a step that a deploy renames while its saga sleeps is a new one, and the o
 	await world.restart();
 	await world.during(reaches(/^blocked: hold old done, hold new done, sleep done$/), 10_000);
 	assert.deepEqual(world.seats, ['hold 0', 'hold 1']);
+});
+
+test('a job that is repeated after its saga was undone succeeds again', async () => {
+	let hasEnded = async (): Promise<boolean> => false;
+	await using world = await openWorld(async (_, trip, { of, timelineOf }) => {
+		hasEnded = async () => (await timelineOf(of.commandId))?.state === 'ended';
+		throw of.errors.declined(trip);
+	});
+	const job = () => world.trips().book({ id: 'ada' }, { idempotencyKey: `${madeKeys.job}one` });
+	await world.during(job());
+	while (!(await world.during(hasEnded()))) await setImmediate();
+	await world.during(job());
 });
 
 test('a job whose command is a saga ends when the saga has begun', async () => {

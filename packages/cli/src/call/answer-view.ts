@@ -1,4 +1,5 @@
 import { paint, paintError } from '../terminal/paint.ts';
+import { escaped, printable } from '../terminal/printable.ts';
 
 /** A problem document (RFC 9457). Any field may be missing. */
 export interface Problem {
@@ -49,12 +50,3 @@ const effects: Readonly<Record<string, string>> = {
 	unknown: 'it may have taken effect; try again under the same idempotency key',
 	done: 'it took effect',
 };
-
-/** Escapes control characters, which could steer the terminal. */
-function printable(value: unknown): string {
-	return String(value).replaceAll(/\p{Cc}/gu, escaped);
-}
-
-function escaped(character: string): string {
-	return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-}

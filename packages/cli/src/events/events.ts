@@ -8,6 +8,7 @@ import {
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
 import { printRows } from '../terminal/print-rows.ts';
+import { printable } from '../terminal/printable.ts';
 import { duration, quantity } from '../terminal/quantity.ts';
 import { firstLine, table } from '../terminal/table.ts';
 
@@ -86,7 +87,7 @@ export async function tail({ data, json, key, count, follow }: TailArguments): P
 function eventLine({ service, position, event, orderingKey, data, emittedAtMs }: LoggedEvent) {
 	const at = new Date(emittedAtMs).toISOString();
 	const name = paint('bold', event.slice(event.indexOf('/') + 1));
-	return `${paint('dim', at)}  ${service} ${position}  ${name}  ${orderingKey}  ${data}`;
+	return `${paint('dim', at)}  ${service} ${position}  ${name}  ${printable(orderingKey)}  ${printable(data)}`;
 }
 
 export async function parked(asked: AskedProcesses): Promise<void> {

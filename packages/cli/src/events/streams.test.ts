@@ -35,6 +35,8 @@ async function start(opened: AsyncDisposableStack, folder: string, name: string)
 	const fleet = opened.use(await run(app('people', [people]), { dataDir, logLevel: 'error' }));
 	return {
 		client: fleet.client(People),
+		clientOf: (subject: string) =>
+			fleet.client(People, { principal: { subject, issuer: 'test', scopes: [] } }),
 		events: (...args: string[]) => flotilla(folder, 'events', ...args, '--data', dataDir),
 	};
 }
@@ -109,5 +111,14 @@ test('an import checks each line, may be repeated, and brings no erased person b
 			await importing((await source.events('export', 'people')).stdout),
 			/Version 2 of person\/a is another event/,
 		);
+	});
+});
+
+test('a caller cannot add or hide a line of the shown history', async () => {
+	await inFolder({}, async (folder) => {
+		await using opened = new AsyncDisposableStack();
+		const { clientOf, events } = await start(opened, folder, 'data');
+		await clientOf('eve\u001b[2K\n2').name({ id: 'a' });
+		assert.match((await events('show', 'person/a')).stdout, / eve\\u001b\[2K\\u000a2 /);
 	});
 });

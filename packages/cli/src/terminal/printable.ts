@@ -1,0 +1,8 @@
+/** Escapes control characters, which could steer the terminal. */
+export function printable(value: unknown): string {
+	return String(value).replaceAll(/\p{Cc}/gu, escaped);
+}
+
+export function escaped(character: string): string {
+	return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+}

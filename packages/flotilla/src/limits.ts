@@ -88,6 +88,8 @@ export const limits = {
 	eventsDeletedAtOnce: 1_000,
 	/** Bytes of event data after which a page of a stream or a batch of a view ends. */
 	logPageBytes: 262_144,
+	/** The age at which a stream reads a page with personal fields again, because they may be erased by now. */
+	revealedPageKeptMs: 1_000,
 	/** Positions in which one page looks for the events of one ordering key. */
 	positionsReadForKey: 16_384,
 	/** How long a request waits for the log to grow; then its reader asks again. */
@@ -108,6 +110,8 @@ export const limits = {
 	eventsPerSnapshot: 100,
 	/** Events of aggregates that one statement reads, and the most of one page of `history`. */
 	streamEventsAtOnce: 100,
+	/** A step of a verification ends with the snapshot that takes it beyond this many replayed events. */
+	eventsVerifiedAtOnce: 5_000,
 	/** Characters of the state of an aggregate, as JSON. A change that leads beyond is refused. */
 	stateLength: 4_194_304,
 	/** Characters of the states of one service in memory. Beyond, those that were not used lately are dropped. */

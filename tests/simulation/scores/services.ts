@@ -61,7 +61,10 @@ export function scores(version: number): App {
 			queries: {
 				totals,
 				follow: ({ token, player }) =>
-					call.games.events({ from: token === undefined ? 'start' : { token }, key: player }),
+					call.games.events({
+						from: token === undefined ? 'start' : { token },
+						...(player !== undefined && { key: player }),
+					}),
 			},
 		};
 	});

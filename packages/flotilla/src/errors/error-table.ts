@@ -274,7 +274,7 @@ export const errorTable = {
 			'Keep the event in the contract, with `from` if its data has changed, until it has been delivered.',
 	},
 	FLOTILLA_POSITION_INVALID: {
-		when: 'A token is malformed, or a stream begins at a place that its log never had.',
+		when: 'A token is malformed, or a token or the start of a stream names a place that its log never had.',
 		effect: 'none',
 		status: 400,
 		remedy: 'Pass the token as you got it.',

@@ -43,6 +43,7 @@ export function aggregate<S extends Schema, E extends AggregateEvents>(
 	const made: Aggregate<OutputOf<S>, E> & { readonly '~model': Model } = {
 		'~flotilla': 'aggregate',
 		'~model': compile(name, definition as never),
+		'~events': Object.keys(definition.events),
 		name,
 		change: (t, id, decide, options) => repositoryOf(t).change(t, id, decide, options),
 		at: (t, id, moment) => repositoryOf(t).at(t, id, moment),

@@ -2,7 +2,7 @@ import type { LoggedType } from '../contract/compile-events.ts';
 import type { Checked, WireSchema } from '../contract/schema.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { limits } from '../limits.ts';
-import type { StreamEvent } from '../messaging/log.ts';
+import { eventName, type StreamEvent } from '../messaging/log.ts';
 
 /** The checked definition of an aggregate, without its types. */
 export interface Model {
@@ -20,11 +20,6 @@ export interface Model {
 export interface ReadEvent {
 	readonly name: string;
 	readonly data: unknown;
-}
-
-/** The name in the address of an event. It outlives the version of the contract. */
-function eventName(address: string): string {
-	return address.slice(address.indexOf('/') + 1);
 }
 
 /**

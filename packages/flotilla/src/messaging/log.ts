@@ -37,6 +37,11 @@ export interface StoredEvent extends LogEvent {
 	readonly position: number;
 }
 
+/** The name in the address of an event. It outlives the version of the contract. */
+export function eventName(address: string): string {
+	return address.slice(address.indexOf('/') + 1);
+}
+
 /** Rows per insert statement, to save round trips. */
 const rowsAtOnce = 100;
 

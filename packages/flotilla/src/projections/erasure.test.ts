@@ -4,8 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
+import { ManualClock } from '../call/testing-manual-clock.ts';
 import { contract } from '../contract/contract.ts';
 import type { LogRecord } from '../host/logs.ts';
+import { limits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { run } from '../run/run.ts';
 import { app } from '../service/app.ts';
@@ -106,4 +108,30 @@ test('the error of a stuck view quotes no personal field', async () => {
 	});
 	await fleet.client(People).move({ id: 'ada', street: 'Ockham Park' });
 	assert.match(String((await logged.promise).fields.error), /no \[personal\]$/);
+});
+
+test('a slow stream does not hand out fields that were erased while it held their page', async () => {
+	using folder = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
+	const clock = new ManualClock();
+	let stream!: AsyncIterator<{ readonly data: unknown }>;
+	const slow = service(
+		contract('slow', { version: 1 }),
+		{ needs: { people: People } },
+		({ call }) => {
+			stream = call.people.events({ from: 'start' })[Symbol.asyncIterator]();
+			return {};
+		},
+	);
+	await using fleet = await run(app('town', [people, slow]), {
+		dataDir: folder.path,
+		logLevel: 'error',
+		host: { ...nodeHost(), clock },
+	});
+	for (const id of ['ada', 'bea', 'cyd'])
+		await fleet.client(People).move({ id, street: 'Mill Lane' });
+	await stream.next();
+	await fleet.client(People).forget({ id: 'bea' });
+	clock.advance(limits.revealedPageKeptMs);
+	assert.deepEqual((await stream.next()).value.data, { id: 'bea' });
+	assert.deepEqual((await stream.next()).value.data, { id: 'cyd', street: 'Mill Lane' });
 });

@@ -166,3 +166,11 @@ test('a start refuses a projection that is invalid, or has changed within its ve
 	assert.throws(() => lines(0), /its version/);
 	assert.throws(() => lines(2, { more: ', at timestamp' }), /not portable/);
 });
+
+test('a token beyond the end of its log is the fault of the caller, and holds no read up', async () => {
+	await using notes = new TestedNotes();
+	await notes.start({ projections: [lines(1)] });
+	await notes.write(['a']);
+	assert.equal(await shown(notes, 'notes:1'), 'a1');
+	await assert.rejects(shown(notes, 'notes:2'), { code: 'FLOTILLA_POSITION_INVALID' });
+});

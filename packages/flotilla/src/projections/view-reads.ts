@@ -4,13 +4,13 @@ import type { Clock } from '../host/clock.ts';
 import type { SqlSession, SqlStatement } from '../host/database.ts';
 import { limits } from '../limits.ts';
 import type { ChangeSignal } from '../messaging/change-signal.ts';
-import { parseToken } from '../messaging/token.ts';
+import { latest, parseToken } from '../messaging/token.ts';
 import { insist } from '../streams/insist.ts';
 import type { SnapshotRequest } from '../work/unit-of-work.ts';
 import { type Cursors, type Generation, readable } from './generations.ts';
 import { refuseProjection } from './projection.ts';
 import { replacePlaceholders, storedName, viewsNamed } from './table-names.ts';
-import type { View } from './view.ts';
+import type { Source, View } from './view.ts';
 import type { ViewStore } from './view-store.ts';
 
 export interface ViewReadsParts {
@@ -58,7 +58,8 @@ export class ViewReads {
 		const endMs = clock.monotonicMs() + limits.viewAwaitedMs;
 		const wanted = request.after === undefined ? {} : await this.#positionsOf(request);
 		using moved = moves.watch('');
-		for (;;) {
+		let refusal: FlotillaError | undefined;
+		for (let isFirst = true; refusal === undefined; isFirst = false) {
 			const attempt: Attempt = { wanted };
 			try {
 				const result = await store.database.snapshot((session) =>
@@ -74,13 +75,41 @@ export class ViewReads {
 			}
 			const leftMs = Math.floor(endMs - clock.monotonicMs());
 			if (leftMs <= 0) throw this.#behind(attempt.obstacle);
+			if (isFirst) {
+				this.#checkTokens(request, (error) => {
+					refusal = error;
+					moved.wake();
+				});
+			}
 			await moved.wait(Math.min(leftMs, limits.pollEveryMs), request.cancellation);
 		}
+		throw refusal;
+	}
+
+	/**
+	 * Refuses tokens beyond the end of their logs: a made-up one would hold its call for seconds, and then count as a
+	 * failure of this service. The read does not wait for this check, because the emitter may be away.
+	 */
+	#checkTokens({ after = [] }: SnapshotRequest, refuse: (error: FlotillaError) => void): void {
+		for (const { service, place } of [after].flat().map(parseToken)) {
+			const log = this.#logOf(service);
+			if (log === undefined || typeof place !== 'number' || place <= (log.head ?? 0)) continue;
+			const compare = (head: number): void => {
+				const message = `A token names position ${place}, but the log of ${service} ends before it.`;
+				if (head < place) refuse(new FlotillaError('FLOTILLA_POSITION_INVALID', message));
+			};
+			log.position({ place: latest }).then(compare, () => {});
+		}
+	}
+
+	#logOf(service: string): Source['log'] | undefined {
+		return this.#parts.views.flatMap(({ sources }) => sources).find(({ name }) => name === service)
+			?.log;
 	}
 
 	/** Turns tokens into positions. Leaves out those of logs from which no view is derived. */
 	async #positionsOf({ after = [], cancellation: call }: SnapshotRequest): Promise<Cursors> {
-		const { views, clock } = this.#parts;
+		const { clock } = this.#parts;
 		const tokens = [after].flat();
 		if (tokens.length > limits.tokensPerRead) {
 			const message = `A read got ${tokens.length} tokens, more than ${limits.tokensPerRead}.`;
@@ -94,9 +123,7 @@ export class ViewReads {
 		try {
 			const wanted: Record<string, number> = {};
 			for (const { service, place } of tokens.map(parseToken)) {
-				const log = views
-					.flatMap(({ sources }) => sources)
-					.find(({ name }) => name === service)?.log;
+				const log = this.#logOf(service);
 				if (log === undefined) continue;
 				const position =
 					typeof place === 'number'

@@ -24,8 +24,8 @@ export interface EventStreamOptions<Name = string> {
 	readonly from: StreamStart;
 	/** The names of the wanted events; all when absent. */
 	readonly only?: readonly Name[];
-	/** The ordering key of the wanted events; all keys when absent. */
-	readonly key?: string | undefined;
+	/** The ordering key of the wanted events; all keys when absent. An explicit `undefined` is a `TypeError`. */
+	readonly key?: string;
 	/** Ends the stream when it aborts. The end of the surrounding call does so too. */
 	readonly signal?: AbortSignal;
 }

@@ -30,6 +30,8 @@ export interface Service {
 /** A result of `aggregate()`, without its types. */
 export interface AnyAggregate {
 	readonly '~flotilla': 'aggregate';
+	/** The names of its events, without the retired ones. */
+	readonly '~events': readonly string[];
 	readonly name: string;
 }
 

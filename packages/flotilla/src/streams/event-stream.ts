@@ -9,7 +9,7 @@ import { latest, parseToken, tokenText } from '../messaging/token.ts';
 import type { EventStreamOptions, StreamedEvent, StreamStart } from '../service/event-stream.ts';
 import type { FollowedLog } from './followed-log.ts';
 import { insist } from './insist.ts';
-import type { PageEvent, PageRequest } from './log-pages.ts';
+import type { Page, PageEvent, PageRequest } from './log-pages.ts';
 
 export interface EventStreamParts {
 	readonly emitter: Contract;
@@ -26,7 +26,7 @@ export async function* streamEvents(
 	parts: EventStreamParts,
 	{ from, only, key }: EventStreamOptions,
 ): AsyncGenerator<StreamedEvent, never, undefined> {
-	const { emitter, log, cancellation } = parts;
+	const { emitter, log } = parts;
 	const types = typesOf(emitter, only);
 	const wanted = { events: [...types.keys()], count: limits.eventsReadAtOnce };
 	let after = await insist(parts, () => positionBefore(from, parts));
@@ -36,16 +36,33 @@ export async function* streamEvents(
 		const page = await insist(parts, () => log.page(request));
 		if (after > page.head) throw invalid(emitter, `it ends at position ${page.head}`);
 		if (after + 1 < page.first) throw expired(emitter, after);
-		for (const event of page.events) {
-			if (cancellation.reason !== undefined) throw cancellation.reason;
-			if (key !== undefined && event.orderingKey !== key) continue;
-			yield await streamed(types.get(event.event) as EventType, event);
-		}
-		after = page.until;
+		after = yield* eventsOf(page, { ...parts, types, key });
 		isLive = after === page.head;
 		if (!isLive) continue;
 		while ((log.head ?? 0) <= after) await insist(parts, () => log.changed());
 	}
+}
+
+/** Yields the wanted events of a page, and returns the position that it has reached. */
+async function* eventsOf(
+	page: Page,
+	{
+		clock,
+		cancellation,
+		types,
+		key,
+	}: EventStreamParts &
+		Pick<PageRequest, 'key'> & { readonly types: ReadonlyMap<string, EventType> },
+): AsyncGenerator<StreamedEvent, number, undefined> {
+	const staleAtMs = clock.monotonicMs() + limits.revealedPageKeptMs;
+	for (const event of page.events) {
+		if (cancellation.reason !== undefined) throw cancellation.reason;
+		if (key !== undefined && event.orderingKey !== key) continue;
+		const type = types.get(event.event) as EventType;
+		if (type.personal !== undefined && clock.monotonicMs() >= staleAtMs) return event.position - 1;
+		yield await streamed(type, event);
+	}
+	return page.until;
 }
 
 /** The wanted events, by address. */

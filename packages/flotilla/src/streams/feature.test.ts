@@ -93,3 +93,13 @@ test('a waiting stream ends with its signal, and with its process', async () => 
 	await notes.fleet.close();
 	assert.equal(await stopped, '');
 });
+
+test('a key that is undefined by mistake does not open the events of all keys', async () => {
+	await using notes = new TestedNotes();
+	await notes.start();
+	await notes.write(['a']);
+	await assert.rejects(
+		first(notes, 1, { from: 'start', key: undefined as never }),
+		/`key` is undefined/,
+	);
+});

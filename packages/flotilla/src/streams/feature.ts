@@ -18,8 +18,7 @@ export class Streams implements Feature {
 		'log-page': this.#handler((log, fields) =>
 			log.page({
 				after: whole(fields, 'after'),
-				// The log also has events that the contract does not publish.
-				events: texts(fields, 'events').filter((one) => one.startsWith(`${fields.emitter}/`)),
+				events: texts(fields, 'events'),
 				key: optional(fields, 'key', text),
 				count: whole(fields, 'count'),
 			}),
@@ -44,10 +43,11 @@ export class Streams implements Feature {
 
 	constructor(parts: FeatureParts) {
 		this.#parts = parts;
-		for (const { name, version, events } of parts.services.map(({ contract }) => contract)) {
+		for (const service of parts.services) {
+			const { name, version, events } = service.contract;
 			const unit = parts.units.get(name);
 			if (unit === undefined || events.size === 0) continue;
-			this.#logs.set(`${name}@${version}`, new ServedLog(unit, parts.host));
+			this.#logs.set(`${name}@${version}`, new ServedLog(service, unit, parts.host));
 		}
 	}
 
@@ -73,6 +73,12 @@ export class Streams implements Feature {
 	): AsyncGenerator<StreamedEvent, void, undefined> {
 		const { name, events } = source.emitter;
 		if (events.size === 0) throw new TypeError(`The contract '${name}' has no events to stream.`);
+		// `key: principal?.subject` must not show a guest the events of all customers.
+		if ('key' in options && options.key === undefined) {
+			throw new TypeError(
+				`A stream of '${name}' did not begin: its \`key\` is undefined. Leave it out to get all keys.`,
+			);
+		}
 		const aborted = options.signal && Cancellation.follow(options.signal);
 		const call = currentContext()?.cancellation;
 		using any = Cancellation.any([aborted?.cancellation, call, this.#closing]);

@@ -1,9 +1,11 @@
-import { list, sql } from '../database/sql.ts';
+import { sql } from '../database/sql.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import type { SqlSession } from '../host/database.ts';
 import { limits } from '../limits.ts';
 import { columns, type StoredEvent, toEvent } from '../messaging/log.ts';
 import { revealPersonal } from '../messaging/personal-fields.ts';
+import type { Service } from '../service/service.ts';
+import { asPublished, rowsOfEvents } from './published-events.ts';
 
 export interface PageRequest {
 	readonly after: number;
@@ -32,12 +34,12 @@ export interface Page {
 /** Reads the next events. Their number, their bytes and the rows that it looks at are all bounded. */
 export async function readPage(
 	session: SqlSession,
-	crypto: Cryptography,
+	{ service, crypto }: { readonly service: Service; readonly crypto: Cryptography },
 	request: PageRequest,
 ): Promise<Page> {
 	const { after, events, key, count } = request;
 	const ofKey = key === undefined ? sql`` : sql`and ordering_key = ${key}`;
-	const wanted = sql`position > ${after} and event in (${list(events)}) ${ofKey}`;
+	const wanted = sql`position > ${after} and ${rowsOfEvents(service, events)} ${ofKey}`;
 	const end = after + (key === undefined ? limits.eventsReadAtOnce : limits.positionsReadForKey);
 	const bounds = await session.query(sql`
 		select (select min(position) from flotilla_log) as oldest,
@@ -55,7 +57,12 @@ export async function readPage(
 	const { rows } = await session.query(sql`
 		select ${columns} from flotilla_log where ${wanted} and position <= ${until} order by position`);
 	const found = await revealPersonal(session, crypto, rows.map(toEvent));
-	return { events: found.map(forReaders), until, first, head };
+	return {
+		events: found.map((event) => forReaders(asPublished(service, event))),
+		until,
+		first,
+		head,
+	};
 }
 
 function forReaders({

@@ -7,18 +7,21 @@ import { limits } from '../limits.ts';
 import { ChangeSignal } from '../messaging/change-signal.ts';
 import { holdLog } from '../messaging/readers.ts';
 import { latest } from '../messaging/token.ts';
+import type { Service } from '../service/service.ts';
 import type { UnitOfWork } from '../work/unit-of-work.ts';
 import { type Page, type PageRequest, readPage } from './log-pages.ts';
 import { type Head, positionBeforeTime, positionOfEvent, readHead } from './log-positions.ts';
 
 /** The log of a service that runs here, for readers that keep their own cursors. Any instance can answer them. */
 export class ServedLog {
+	readonly #service: Service;
 	readonly #database: Database;
 	readonly #host: Host;
 	readonly #commits: ChangeSignal;
 	#isClosed = false;
 
-	constructor(unit: UnitOfWork, host: Host) {
+	constructor(service: Service, unit: UnitOfWork, host: Host) {
+		this.#service = service;
 		this.#database = unit.database;
 		this.#host = host;
 		this.#commits = new ChangeSignal(host.clock);
@@ -32,7 +35,11 @@ export class ServedLog {
 		const isSmall = this.#host.faults?.strikes('point.small-batch') === true;
 		const count = isSmall ? 1 : Math.min(request.count, limits.eventsReadAtOnce);
 		return this.#database.snapshot((session) =>
-			readPage(session, this.#host.crypto, { ...request, count }),
+			readPage(
+				session,
+				{ service: this.#service, crypto: this.#host.crypto },
+				{ ...request, count },
+			),
 		);
 	}
 

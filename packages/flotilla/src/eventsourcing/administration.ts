@@ -22,7 +22,7 @@ export interface EventStore {
 /** The requests of `flotilla events show`, `verify`, `export` and `import`. Each handles one page of one service. */
 export function aggregateOperations(
 	stores: readonly EventStore[],
-	{ crypto, random }: Host,
+	{ random }: Host,
 ): Readonly<Record<string, OperationsHandler>> {
 	const context = () => backgroundContext(TraceContext.root(random), undefined);
 	const storeOf = (query: URLSearchParams): EventStore =>
@@ -48,22 +48,25 @@ export function aggregateOperations(
 				return [{ service, version, state, history }];
 			});
 		},
-		'GET /aggregates/verify': ({ query }) =>
-			storeOf(query).unit.database.snapshot(async (session) => [
-				await verifyNext(session, crypto, JSON.parse(query.get('from') ?? '{}')),
-			]),
+		'GET /aggregates/verify': ({ query }) => {
+			const { unit, repositories } = storeOf(query);
+			const from = JSON.parse(query.get('from') ?? '{}');
+			return unit.read(context(), async (t) => [
+				await verifyNext(logOf(t).access, repositories, from),
+			]);
+		},
 		'GET /aggregates/export': ({ query }) =>
-			storeOf(query).unit.database.snapshot((session) =>
-				exportEvents(session, wholeNumber(query, 'after'), query.has('keys')),
+			storeOf(query).unit.read(context(), (t) =>
+				exportEvents(logOf(t).access, wholeNumber(query, 'after'), query.has('keys')),
 			),
 		'POST /aggregates/import': async ({ query, body }) => {
-			const { unit, repositories, sealer } = storeOf(query);
+			const { service, unit, repositories, sealer } = storeOf(query);
 			const models = repositories.map(({ model }) => model);
 			let imported = 0;
 			await unit.transaction(context(), undefined, async (t) => {
 				imported = 0;
 				for (const line of body.split('\n')) {
-					if (await importEvent(logOf(t) as LogWriter, models, line)) imported++;
+					if (await importEvent(logOf(t) as LogWriter, { service, models }, line)) imported++;
 				}
 			});
 			sealer.wake();

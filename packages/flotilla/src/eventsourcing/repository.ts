@@ -1,7 +1,9 @@
 import type { CallContext } from '../call/call-context.ts';
+import { sameJson } from '../call/input-digest.ts';
 import type { Context } from '../context/context.ts';
 import { originOf, readOrigin } from '../context/origin.ts';
 import { DeclaredError } from '../contract/declared-error.ts';
+import { isFlotillaError } from '../errors/flotilla-error.ts';
 import { limits } from '../limits.ts';
 import type { EmittedEvent } from '../messaging/emission.ts';
 import type { StreamEvent } from '../messaging/log.ts';
@@ -108,6 +110,32 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 			});
 			return entries;
 		});
+	}
+
+	/** Whether the stored snapshot would give a stream another state than its events do. */
+	async hasWrongSnapshot(access: LogAccess, head: Head): Promise<boolean> {
+		const { model, codeHash } = this.#parts;
+		const { stream } = head;
+		const [restored, replayed] = [
+			new Replay(model, access, stream),
+			new Replay(model, access, stream),
+		];
+		try {
+			const saved = await readSnapshot(access.session, { stream, codeHash });
+			if (saved === undefined) return false;
+			if (saved.version > head.version) return true;
+			if (!(await restored.restore(saved, untilOf(head)))) return false;
+			await replayed.advance({ ...untilOf(head), version: saved.version });
+			return !sameJson(
+				{ ...saved, state: restored.state() },
+				{ ...replayed.snapshot(), state: replayed.state() },
+			);
+		} catch (error) {
+			// Without a replay there is nothing to compare.
+			if (isFlotillaError(error, 'FLOTILLA_STREAM_UNREADABLE')) return false;
+			if (isFlotillaError(error) && error.code !== 'FLOTILLA_OUTPUT_INVALID') throw error;
+			return true;
+		}
 	}
 
 	#reading<T>(

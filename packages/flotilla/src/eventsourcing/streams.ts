@@ -40,7 +40,7 @@ export function moveHead(session: SqlSession, { stream, version, hash, emittedAt
 	);
 }
 
-function toHead(stream: string, { version = 0, hash = '', at_ms = 0 }: SqlRow = {}): Head {
+export function toHead(stream: string, { version = 0, hash = '', at_ms = 0 }: SqlRow = {}): Head {
 	return { stream, version: Number(version), hash: String(hash), emittedAtMs: Number(at_ms) };
 }
 

@@ -1,8 +1,11 @@
+import { readOrigin } from '../context/origin.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { SqlSession } from '../host/database.ts';
+import { isObject } from '../fabric/fields.ts';
+import { limits } from '../limits.ts';
 import type { StreamEvent } from '../messaging/log.ts';
-import type { LogWriter } from '../messaging/log-writer.ts';
+import type { LogAccess, LogWriter } from '../messaging/log-writer.ts';
 import {
+	decryptText,
 	ensureSecret,
 	erasedSecret,
 	personsOf,
@@ -20,7 +23,7 @@ interface ExportedEvent extends StreamEvent {
 
 /** Reads the next page of an export. @param after A position. */
 export async function exportEvents(
-	session: SqlSession,
+	{ session, crypto }: LogAccess,
 	after: number,
 	hasKeys: boolean,
 ): Promise<readonly ExportedEvent[]> {
@@ -28,7 +31,9 @@ export async function exportEvents(
 	const secrets = await readSecrets(session, personsOf(events));
 	return events.map((event) => {
 		const secret = event.person === undefined ? undefined : secrets.get(event.person);
-		return hasKeys || secret === erasedSecret ? { ...event, secret } : event;
+		// After an import without keys, a person may have a key that is younger than some of their events.
+		const fits = hasKeys && decryptText(crypto, secret, event.personal ?? '') !== undefined;
+		return fits || secret === erasedSecret ? { ...event, secret } : event;
 	});
 }
 
@@ -39,24 +44,21 @@ export async function exportEvents(
  */
 export async function importEvent(
 	log: LogWriter,
-	models: readonly Model[],
+	{ service, models }: { readonly service: string; readonly models: readonly Model[] },
 	line: string,
 ): Promise<boolean> {
 	const { session, crypto } = log.access;
 	const { secret, ...event } = parseLine(line);
-	const { stream, version, person, hash } = event;
+	const { stream, version, hash } = event;
 	const refuse = (reason: string): never => {
 		throw new FlotillaError('FLOTILLA_INPUT_INVALID', `Version ${version} of ${stream} ${reason}.`);
 	};
 	const model =
 		models.find(({ name }) => stream.startsWith(`${name}/`)) ??
 		refuse('belongs to no aggregate of this service');
-	if (person !== undefined && secret !== undefined) {
-		// An erased person stays erased, whatever an older export holds.
-		const own = await ensureSecret(session, person, secret);
-		if (own !== secret && own !== erasedSecret)
-			refuse(`is about ${person}, who has another key here or was erased there`);
-	}
+	if (!new RegExp(`^(${service}@\\d+|${model.name})/`).test(event.event))
+		refuse(`is the event ${event.event}, which is not of ${service}`);
+	await importSecret(log.access, { ...event, secret }, refuse);
 	const head = await lockHead(session, stream);
 	if (version <= head.version) {
 		const [known] = await readStream(session, stream, { after: version - 1, until: version });
@@ -64,11 +66,45 @@ export async function importEvent(
 	}
 	if (version !== head.version + 1) refuse(`cannot follow version ${head.version}`);
 	if (eventHash(crypto, head.hash, event) !== hash) refuse('does not match its hash');
+	if (event.emittedAtMs < head.emittedAtMs) refuse(`is older than version ${head.version}`);
 	const { name } = readEvent(model, event);
 	await log.append([event]);
 	moveHead(session, event);
 	if (model.events.get(name)?.erases) await log.erase(event.orderingKey);
 	return true;
+}
+
+/** Stores the key of a line. An erased person stays erased, whatever an older export holds. */
+async function importSecret(
+	{ session, crypto }: LogAccess,
+	{ person, personal = '', secret }: ExportedEvent,
+	refuse: (reason: string) => never,
+): Promise<void> {
+	if (person === undefined || secret === undefined) return;
+	// No hash covers the key, and a wrong one could never be replaced.
+	if (secret !== erasedSecret && decryptText(crypto, secret, personal) === undefined)
+		refuse('has a key that does not decrypt it');
+	const own = await ensureSecret(session, person, secret);
+	if (own === secret || own === erasedSecret) return;
+	refuse(
+		secret === erasedSecret
+			? `is about ${person}, who was erased there. Erase that person here first`
+			: `is about ${person}, who has another key here`,
+	);
+}
+
+/** Whether the readers of a log can handle an event, which nothing removes again. Throws on malformed JSON. */
+function isUsable({ id, stream, orderingKey, emittedAtMs, data, context }: StreamEvent): boolean {
+	const streamId = stream.slice(stream.indexOf('/') + 1);
+	return (
+		id !== '' &&
+		streamId !== '' &&
+		[id, streamId, orderingKey].every(({ length }) => length <= limits.orderingKeyLength) &&
+		new Date(emittedAtMs).getTime() >= 0 &&
+		data.length <= limits.eventLength &&
+		isObject(JSON.parse(data)) &&
+		readOrigin(context).trace !== undefined
+	);
 }
 
 function parseLine(line: string): ExportedEvent {
@@ -92,7 +128,7 @@ function parseLine(line: string): ExportedEvent {
 			) &&
 			[fields.version, fields.emittedAtMs].every(Number.isSafeInteger) &&
 			(secret === erasedSecret || /^[\w-]{43}$/.test(secret));
-		if (isValid) return fields;
+		if (isValid && isUsable(fields)) return fields;
 	} catch {
 		// The message would quote the line, which may hold a key.
 	}

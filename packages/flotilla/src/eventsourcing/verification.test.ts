@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { limits } from '../limits.ts';
 import { deleteOldEvents } from '../messaging/log.ts';
 import { logOf } from '../messaging/log-writer.ts';
-import { aggregate } from './aggregate.ts';
+import { aggregate, repositoriesMember } from './aggregate.ts';
 import { openBank, type RunningBank } from './testing-bank.ts';
 import { type Verification, verifyNext } from './verification.ts';
 
@@ -32,12 +32,13 @@ async function sealedBank(opened: AsyncDisposableStack): Promise<RunningBank> {
 
 function verify({ read }: RunningBank, from: Partial<Verification> = {}): Promise<Verification> {
 	return read(async (t) => {
-		const { session, crypto } = logOf(t).access;
+		const { access } = logOf(t);
+		const repositories = [...Reflect.get(t, repositoriesMember).values()];
 		const findings: string[] = [];
 		for (
-			let step = await verifyNext(session, crypto, from);
+			let step = await verifyNext(access, repositories, from);
 			;
-			step = await verifyNext(session, crypto, step)
+			step = await verifyNext(access, repositories, step)
 		) {
 			findings.push(...step.findings);
 			if (step.isDone) return { ...step, findings };
@@ -107,4 +108,38 @@ test('retention ends at the first event of an aggregate', async () => {
 	for (const owner of ['p', 'q']) await bank.tx((t) => t.emit.forgotten({ owner }));
 	await bank.tx((t) => deleteOldEvents(logOf(t).access.session, Number.MAX_SAFE_INTEGER));
 	assert.deepEqual(bank.rows('select min(position), count(*) from flotilla_log'), [[2, 754]]);
+});
+
+test('a forged head or snapshot, which changes a state without touching an event, is named', async () => {
+	await using opened = new AsyncDisposableStack();
+	const bank = await sealedBank(opened);
+	const head = 'tally/a does not end with the event that was its version 150.';
+	const snapshot =
+		'The snapshot of tally/a differs from its events. Raise `revision` to discard it.';
+	for (const [table, change, finding] of [
+		['streams', 'version = 151', head.replace('150', '151')],
+		['streams', 'at_ms = 1', head],
+		...["state = '1000'", "state = '{'", 'version = 149', 'version = 151', 'at_ms = 1'].map(
+			(one) => ['snapshots', one, snapshot],
+		),
+	]) {
+		bank.rows(`create table original as select * from flotilla_${table}`);
+		bank.rows(`update flotilla_${table} set ${change} where stream = 'tally/a'`);
+		assert.deepEqual((await verify(bank)).findings, [finding]);
+		bank.rows(`replace into flotilla_${table} select * from original`);
+		bank.rows('drop table original');
+	}
+});
+
+test('a verification reaches the snapshots after a stream that fills its step', async () => {
+	await using opened = new AsyncDisposableStack();
+	const bank = await sealedBank(opened);
+	for (let count = 0; count < limits.eventsVerifiedAtOnce; count += 500)
+		await bank.tx((t) => Tally.change(t, 'b', () => Array(500).fill({ counted: {} })));
+	bank.rows(`update flotilla_snapshots set state = '1'`);
+	assert.deepEqual((await verify(bank)).findings.join().match(/tally\/./g), [
+		'tally/a',
+		'tally/b',
+		'tally/c',
+	]);
 });

@@ -1,11 +1,12 @@
 import { sql } from '../database/sql.ts';
 import type { Cryptography } from '../host/cryptography.ts';
-import type { SqlSession } from '../host/database.ts';
 import { limits } from '../limits.ts';
+import type { LogAccess } from '../messaging/log-writer.ts';
 import { type ChainHead, eventHash, extended, toChainHead } from './hash-chain.ts';
-import { type LinkedEvent, readAllStreams } from './streams.ts';
+import type { Repository } from './repository.ts';
+import { type LinkedEvent, readAllStreams, toHead } from './streams.ts';
 
-/** How far a verification has come. It walks the log, then the heads of the streams, a page in each step. */
+/** How far a verification has come. It walks the log, then the heads and snapshots of the streams, a page in each step. */
 export interface Verification {
 	readonly events: number;
 	readonly chain: ChainHead;
@@ -15,6 +16,8 @@ export interface Verification {
 	readonly anchor?: ChainHead | undefined;
 	/** The last checked stream; absent while it walks the log. */
 	readonly stream?: string;
+	/** Whether the walk has found damage. A replay then says nothing about a snapshot. */
+	readonly isLogDamaged?: boolean;
 	readonly isDone?: boolean;
 	/** The damage that the last step has found, in sentences. */
 	readonly findings: readonly string[];
@@ -24,19 +27,18 @@ const start: Verification = { events: 0, chain: toChainHead(), sealed: 0, findin
 
 /** Takes the next step. Changes nothing. */
 export function verifyNext(
-	session: SqlSession,
-	crypto: Cryptography,
+	access: LogAccess,
+	repositories: readonly Repository[],
 	given: Partial<Verification>,
 ): Promise<Verification> {
 	const from = { ...start, ...given };
 	return from.stream === undefined
-		? verifyEvents(session, crypto, from)
-		: verifyHeads(session, from);
+		? verifyEvents(access, from)
+		: verifyStreams(access, repositories, from);
 }
 
 async function verifyEvents(
-	session: SqlSession,
-	crypto: Cryptography,
+	{ session, crypto }: LogAccess,
 	from: Verification,
 ): Promise<Verification> {
 	let { chain, sealed, anchor } = from;
@@ -74,6 +76,7 @@ async function verifyEvents(
 		sealed,
 		anchor,
 		findings,
+		isLogDamaged: from.isLogDamaged || findings.length > 0,
 		...(isLast && { stream: '' }),
 	};
 }
@@ -90,22 +93,35 @@ function damageOf(
 	return version === 1 && !hasHead ? [`${stream} has lost its head.`] : [];
 }
 
-/** No later event covers the last one of a stream, so its head does. */
-async function verifyHeads(session: SqlSession, from: Verification): Promise<Verification> {
-	const { rows } = await session.query(sql`
-		select stream, version, hash,
-			(select hash from flotilla_log where stream = head.stream order by version desc limit 1) as found
+/** No later event covers the last one of a stream, so its head does. Heads and snapshots decide about states too. */
+async function verifyStreams(
+	access: LogAccess,
+	repositories: readonly Repository[],
+	from: Verification,
+): Promise<Verification> {
+	const { rows } = await access.session.query(sql`
+		select stream, version, hash, at_ms,
+			(select hash || ' ' || version || ' ' || emitted_at_ms from flotilla_log
+				where stream = head.stream order by version desc limit 1) as found,
+			(select 1 from flotilla_snapshots where stream = head.stream) as saved
 		from flotilla_streams as head where stream > ${from.stream} order by stream limit ${limits.eventsReadAtOnce}`);
-	const findings = rows
-		.filter(({ hash, found }) => hash !== (found ?? ''))
-		.map(
-			({ stream, version }) =>
-				`${stream} does not end with the event that was its version ${version}.`,
-		);
-	return {
-		...from,
-		findings,
-		stream: String(rows.at(-1)?.stream),
-		isDone: rows.length < limits.eventsReadAtOnce,
-	};
+	const findings: string[] = [];
+	let [stream, replayed] = ['', 0];
+	for (const row of rows) {
+		if (replayed >= limits.eventsVerifiedAtOnce) return { ...from, findings, stream };
+		stream = String(row.stream);
+		const head = toHead(stream, row);
+		if (`${head.hash} ${head.version} ${head.emittedAtMs}` !== (row.found ?? ' 0 0')) {
+			findings.push(`${stream} does not end with the event that was its version ${head.version}.`);
+		}
+		if (row.saved === null || from.isLogDamaged) continue;
+		replayed += head.version;
+		const repository = repositories.find(({ model }) => stream.startsWith(`${model.name}/`));
+		if (await repository?.hasWrongSnapshot(access, head)) {
+			findings.push(
+				`The snapshot of ${stream} differs from its events. Raise \`revision\` to discard it.`,
+			);
+		}
+	}
+	return { ...from, findings, stream, isDone: rows.length < limits.eventsReadAtOnce };
 }

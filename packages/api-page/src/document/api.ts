@@ -28,7 +28,7 @@ type GatewayOperation = {
 	readonly responses: {
 		readonly [status: string]: {
 			readonly description: string;
-			readonly headers: JsonObject;
+			readonly headers?: JsonObject;
 			readonly content?: Content;
 		};
 	};
@@ -146,7 +146,7 @@ function readOperation(
 			const [[mediaType, described] = []] = Object.entries(content);
 			return {
 				...{ status, description, mediaType, schema: described?.schema },
-				headers: Object.entries(headers).map(([name, header]) => ({
+				headers: Object.entries(headers ?? {}).map(([name, header]) => ({
 					name,
 					description: textOf(dereference(header, document).description),
 				})),

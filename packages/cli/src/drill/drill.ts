@@ -63,7 +63,6 @@ export async function drill(
 			`${operation} fails without a fault, too: ${failure}. Nothing was broken.`,
 		);
 	}
-	// Unlike the signal itself, `exit` lets a stopped process continue.
 	for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
 		process.once(signal, () => process.exit(exitCodes.interrupted));
 	}

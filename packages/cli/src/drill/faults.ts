@@ -1,4 +1,5 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { askOperations, findOperationsPorts } from '../project/operations-port.ts';
 import { isOwnProcess } from '../project/running-description.ts';
@@ -24,7 +25,10 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
 	kill: async ([first]) => {
 		await replace(first, 'SIGKILL');
 	},
-	freeze: ([first], forMs) => stop(first, forMs),
+	freeze: async ([first], forMs) => {
+		await using _ = finallyRun('kill', '-CONT', `${first.processId}`);
+		await stop(first, forMs);
+	},
 	cut: async ([{ data }], forMs) => {
 		const ports = findOperationsPorts(data).slice(0, 1);
 		const spare = URL.parse(ports[0]?.url ?? '')?.port;
@@ -35,6 +39,7 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
 		await askOperations(ports, 'DELETE /drill/cut');
 	},
 	slow: async ([first], forMs) => {
+		await using _ = finallyRun('kill', '-CONT', `${first.processId}`);
 		for (const endMs = performance.now() + forMs; performance.now() < endMs; ) {
 			await stop(first, SLOW_STOPS_MS);
 			await setTimeout(SLOW_RUNS_MS);
@@ -42,33 +47,43 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
 	},
 	'full-disk': async ([first], forMs) => {
 		const usual = prlimit(first, '--fsize', '--output=SOFT', '--noheadings');
+		if (usual === '0') {
+			throw new UsageError(
+				`Process ${first.processId} cannot write already. Nothing was changed. Wait for the end of the other drill.`,
+			);
+		}
+		await using _ = finallyRun('prlimit', `--pid=${first.processId}`, `--fsize=${usual}:`);
 		prlimit(first, '--fsize=0:');
-		await undoAfter(first, forMs, () => prlimit(first, `--fsize=${usual}:`));
+		await setTimeout(forMs);
 	},
 	restart: async (processes) => {
 		for (const one of processes) await replace(one, 'SIGTERM');
 	},
 };
 
-async function stop(victim: FleetProcess, forMs: number): Promise<void> {
-	if (isOwnProcess(victim.processId)) process.kill(victim.processId, 'SIGSTOP');
-	await undoAfter(victim, forMs, () => process.kill(victim.processId, 'SIGCONT'));
+async function stop({ processId }: FleetProcess, forMs: number): Promise<void> {
+	if (isOwnProcess(processId)) process.kill(processId, 'SIGSTOP');
+	await setTimeout(forMs);
+	// It may have ended meanwhile.
+	if (isOwnProcess(processId)) process.kill(processId, 'SIGCONT');
 }
 
-/** Ends a fault after a time, or when this command is interrupted. */
-async function undoAfter(
-	{ processId }: FleetProcess,
-	forMs: number,
-	undo: () => void,
-): Promise<void> {
-	const end = (): void => {
-		// It may have ended meanwhile.
-		if (isOwnProcess(processId)) undo();
+/**
+ * Runs a command on disposal, or when this process ends, even by SIGKILL: a shell outside of its process group waits
+ * until the pipe between them closes.
+ */
+function finallyRun(...command: readonly string[]): AsyncDisposable {
+	const shell = spawn('/bin/sh', ['-c', 'read -r line; "$@"', 'drill', ...command], {
+		detached: true,
+		stdio: ['pipe', 'ignore', 'inherit'],
+	});
+	const ended = once(shell, 'exit');
+	return {
+		async [Symbol.asyncDispose]() {
+			shell.stdin.end();
+			await ended;
+		},
 	};
-	process.once('exit', end);
-	await setTimeout(forMs);
-	process.off('exit', end);
-	end();
 }
 
 /** Reads or sets a limit of a process. With a file size of 0, the kernel refuses each of its writes to a file. */

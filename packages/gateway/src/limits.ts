@@ -127,6 +127,8 @@ export const fixedLimits = {
 	certificateCheckMs: 2_000,
 	/** The longest time for each of the two answers by which an OpenID Connect provider tells its keys. */
 	providerAnswerMs: 2_500,
+	/** The size of an answer of an OpenID Connect provider. A larger one counts as a failure of the provider. */
+	providerAnswerBytes: 1_048_576,
 	/** Characters of a bearer token. */
 	tokenLength: 8_192,
 	/** Characters of an API key. */

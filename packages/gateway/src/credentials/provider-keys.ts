@@ -36,5 +36,14 @@ async function jsonAt(url: string): Promise<unknown> {
 	const signal = AbortSignal.timeout(fixedLimits.providerAnswerMs);
 	const response = await fetch(url, { signal, redirect: 'error' });
 	if (!response.ok) throw new Error(`${url} answered with the status ${response.status}`);
-	return response.json();
+	const chunks: Uint8Array[] = [];
+	let sizeBytes = 0;
+	for await (const chunk of response.body ?? []) {
+		sizeBytes += chunk.length;
+		if (sizeBytes > fixedLimits.providerAnswerBytes) {
+			throw new Error(`${url} answered with more than ${fixedLimits.providerAnswerBytes} bytes`);
+		}
+		chunks.push(chunk);
+	}
+	return JSON.parse(new TextDecoder().decode(Buffer.concat(chunks)));
 }

@@ -152,10 +152,10 @@ function page(): string {
 	return `# Bug bank
 
 This page measures how well the simulator finds bugs. Each bug is a small, realistic change of one file, planted only for the run. The
-simulator must find it in each of ${ranges.length} ranges of ${seedsInRange} seeds, and must find nothing in the unmodified code. The numbers are the runs until
-the bug was found. The unmodified code: ${clean.findings} findings in ${clean.runs} runs.
+simulator must find it in each range of ${seedsInRange} seeds, and must find nothing in the unmodified code. The numbers are the runs until
+the bug was found.${isWhole ? ` The unmodified code: ${clean.findings} findings in ${clean.runs} runs.` : ''}
 
-Made by \`npm run mutants -- --write\` from \`tests/mutants/bank.ts\`; \`npm run test:all\` tries the first range.
+Made by \`npm run mutants -- ${process.argv.slice(2).join(' ')}\` from \`tests/mutants/bank.ts\`; \`npm run test:all\` tries the first range.
 
 | bug | mistaken reasoning | found as | ${heads.join(' | ')} |
 |---|---|---|${heads.map(() => '---|').join('')}

@@ -46,13 +46,14 @@ test('docs/reference/commands.md has every command, its arguments, and each of i
 });
 
 test('every command tells examples, and those that scripts read have --json', () => {
-	const forPeople = new Set(['contract export', 'completion', 'new']);
+	// The node for Maelstrom speaks nothing but JSON.
+	const withOneFormat = new Set(['contract export', 'completion', 'new', 'maelstrom']);
 	for (const { command, path } of deeds(commands())) {
 		let help = '';
 		command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
 		assert.match(help, new RegExp(`Examples:\\n[\\s\\S]*flotilla ${path}`), path);
 		const hasJson = command.options.some(({ long }) => long === '--json');
-		assert.ok(hasJson || forPeople.has(path), path);
+		assert.ok(hasJson || withOneFormat.has(path), path);
 	}
 });
 

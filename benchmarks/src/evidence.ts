@@ -1,14 +1,18 @@
-// `npm run evidence -- NAME`: experiments on the event log that take minutes. Each prints lines of JSON.
+// `npm run evidence -- NAME`: experiments that take minutes. Each prints lines of JSON.
 import { parseArgs } from 'node:util';
 import { costsBySize } from './event-store/log-size.ts';
 import { emmett, ofEventStores, onPostgres } from './event-store/systems.ts';
 import { raceWriters } from './event-store/writers.ts';
 import { runWithEngines } from './harness/with-engines.ts';
+import { killSagas } from './saga/kill.ts';
+import { bench as sagaBench, systems } from './saga.ts';
 
 const usage = `npm run evidence -- writers
     16 writers append for 60 s on PostgreSQL. Counts the events that a reader skips, also on Emmett.
 npm run evidence -- log-size [--postgres] [--short]
-    Costs and memory with 10,000, 1 million and (unless --short) 10 million events. Needs 7 GB of disk.`;
+    Costs and memory with 10,000, 1 million and (unless --short) 10 million events. Needs 7 GB of disk.
+npm run evidence -- sagas
+    Kills 100 sagas halfway. Counts lost sagas and repeated steps, also on Restate and DBOS.`;
 
 async function writers(): Promise<void> {
 	for (const system of [onPostgres, emmett]) {
@@ -30,20 +34,29 @@ async function logSize(): Promise<void> {
 	for await (const costs of costsBySize(sizes, values.postgres)) console.log(JSON.stringify(costs));
 }
 
+async function sagas(): Promise<void> {
+	for (const { subject, database, ...listed } of systems) {
+		const missing = listed.missing?.();
+		const counts =
+			missing === undefined ? await killSagas(listed.system, listed.onPostgres) : undefined;
+		console.log(JSON.stringify({ subject, database, missing, ...counts }));
+		if (subject === 'Flotilla' && counts?.lost !== 0) process.exitCode = 1;
+	}
+}
+
 const flag = { type: 'boolean', default: false } as const;
 const { values, positionals } = parseArgs({
 	allowPositionals: true,
 	options: { postgres: flag, short: flag },
 });
 const experiment = new Map([
-	['writers', writers],
-	['log-size', logSize],
+	['writers', { run: writers, engines: ofEventStores.engines }],
+	['log-size', { run: logSize, engines: values.postgres ? ofEventStores.engines : [] }],
+	['sagas', { run: sagas, engines: sagaBench.engines ?? [] }],
 ]).get(positionals.join(' '));
 if (experiment === undefined) {
 	console.error(usage);
 	process.exit(2);
 }
-process.exitCode = runWithEngines(
-	experiment === writers || values.postgres ? ofEventStores.engines : [],
-);
-if (process.exitCode === undefined) await experiment();
+process.exitCode = runWithEngines(experiment.engines);
+if (process.exitCode === undefined) await experiment.run();

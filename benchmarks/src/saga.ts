@@ -17,7 +17,7 @@ interface Listed {
 
 const flotilla = import.meta.resolve('./saga/flotilla.ts');
 
-const systems: readonly Listed[] = [
+export const systems: readonly Listed[] = [
 	{ id: 'flotilla', subject: 'Flotilla', database: 'SQLite', onPostgres: false, system: flotilla },
 	{
 		...{ id: 'postgres', subject: 'Flotilla', database: 'PostgreSQL', onPostgres: true },

@@ -9,7 +9,9 @@ class Refused extends Error {}
 export async function open({ databaseUrl, callsServices, work }) {
 	const [services, system] = [newPool(databaseUrl), newPool(databaseUrl)];
 	for (const name of steps) {
-		await services.query(`create table ${name} (trip text primary key, amount bigint not null)`);
+		await services.query(
+			`create table if not exists ${name} (trip text primary key, amount bigint not null)`,
+		);
 	}
 	// A step may run twice, so a service has to recognise its caller.
 	const take = async (name, amount) => {

@@ -1,4 +1,6 @@
 // The trips of ../../saga on Restate.
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as restate from '@restatedev/restate-sdk';
 import { stopped } from '../../harness/child-process.ts';
@@ -53,7 +55,7 @@ export async function open({ folder, callsServices, work }) {
 			},
 		},
 	});
-	const [port, ingress, admin, node] = await freePorts(4);
+	const [port, ingress, admin, node] = await portsOf(folder);
 	// Otherwise it prints two lines for each invocation.
 	const endpoint = restate.endpoint().setLogger(() => {});
 	for (const one of [agency, ...suppliers]) endpoint.bind(one);
@@ -82,6 +84,13 @@ export async function open({ folder, callsServices, work }) {
 			await stopped(server);
 		},
 	};
+}
+
+/** The ports stay the same after a restart, because an invocation continues at the address where it began. */
+async function portsOf(folder) {
+	const file = join(folder, 'ports.json');
+	if (!existsSync(file)) writeFileSync(file, JSON.stringify(await freePorts(4)));
+	return JSON.parse(readFileSync(file, 'utf8'));
 }
 
 async function startServer(folder, { ingress, admin, node }) {

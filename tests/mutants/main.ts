@@ -94,6 +94,13 @@ async function hunt(mutant: Mutant, seeds: readonly number[]): Promise<Found> {
 		on: { ran: () => runs++ },
 	});
 	const [finding] = findings;
+	if (finding?.failure.kind === 'stuck') {
+		// A busy machine makes any run look stuck, so this one proves nothing.
+		console.error(`${mutant.name}: seed ${finding.seed} is stuck and does not count`);
+		const later = seeds.filter((seed) => seed > finding.seed);
+		const found = later.length === 0 ? { runs: undefined, by: '' } : await hunt(mutant, later);
+		return { ...found, runs: found.runs && runs + found.runs };
+	}
 	return finding === undefined
 		? { runs: undefined, by: '' }
 		: { runs, by: `${finding.failure.kind}: ${finding.failure.name}` };

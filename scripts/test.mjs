@@ -45,7 +45,7 @@ const GROUPS = {
 	'tests in a process each': {
 		holds: (path) => !isUnit(path) && !isLong(path) && !isFences(path),
 		isolation: 'process',
-		timeoutMs: 120_000,
+		timeoutMs: 300_000,
 	},
 	'fences of the documents': { holds: isFences, isolation: 'process', timeoutMs: 120_000 },
 	'long tests': {

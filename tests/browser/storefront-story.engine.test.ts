@@ -30,7 +30,7 @@ suite('the storefront', { skip: noBrowser }, () => {
 		assert.equal(await page.title(), 'All products · Quayside');
 		await page.getByRole('searchbox', { name: 'Search products' }).pressSequentially('moka pot');
 		await visit.heading('Results for “moka pot”');
-		await page.getByRole('link', { name: 'Sencha' }).waitFor({ state: 'detached' });
+		await page.getByText('1 product', { exact: true }).waitFor();
 		assert.equal(await page.getByRole('listitem').locator('h2').count(), 1);
 		assert.equal(new URL(page.url()).search, '?query=moka+pot');
 		await visit.link('Moka pot, 6 cups');

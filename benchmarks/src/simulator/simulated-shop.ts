@@ -2,8 +2,6 @@ import { type Report, type SimulateOptions, simulate, type World } from '@flotil
 import { Orders } from '@shop/contracts';
 import type { Subject } from '../harness/subject.ts';
 
-/** Long enough that the start of the fleet hardly matters. */
-const VIRTUAL_SECONDS = 600;
 /** After the last long outage, the fleet may have much work to catch up with. */
 const SETTLE_MS = 1_200_000;
 const ORDERS_A_SECOND = 2;
@@ -19,19 +17,22 @@ export interface Ran {
 }
 
 /** Makes a subject whose operations are virtual seconds of the whole shop, with two orders each. */
-export function simulatedShop(options: Pick<SimulateOptions, 'faults'>): Subject<Ran> {
+export function simulatedShop(
+	seconds: number,
+	options: Pick<SimulateOptions, 'faults'>,
+): Subject<Ran> {
 	let virtualSeconds = 0;
 	const run = async (seed: number): Promise<Ran> => {
 		let placed = 0;
 		const report = await simulate(
 			appUrl,
-			{ seed, instances: 3, forMs: VIRTUAL_SECONDS * 1_000, settleMs: SETTLE_MS, ...options },
-			(world) => orderAllTheTime(world, () => placed++),
+			{ seed, instances: 3, forMs: seconds * 1_000, settleMs: SETTLE_MS, ...options },
+			(world) => orderAllTheTime(world, seconds, () => placed++),
 		);
 		return { report, placed };
 	};
 	return {
-		operationsAtOnce: VIRTUAL_SECONDS,
+		operationsAtOnce: seconds,
 		operate: async (n) => {
 			const ran = await run(n + 1);
 			virtualSeconds += ran.placed / ORDERS_A_SECOND;
@@ -40,8 +41,8 @@ export function simulatedShop(options: Pick<SimulateOptions, 'faults'>): Subject
 		isRight: (n, { report, placed }) =>
 			report.seed === n + 1 &&
 			report.failures.length === 0 &&
-			report.virtualMs >= VIRTUAL_SECONDS * 1_000 &&
-			placed === VIRTUAL_SECONDS * ORDERS_A_SECOND,
+			report.virtualMs >= seconds * 1_000 &&
+			placed === seconds * ORDERS_A_SECOND,
 		handlerRuns: () => virtualSeconds,
 		prove: async () => {
 			const [one, again, other] = [await run(7), await run(7), await run(8)];
@@ -56,7 +57,7 @@ export function simulatedShop(options: Pick<SimulateOptions, 'faults'>): Subject
 }
 
 /** Places orders at a constant rate, and waits until all orders and events are processed. */
-async function orderAllTheTime(world: World, placed: () => void): Promise<void> {
+async function orderAllTheTime(world: World, seconds: number, placed: () => void): Promise<void> {
 	for (const service of ['orders', 'products', 'payments']) {
 		world.eventually(`every event of ${service} has arrived`, () => {
 			return (
@@ -73,7 +74,7 @@ async function orderAllTheTime(world: World, placed: () => void): Promise<void> 
 		const principal = { subject: `customer-${customer}`, issuer: 'bench', scopes: ['user'] };
 		const orders = world.client(Orders, { principal });
 		const underWay: Promise<void>[] = [];
-		const count = (VIRTUAL_SECONDS * ORDERS_A_SECOND) / CUSTOMERS;
+		const count = (seconds * ORDERS_A_SECOND) / CUSTOMERS;
 		for (let index = 0; index < count; index++) {
 			await world.sleep((CUSTOMERS / ORDERS_A_SECOND) * 1_000);
 			const lines = [{ sku: SKUS[(customer + index) % SKUS.length] ?? '', quantity: 1 }];

@@ -1,28 +1,35 @@
-import { type JetStreamManager, jetstreamManager, type StreamConfig } from '@nats-io/jetstream';
-import {
-	connect,
-	headers,
-	type NatsConnection,
-	type NodeConnectionOptions,
-} from '@nats-io/transport-node';
+import { type JetStreamManager, jetstreamManager } from '@nats-io/jetstream';
+import { type Authenticator, connect, headers, type NatsConnection } from '@nats-io/transport-node';
 import { FlotillaError } from 'flotilla';
 import type { Broker, BrokerClient, BrokerMessage, PublishedEvent } from 'flotilla/engine';
 import { follow } from './follow.ts';
 import { publishError, unlessMissing } from './nats-errors.ts';
 
+// The options name no type of nats.js: its declarations fail in projects with `exactOptionalPropertyTypes`.
+
 /** The servers, with the options of `connect()` of nats.js for credentials and TLS. */
-export interface NatsOptions
-	extends Pick<
-		NodeConnectionOptions,
-		'user' | 'pass' | 'token' | 'authenticator' | 'tls' | 'inboxPrefix'
-	> {
+export interface NatsOptions {
 	/** `nats://10.0.0.7:4222`, or several servers of one cluster. */
 	readonly servers: string | readonly string[];
 	/**
 	 * Streams to create if they are missing, by name: `{ SHOP: { subjects: ['shop.>'], max_bytes: 2 ** 30 } }`. An existing
 	 * stream stays as it is.
 	 */
-	readonly streams?: Readonly<Record<string, Partial<StreamConfig>>>;
+	readonly streams?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+	/** The name of a user. */
+	readonly user?: string;
+	/** The password of `user`. */
+	readonly pass?: string;
+	/** A token, instead of `user` and `pass`. */
+	readonly token?: string;
+	/** An authenticator of nats.js, such as `credsAuthenticator(bytes)`. */
+	readonly authenticator?: (nonce?: string) => unknown;
+	/** Requires TLS. `ca`, `cert` and `key` are PEM texts; `caFile`, `certFile` and `keyFile` are paths. */
+	readonly tls?: { readonly handshakeFirst?: boolean } & {
+		readonly [Name in `${'ca' | 'cert' | 'key'}${'' | 'File'}`]?: string;
+	};
+	/** The prefix of the subjects for replies; `_INBOX` when absent. */
+	readonly inboxPrefix?: string;
 }
 
 /** The time for a connection to open, and between two pings. Three unanswered pings end a connection. */
@@ -97,9 +104,10 @@ class NatsClient implements BrokerClient {
 	}
 
 	async #open(): Promise<JetStreamManager> {
-		const { servers, streams = {}, ...access } = this.#options;
+		const { servers, streams = {}, authenticator, ...access } = this.#options;
 		const connection = await connect({
 			...{ ...access, servers: [servers].flat(), name: 'flotilla' },
+			...(authenticator && { authenticator: authenticator as Authenticator }),
 			// A feed must check its cursor against each new server, so a lost connection has to fail its requests.
 			...{ reconnect: false, timeout: PATIENCE_MS, pingInterval: PATIENCE_MS },
 		}).catch((cause: unknown) => {

@@ -193,6 +193,20 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 		});
 	}
 
+	test('a backlog of large messages comes in batches that the server can buffer', async (t) => {
+		await using site = await new Site().start();
+		await site.publish(Array.from({ length: 33 }, () => 'x'.repeat(2 ** 20 - 100)));
+		const client = site.broker().open(() => {});
+		t.after(() => client.close());
+		for await (const { length } of client.follow('carrier.scans', {
+			after: undefined,
+			count: 128,
+		})) {
+			assert.ok(length <= 32, `${length} MiB are more than half of max_pending`);
+			if (length > 0) break;
+		}
+	});
+
 	test('an event that is too large for the stream or the server parks only its own key', async () => {
 		await using site = await new Site().start();
 		await using fleet = await site.run();

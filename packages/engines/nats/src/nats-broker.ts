@@ -34,6 +34,8 @@ export interface NatsOptions {
 
 /** The time for a connection to open, and between two pings. Three unanswered pings end a connection. */
 const PATIENCE_MS = 5_000;
+/** Half of the default `max_pending`, beyond which the server closes a connection as a slow consumer. */
+const BATCH_BYTES = 32 * 2 ** 20;
 
 /**
  * Describes NATS JetStream, 2.9 or newer, as the `broker` of `run()` and `flotilla.config.ts`. A process connects
@@ -79,9 +81,12 @@ class NatsClient implements BrokerClient {
 	}
 
 	async *follow(
-		...asked: Parameters<BrokerClient['follow']>
+		topic: string,
+		{ after, count }: Parameters<BrokerClient['follow']>[1],
 	): AsyncIterable<readonly BrokerMessage[]> {
-		yield* follow(await this.#manager(), ...asked);
+		const manager = await this.#manager();
+		const fitting = Math.ceil(BATCH_BYTES / (this.#connection?.info?.max_payload ?? BATCH_BYTES));
+		yield* follow(manager, topic, { after, count: Math.min(count, fitting) });
 	}
 
 	async close(): Promise<void> {

@@ -2,7 +2,7 @@
 // `ts continues` extends the one before it; the other fences of a page can import `ts file=NAME`.
 import assert from 'node:assert/strict';
 import { type ExecFileException, execFile } from 'node:child_process';
-import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -20,10 +20,14 @@ const bin = join(root, 'node_modules/.bin');
 // Inside the checkout, so that its packages are found.
 const folder = join(root, '.flotilla/doctest');
 
-async function run(command: string, args: string[]): Promise<{ isGood: boolean; output: string }> {
+async function run(
+	command: string,
+	args: string[],
+	cwd = root,
+): Promise<{ isGood: boolean; output: string }> {
 	try {
 		const { stdout, stderr } = await execute(command, args, {
-			cwd: root,
+			cwd,
 			timeout: RUN_LIMIT_MS,
 			maxBuffer: OUTPUT_BYTES,
 			env: { ...process.env, PATH: `${bin}${delimiter}${process.env.PATH}` },
@@ -65,10 +69,10 @@ describe('fences', { concurrency: availableParallelism() }, () => {
 			const own = complaints.filter((complaint) => complaint.includes(`doctest/${path}(`));
 			assert.equal(own.join('\n'), '', `does not compile:\n${own.join('\n')}`);
 			if (!parts.some(({ words }) => words.includes('run'))) return;
-			const { isGood, output } = await run('node', [
-				'--conditions=flotilla-src',
-				join(folder, path),
-			]);
+			// An empty folder, so that the program finds no data of another one, or of an earlier run.
+			const cwd = mkdtempSync(join(folder, 'cwd-'));
+			const args = ['--conditions=flotilla-src', join(folder, path)];
+			const { isGood, output } = await run('node', args, cwd);
 			assert.ok(isGood, `does not run:\n${output}`);
 		});
 	}

@@ -56,6 +56,16 @@ const ENGINES = {
 		// Each test starts a server of its own, which it may kill.
 		start: (path) => ({ environment: { FLOTILLA_NATS_SERVER: path } }),
 	},
+	etcd: {
+		find: () => findIn([], 'etcd'),
+		install: () => apt('etcd-server'),
+		start: (path) => ({ environment: { FLOTILLA_ETCD: path } }),
+	},
+	zookeeper: {
+		find: () => ['/usr/share/java/zookeeper.jar'].find(existsSync),
+		install: () => apt('zookeeper'),
+		start: (path) => ({ environment: { FLOTILLA_ZOOKEEPER_JAR: path } }),
+	},
 	caddy: {
 		find: () => findIn([], 'caddy'),
 		install: () => apt('caddy'),

@@ -7,6 +7,7 @@ const ROWS: readonly RegExp[] = [
 	/^packages\/flotilla$/,
 	/^packages\/(?:conformance|simulator|api-page)$/,
 	/^packages\/(?:gateway|engines\/.+)$/,
+	/^packages\/opentelemetry$/,
 	/^packages\/cli$/,
 	/^examples\/(?:events|shop\/contracts)$/,
 	/^examples\/shop\/(?!app$).+$/,

@@ -1,0 +1,68 @@
+const mebibyte = 1024 * 1024;
+const dayMs = 86_400_000;
+
+/** Every bound of exporter, collector and store. */
+export const limits = {
+	/** The time between two exports of spans and log lines. */
+	exportMs: 250,
+	/** The time between two exports of metrics. */
+	exportMetricsMs: 5_000,
+	/** Telemetry that waits for a collector; beyond it the oldest is dropped and counted. */
+	exportQueueBytes: 32 * mebibyte,
+	/** The time in which a collector or a webhook must answer; then the request is repeated. */
+	requestMs: 10_000,
+	/** How long a process that stops waits for its collector. */
+	exportCloseMs: 2_000,
+	/** Log lines in one export; further ones are dropped and counted. */
+	exportLogLines: 2_000,
+	/** Log lines in a second that only repeat a successful span; further ones are not exported. */
+	routineLinesPerSecond: 20,
+	/** An OTLP body as it is sent; a larger one gets 413. */
+	packedBytes: 4 * mebibyte,
+	/** An OTLP body after gzip; a larger one gets 413. */
+	unpackedBytes: 16 * mebibyte,
+	/** Messages in one OTLP body, such as spans and attributes; more get 400. */
+	bodyMessages: 500_000,
+	/** All OTLP bodies in progress, of which one address may have half; further ones get 429. */
+	bodiesBytes: 64 * mebibyte,
+	/** Connections to a collector, of which one address may have half; further ones are closed. */
+	connections: 2_048,
+	/** Characters of a name; the rest is cut off. */
+	nameLength: 256,
+	/** Characters of a message or of the value of an attribute; the rest is cut off. */
+	textLength: 4_096,
+	/** Attributes of a foreign span, or fields of a log line; further ones are dropped. */
+	attributes: 32,
+	/** The size of the store; beyond it the oldest rows go. */
+	storeBytes: 2_048 * mebibyte,
+	/** The size of a store in memory, after its disk has failed. */
+	memoryStoreBytes: 64 * mebibyte,
+	/** The age of traces and log lines. */
+	keepMs: 7 * dayMs,
+	/** The age of metrics in steps of 10 seconds. */
+	keepFineMs: dayMs,
+	/** The age of metrics in steps of 5 minutes, of runs, marks and alerts. */
+	keepCoarseMs: 30 * dayMs,
+	/** Spans of a trace; further ones are dropped and counted. */
+	traceSpans: 10_000,
+	/** The size of the spans of a trace; further ones are dropped and counted. */
+	traceBytes: 8 * mebibyte,
+	/** Kept traces in a second that neither failed nor were slow. A burst may have 100 times as many. */
+	ordinaryTracesPerSecond: 10,
+	/** How long spans wait in memory for a reason to keep their trace. */
+	heldMs: 30_000,
+	/** The size of these spans; beyond it the oldest go. */
+	heldBytes: 16 * mebibyte,
+	/** The latest kept traces, which late spans always join. */
+	knownTraces: 200_000,
+	/** Sets of labels of a metric, operations, and edges; further ones are counted as `other`. */
+	seriesPerMetric: 2_000,
+	/** Series of all metrics; further ones are dropped, with a warning. */
+	series: 100_000,
+	/** Processes that have sent something in the last hour; further ones are counted as `other`. */
+	processes: 2_000,
+	/** Rows of an answer; `next` leads to the rest. */
+	answerRows: 200,
+	/** The time of a search; then it answers with the rows so far, and with `next`. */
+	searchMs: 2_000,
+};

@@ -8,6 +8,7 @@ const ROWS: readonly RegExp[] = [
 	/^packages\/(?:conformance|simulator|api-page)$/,
 	/^packages\/(?:gateway|engines\/.+)$/,
 	/^packages\/opentelemetry$/,
+	/^packages\/mesh$/,
 	/^packages\/cli$/,
 	/^examples\/(?:events|shop\/contracts)$/,
 	/^examples\/shop\/(?!app$).+$/,

@@ -1,0 +1,41 @@
+/** The bounds of a mesh. */
+export const meshLimits = {
+	/** The rules of a policy. A longer one is refused. */
+	rules: 10_000,
+	/** The services of a mesh. A policy for more is refused. */
+	services: 1_000,
+	/** The instances of one service in the registry. A further one is refused. */
+	endpoints: 1_000,
+	/** The processes with a certificate, and the join tokens of the last ten minutes. Further ones are refused. */
+	processes: 10_000,
+	/** The services in one certificate. A token for more is refused. */
+	servicesOfProcess: 100,
+	/** The pairs of caller and callee whose calls are counted. Calls of further pairs are only decided. */
+	countedPairs: 10_000,
+	/** The open xDS streams of an agent. Further ones get RESOURCE_EXHAUSTED. */
+	xdsStreams: 1_000,
+	/** The size of an xDS request. A larger one ends its stream. */
+	xdsRequestBytes: 262_144,
+	/** The joins in a minute, and the attempts of one address. Further ones get `FLOTILLA_RATE_LIMITED`. */
+	joinsPerMinute: 600,
+	/** The life of a join token. */
+	joinTokenMs: 600_000,
+	/** The longest life of a certificate, which is also the default. */
+	certificateMs: 86_400_000,
+	/** The shortest life of a certificate. */
+	certificateMinMs: 30_000,
+	/** A certificate is valid for so long before it was signed, for clocks that are behind. */
+	clockSkewMs: 3_600_000,
+	/** The life of the token of a principal. */
+	principalTokenMs: 60_000,
+	/** The tokens of principals that a process remembers. Beyond it, it signs or verifies again. */
+	principalTokens: 5_000,
+	/** The longest time between two reports of a process, and the time for an answer of the control plane. */
+	reportMs: 10_000,
+	/** An instance without a report for so long leaves the registry, unless its service has no other. */
+	silenceMs: 30_000,
+	/** The connections on each port of a proxy. Further ones are closed. */
+	proxyConnections: 1_000,
+	/** A proxy ends a request after so long without a byte. */
+	proxyIdleMs: 60_000,
+} as const;

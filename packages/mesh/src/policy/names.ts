@@ -1,0 +1,55 @@
+import type { Contract } from 'flotilla';
+import { meshLimits } from '../limits.ts';
+import {
+	edgeName,
+	type MeshPolicy,
+	mesh,
+	mistakesTold,
+	policyError,
+	unknownName,
+} from './policy.ts';
+
+/**
+ * Compares a policy with the contracts of its app.
+ *
+ * @returns The names of all services of the mesh, with the edge and the foreign programs.
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: lists the unknown names, each with the nearest known one.
+ */
+export function checkedServices(policy: MeshPolicy, contracts: readonly Contract[]): string[] {
+	const { foreign = [] } = mesh(policy);
+	const operations = new Map<string, string[]>(foreign.map((name) => [name, []]));
+	for (const { name, operations: own } of contracts) {
+		operations.set(name, [...(operations.get(name) ?? []), ...own.keys()]);
+	}
+	const mistakes = mistakesIn(policy, operations).take(mistakesTold).toArray();
+	if (mistakes.length > 0) throw policyError(mistakes);
+	return [edgeName, ...[...operations.keys()].sort()];
+}
+
+function* mistakesIn(
+	{ allow, split = {} }: MeshPolicy,
+	operations: ReadonlyMap<string, readonly string[]>,
+): Generator<string> {
+	const services = [...operations.keys()];
+	const ofAll = [...new Set([...operations.values()].flat())];
+	if (operations.has(edgeName)) yield `'${edgeName}' names the edge. Rename the service.`;
+	if (services.length > meshLimits.services) {
+		yield `The mesh has ${services.length} services, but may have ${meshLimits.services}.`;
+	}
+	for (const [index, { from, to, operations: named = [] }] of allow.entries()) {
+		if (from !== '*' && from !== edgeName && !operations.has(from)) {
+			yield `allow.${index}.from: ${unknownName('service', from, [edgeName, ...services])}`;
+		}
+		const known = to === '*' ? ofAll : operations.get(to);
+		if (known === undefined) {
+			yield `allow.${index}.to: ${unknownName('service', to, services)}`;
+			continue;
+		}
+		for (const name of named.filter((one) => !known.includes(one))) {
+			yield `allow.${index}.operations: ${unknownName('operation', name, known)}`;
+		}
+	}
+	for (const name of Object.keys(split).filter((one) => !operations.has(one))) {
+		yield `split: ${unknownName('service', name, services)}`;
+	}
+}

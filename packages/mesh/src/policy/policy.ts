@@ -1,0 +1,113 @@
+import { FlotillaError } from 'flotilla';
+import { nearest } from 'flotilla/edge';
+import { z } from 'zod';
+import { meshLimits } from '../limits.ts';
+
+/** Allows one service to use another. Without `operations` and `events`, it allows all operations and the events. */
+export interface MeshRule {
+	/** The calling service; `gateway` for the edge, `*` for all. */
+	readonly from: string;
+	/** The called service, in any version; `*` for all. */
+	readonly to: string;
+	/** The names of the operations that it may call. */
+	readonly operations?: readonly string[];
+	/** Whether it may subscribe to the events of `to`, and read their log. */
+	readonly events?: true;
+	/**
+	 * Whether these calls may name a principal without a token of the edge. Jobs and sagas need it, because they outlive
+	 * that token. The caller can then name any user.
+	 */
+	readonly vouches?: true;
+}
+
+/** The rules of a mesh, as plain data. */
+export interface MeshPolicy {
+	/** The trust domain, such as `shop.internal`. Every name in a certificate belongs to it. */
+	readonly domain: string;
+	/** At most 10,000 rules. A call needs one, unless a service calls itself. */
+	readonly allow: readonly MeshRule[];
+	/** Whole percentages of calls by service and release: `{ products: { stable: 95, next: 5 } }`. */
+	readonly split?: Readonly<Record<string, Readonly<Record<string, number>>>>;
+	/** The names of programs that have no contract. */
+	readonly foreign?: readonly string[];
+	/** With `false`, a call without a rule passes and is counted. `true` when absent. */
+	readonly enforce?: boolean;
+}
+
+/** The name of the edge in rules and certificates. */
+export const edgeName = 'gateway';
+
+export const ServiceName = z
+	.string()
+	.regex(/^[a-z][a-z0-9-]{0,39}$/, 'expected the name of a service, without a domain');
+export const ReleaseName = z.string().regex(/^[\w.+-]{1,63}$/, 'expected the name of a release');
+const Party = z
+	.string()
+	.regex(
+		/^(?:\*|[a-z][a-z0-9-]{0,39})$/,
+		"expected '*' or the name of a service, without a domain",
+	);
+const OperationName = z
+	.string()
+	.regex(/^[a-z][A-Za-z0-9]{0,39}$/, 'expected the name of an operation');
+
+const Rule = z.strictObject({
+	from: Party,
+	to: Party,
+	operations: z.array(OperationName).min(1).exactOptional(),
+	events: z.literal(true).exactOptional(),
+	vouches: z.literal(true).exactOptional(),
+});
+
+const Weights = z
+	.record(ReleaseName, z.int().min(0))
+	.refine(
+		(weights) => Object.values(weights).reduce((sum, weight) => sum + weight, 0) === 100,
+		'the weights must add up to 100',
+	);
+
+export const Policy = z.strictObject({
+	domain: z
+		.string()
+		.max(200)
+		.regex(/^[a-z0-9-]+(?:\.[a-z0-9-]+)*$/, 'expected a domain name, such as shop.internal'),
+	allow: z.array(Rule).max(meshLimits.rules),
+	split: z.record(ServiceName, Weights).exactOptional(),
+	foreign: z.array(ServiceName).exactOptional(),
+	enforce: z.boolean().exactOptional(),
+});
+
+/**
+ * Defines the rules of a mesh. The control plane and the exporters also compare its names with the contracts.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: lists the mistakes.
+ * @example
+ * export default mesh({ domain: 'shop.internal', allow: [{ from: 'gateway', to: '*' }] });
+ */
+export function mesh(policy: MeshPolicy): MeshPolicy {
+	const { data, error } = Policy.safeParse(policy);
+	if (error === undefined) return data;
+	throw policyError(
+		error.issues.map((issue) => {
+			const place = issue.path.join('.') || 'mesh()';
+			if (issue.code !== 'unrecognized_keys') return `${place}: ${issue.message}.`;
+			const { shape } = issue.path.length === 0 ? Policy : Rule;
+			return `${place}: ${unknownName('field', issue.keys[0] ?? '', Object.keys(shape))}`;
+		}),
+	);
+}
+
+/** Describes a misspelt name. */
+export function unknownName(kind: string, name: string, known: readonly string[]): string {
+	const hint = known.length === 0 ? '' : ` Did you mean '${nearest(name, known)}'?`;
+	return `there is no ${kind} '${name}'.${hint}`;
+}
+
+/** The most mistakes that an error lists. */
+export const mistakesTold = 10;
+
+export function policyError(mistakes: readonly string[]): FlotillaError {
+	const list = mistakes.slice(0, mistakesTold).join('\n  ');
+	const message = `The policy of the mesh is refused as a whole:\n  ${list}`;
+	return new FlotillaError('FLOTILLA_CONFIGURATION', message);
+}

@@ -36,7 +36,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 		...['kernel', 'network', 'disk', 'cryptography', 'database', 'globals', 'drive', 'modules'],
 		...['machine', 'scenario', 'simulation', 'findings', 'batch', 'cores'],
 	],
-	'packages/protocols/src/': ['core', 'log', 'raft', 'paxos', 'pbft'],
+	'packages/protocols/src/': ['autoscaling', 'core', 'log', 'raft', 'paxos', 'pbft'],
 };
 
 const REAL_WORLD = 'node';

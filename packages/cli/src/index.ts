@@ -5,4 +5,4 @@
  */
 
 export { main } from './main.ts';
-export type { Config, VerifierOfFleet } from './project/config.ts';
+export type { Config, ProcessConfig, VerifierOfFleet } from './project/config.ts';

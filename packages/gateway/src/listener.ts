@@ -8,6 +8,11 @@ export interface ListenOptions {
 	readonly port: number;
 	/** The address to bind; `127.0.0.1` when absent, which other machines cannot reach. */
 	readonly host?: string;
+	/**
+	 * Whether other listeners of this user that say so, too, may bind the same address (`SO_REUSEPORT`). Linux then
+	 * spreads new connections over them; macOS and Windows refuse it. `false` when absent.
+	 */
+	readonly isShared?: boolean;
 	readonly limits?: Partial<Pick<GatewayLimits, 'connections' | 'connectionsWaiting'>>;
 }
 
@@ -43,7 +48,7 @@ export async function listen(options: ListenOptions): Promise<EdgeListener> {
 	const bound = Promise.withResolvers<void>();
 	server.once('error', bound.reject);
 	try {
-		server.listen({ port, host, exclusive: true }, bound.resolve);
+		server.listen({ port, host, exclusive: true, reusePort: options.isShared }, bound.resolve);
 		await bound.promise;
 	} catch (cause) {
 		throw addressError(cause as NodeJS.ErrnoException, host, port);

@@ -4,6 +4,12 @@
  * @module
  */
 
+export {
+	Autoscaler,
+	type Load,
+	type ScalingDecision,
+	type ScalingPolicy,
+} from './autoscaling/autoscaler.ts';
 export type { Codec } from './core/codec.ts';
 export type { Core, Effects, Envelope, Formats, Input, Member } from './core/core.ts';
 export type {

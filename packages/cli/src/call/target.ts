@@ -72,7 +72,8 @@ function runningOn(data: string): RunningProcess {
 }
 
 function onlyOne(candidates: readonly RunningProcess[]): RunningProcess | undefined {
-	if (candidates.length < 2) return candidates[0];
+	// The edges of one fleet share their address.
+	if (new Set(candidates.map(({ url }) => url)).size < 2) return candidates[0];
 	const list = candidates.map(({ app, data }) => `  ${app}  --data ${shownPath(data)}`);
 	throw new UsageError(`Several apps are running here. Choose one:\n${list.join('\n')}`);
 }

@@ -56,6 +56,13 @@ export interface Config {
 	readonly release?: string;
 	/** The part of this process in the weight of its release; 1 when absent. */
 	readonly weight?: number;
+	/**
+	 * How many instances `flotilla run` starts in its process, each in a thread: 1 to 64, 1 when absent. They
+	 * take the ports after those of `listen` and `operations`.
+	 */
+	readonly cpus?: number;
+	/** The processes that `flotilla up` starts and `flotilla deploy` describes, by name. */
+	readonly processes?: Readonly<Record<string, ProcessConfig>>;
 	/** The secret that all processes of the fleet share. Needed beyond this machine. */
 	readonly fleetToken?: string;
 	/** The lowest level that is logged; `info` when absent. */
@@ -107,6 +114,25 @@ export interface Config {
 	 * port of `127.0.0.1` when absent.
 	 */
 	readonly operations?: string;
+}
+
+/** One kind of process of a fleet. */
+export interface ProcessConfig {
+	/** Its services. An empty list: only the edge. When absent, the whole app with its edge. */
+	readonly serve?: readonly string[];
+	/** How many such processes run, or the bounds between which the load decides: 1 to 100, 1 when absent. */
+	readonly instances?: number | readonly [min: number, max: number];
+	/** The share of its time that an instance should work: 0.1 to 0.9, 0.6 when absent. */
+	readonly busy?: number;
+	/**
+	 * The age of an event that waits for its services above which processes are added: 1 to 3_600. Needs KEDA
+	 * on Kubernetes. When absent, `flotilla up` takes 5, and Kubernetes scales by `busy` alone.
+	 */
+	readonly waitingSeconds?: number;
+	/** The memory of its container: at least 128; 512 for each of `cpus` when absent. */
+	readonly memoryMiB?: number;
+	/** The cores that it uses, by an instance in a thread for each: 1 to 64, 1 when absent. */
+	readonly cpus?: number;
 }
 
 /** Makes a verifier that calls a service of the app, such as one that stores the keys. */

@@ -34,6 +34,8 @@ export interface StartOptions {
 	readonly project: Project;
 	/** The settings of the command line. With them, the edge follows changes of the configuration file. */
 	readonly typed?: TypedSettings;
+	/** Whether other edges may listen on the same port. */
+	readonly sharesPort?: boolean;
 	/** How long closing waits for running calls; the default of the gateway when absent. */
 	readonly drainTimeoutMs?: number;
 	/**
@@ -58,7 +60,9 @@ export async function startApp(
 	const data = resolve(settings.data ?? join(options.project.folder, '.flotilla', app.name));
 	const part = partOf(settings);
 	const listener = part.hasEdge
-		? opened.use(await listen({ host, port }).catch(adviseOn(port)))
+		? opened.use(
+				await listen({ host, port, isShared: options.sharesPort ?? false }).catch(adviseOn(port)),
+			)
 		: undefined;
 	const databases = await databasesOf(app, settings, options.project);
 	const operations = addressOf(settings.operations ?? '127.0.0.1:0');

@@ -5,7 +5,15 @@ import { optionName, settings } from './settings.ts';
 export type TypedSettings = Readonly<Record<string, string | undefined>>;
 
 /** The settings that make a process run a part of an app. */
-export const partSettings = ['serve', 'registry', 'listen', 'zone', 'release', 'weight'] as const;
+export const partSettings = [
+	'serve',
+	'registry',
+	'listen',
+	'zone',
+	'release',
+	'weight',
+	'cpus',
+] as const;
 
 /** Adds an option for each setting that can be given on a command line, without some. */
 export function addSettings(command: Command, without: readonly string[] = []): Command {

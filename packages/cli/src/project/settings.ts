@@ -19,6 +19,8 @@ interface Setting {
 	readonly accepts: (value: unknown) => boolean;
 }
 
+export const CPUS_MAX = 64;
+
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 
 /** All settings of an app that a command runs, in the order of the reference page. */
@@ -104,6 +106,18 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		json: { type: 'number' },
 		wanted: 'a number above 0',
 		accepts: (value) => typeof value === 'number' && value > 0,
+	},
+	cpus: {
+		description: 'how many instances this process runs, each in a thread; 1 when absent',
+		placeholder: 'NUMBER',
+		json: { type: 'integer' },
+		wanted: `a whole number from 1 to ${CPUS_MAX}`,
+		accepts: (value) => Number.isInteger(value) && Number(value) >= 1 && Number(value) <= CPUS_MAX,
+	},
+	processes: {
+		description: 'the processes that `up` starts and `deploy` describes',
+		wanted: '{ NAME: { serve, instances } }, which only the file can hold',
+		accepts: isTable,
 	},
 	fleetToken: {
 		description: 'the secret of all processes, from FLOTILLA_FLEET_TOKEN or the file',

@@ -1,8 +1,9 @@
 import { projectOf } from '../project/project.ts';
 import { runProject } from '../project/run-project.ts';
-import { type RunningApp, startApp } from '../project/running-app.ts';
+import type { RunningApp } from '../project/running-app.ts';
 import type { Settings } from '../project/settings.ts';
 import { configNamed, type TypedSettings } from '../project/settings-options.ts';
+import { startInstances } from '../project/workers.ts';
 import { addressLines, edgeAddresses } from './addresses.ts';
 
 export interface RunRequest {
@@ -21,7 +22,7 @@ export async function runApp(request: RunRequest): Promise<void> {
 		typed,
 		arguments: request.arguments,
 		start: async (app, settings, process) => {
-			const running = await startApp(app, settings, { project, typed });
+			const running = await startInstances(app, settings, { project, typed });
 			process.print(json ? jsonOf(running, process.id) : textOf(running, settings, process.id));
 			return running;
 		},

@@ -1,10 +1,12 @@
+import { Autoscaler, type Load, type ScalingDecision } from '@flotilla/protocols';
 import { askOperations, findOperationsPorts } from '../project/operations-port.ts';
+import type { ProcessGroup } from '../project/process-groups.ts';
 import type { ProcessStatus, ReaderStatus } from '../status/status.ts';
 import type { Planned } from './plan.ts';
 import type { Processes } from './processes.ts';
-import { type Load, Scaler } from './scaler.ts';
 
 const LOOK_EVERY_MS = 2_000;
+const WAITING_SECONDS = 5;
 
 export interface AutoscalingParts {
 	readonly plan: readonly Planned[];
@@ -15,84 +17,82 @@ export interface AutoscalingParts {
 /** The state of a process at one look. */
 interface Told {
 	readonly atMs: number;
-	readonly status: ProcessStatus;
+	readonly processId: number | undefined;
+	/** How long its event loops have been busy, on average. */
+	readonly busyMs: number;
 	readonly readers: readonly ReaderStatus[];
 }
 
-/** Starts and stops the spare processes of each service, by its load. */
+/** Measures the processes for an `Autoscaler`, and starts and stops the spare ones as it decides. */
 export class Autoscaling implements Disposable {
 	readonly #parts: AutoscalingParts;
-	readonly #services: ReadonlyMap<string, { readonly own: readonly Planned[]; scaler: Scaler }>;
+	readonly #scalers = new Map<ProcessGroup, Autoscaler>();
 	readonly #timer: NodeJS.Timeout | undefined;
 	#told: ReadonlyMap<Planned, Told> = new Map();
 
 	constructor(parts: AutoscalingParts) {
 		this.#parts = parts;
-		const { plan } = parts;
-		const scaled = new Set(plan.flatMap(({ isSpare, service = '' }) => (isSpare ? [service] : [])));
-		this.#services = new Map(
-			[...scaled].map((service) => {
-				const own = plan.filter((planned) => planned.service === service);
-				const min = own.filter(({ isSpare }) => !isSpare).length;
-				return [service, { own, scaler: new Scaler({ min, max: own.length }) }];
-			}),
-		);
-		if (scaled.size > 0) this.#timer = setInterval(() => void this.#look(), LOOK_EVERY_MS);
+		for (const { group, isSpare } of parts.plan) {
+			const waitingMs = (group.waitingSeconds ?? WAITING_SECONDS) * 1_000;
+			if (isSpare) this.#scalers.set(group, new Autoscaler({ ...group, waitingMs }));
+		}
+		if (this.#scalers.size > 0) this.#timer = setTimeout(() => void this.#look(), LOOK_EVERY_MS);
 	}
 
 	[Symbol.dispose](): void {
-		clearInterval(this.#timer);
+		clearTimeout(this.#timer);
+		// A look that is under way must start no process.
+		this.#scalers.clear();
 	}
 
 	async #look(): Promise<void> {
+		const { plan, processes } = this.#parts;
 		const before = this.#told;
-		const told = await Promise.all(this.#parts.plan.map((planned) => this.#ask(planned)));
-		this.#told = new Map(told.flat());
-		for (const [service, { own, scaler }] of this.#services) {
-			const decision = scaler.decide(this.#loadOf(service, own, before), performance.now());
-			if (decision !== undefined) this.#scale(own, decision.processes, decision.reason);
+		const running = plan.filter((planned) => processes.has(planned));
+		this.#told = new Map((await Promise.all(running.map((one) => this.#ask(one)))).flat());
+		for (const [group, scaler] of this.#scalers) {
+			const decision = scaler.step(performance.now(), this.#loadOf(group, before));
+			if (decision !== undefined) this.#scale(group, decision);
 		}
+		if (this.#scalers.size > 0) this.#timer?.refresh();
 	}
 
 	async #ask(planned: Planned): Promise<readonly [Planned, Told][]> {
 		try {
 			const ports = findOperationsPorts(this.#parts.dataOf(planned));
-			const [status] = await askOperations<ProcessStatus>(ports, 'GET /process');
-			const readers = await askOperations<ReaderStatus>(ports, 'GET /events');
-			return status === undefined ? [] : [[planned, { atMs: performance.now(), status, readers }]];
+			const threads = await askOperations<ProcessStatus>(ports, 'GET /process');
+			const atMs = performance.now();
+			if (threads.length < planned.group.cpus) return [];
+			const busyMs = threads.reduce((sum, one) => sum + one.busyMs, 0) / threads.length;
+			const readers = await askOperations<ReaderStatus>(ports.slice(0, 1), 'GET /events');
+			return [[planned, { atMs, processId: threads[0]?.processId, busyMs, readers }]];
 		} catch {
 			// It does not run now.
 			return [];
 		}
 	}
 
-	#loadOf(service: string, own: readonly Planned[], before: ReadonlyMap<Planned, Told>): Load {
-		const shares = own.flatMap((planned) => {
-			const [first, second] = [before.get(planned), this.#told.get(planned)];
-			if (first?.status.processId !== second?.status.processId || !first || !second) return [];
-			return [(second.status.busyMs - first.status.busyMs) / (second.atMs - first.atMs)];
+	#loadOf(group: ProcessGroup, before: ReadonlyMap<Planned, Told>): Load {
+		const busy = [...this.#told].flatMap(([planned, second]) => {
+			const first = before.get(planned);
+			if (planned.group !== group || !first || first.processId !== second.processId) return [];
+			return [Math.min(1, (second.busyMs - first.busyMs) / (second.atMs - first.atMs))];
 		});
-		const waiting = [...this.#told.values()]
+		const ages = [...this.#told.values()]
 			.flatMap(({ readers }) => readers)
-			.filter((one) => one.reader === service && one.waiting > 0);
-		return {
-			ready: shares.length,
-			busy: shares.reduce((sum, share) => sum + share, 0) / Math.max(shares.length, 1),
-			waitingMs: Math.max(0, ...waiting.map(({ oldestAtMs }) => Date.now() - (oldestAtMs ?? 0))),
-		};
+			.filter(({ reader, waiting }) => group.services.includes(reader) && waiting > 0)
+			.map(({ oldestAtMs = Date.now() }) => Date.now() - oldestAtMs);
+		// Events wait at their emitter, so a silent group may hide some.
+		const heard = new Set(this.#told.keys().map((planned) => planned.group));
+		const isKnown = ages.length > 0 || this.#parts.plan.every((one) => heard.has(one.group));
+		return { atMs: performance.now(), busy, waitingMs: isKnown ? Math.max(0, ...ages) : undefined };
 	}
 
-	#scale(own: readonly Planned[], wanted: number, reason: string): void {
-		const { processes } = this.#parts;
-		for (const [index, planned] of own.entries()) {
-			const runs = processes.has(planned);
-			if (runs === index < wanted) continue;
-			processes.print(
-				planned,
-				`${runs ? 'stops' : 'starts'}, ${wanted} of ${own.length}: ${reason}`,
-			);
-			if (runs) void processes.stop(planned);
-			else void processes.start(planned);
-		}
+	#scale(group: ProcessGroup, { from, to, why }: ScalingDecision): void {
+		const { plan, processes } = this.#parts;
+		const own = plan.filter((planned) => planned.group === group);
+		const changed = own.slice(Math.min(from, to), Math.max(from, to));
+		processes.print(changed[0] as Planned, `${group.name} scales from ${from} to ${to}: ${why}`);
+		for (const planned of changed) void processes[to > from ? 'start' : 'stop'](planned);
 	}
 }

@@ -1,3 +1,4 @@
+import type { Address } from 'flotilla/run';
 import type { TypedSettings } from '../project/settings-options.ts';
 import type { EdgeAddresses } from '../run/addresses.ts';
 
@@ -6,11 +7,13 @@ export interface MemberRequest {
 	/** The path as typed. */
 	readonly path: string | undefined;
 	readonly typed: TypedSettings;
+	/** Whether other edges listen on the same port. */
+	readonly sharesPort?: boolean;
 }
 
 /** Tells that a process runs. */
 export interface MemberMessage {
-	/** The address for other processes; absent for the edge. */
-	readonly address?: { readonly host: string; readonly port: number };
+	/** The address of each of its instances for other processes; none for the edge. */
+	readonly addresses: readonly Address[];
 	readonly edge?: EdgeAddresses;
 }

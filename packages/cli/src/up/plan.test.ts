@@ -5,7 +5,11 @@ import { planOf } from './plan.ts';
 
 const stateless = service(contract('prices', { version: 1 }), () => ({}));
 const stateful = service(contract('orders', { version: 1 }), { migrations: [] }, () => ({}));
-const shop = app('shop', [stateless, stateful]);
+const shop = {
+	app: app('shop', [stateless, stateful]),
+	groups: undefined,
+	refuse: (_: unknown, problem: string) => assert.fail(problem),
+};
 
 test('each instance is a process, and the edge is one', () => {
 	const names = (instances?: string) => planOf(shop, instances, false).map(({ name }) => name);
@@ -23,6 +27,9 @@ test('impossible instances are refused before anything starts', () => {
 	for (const wrong of ['orders', 'orders=0', 'orders=x', 'orders=101', 'orders=3..2']) {
 		assert.throws(() => planOf(shop, wrong, true), /expected SERVICE=NUMBER/);
 	}
-	assert.throws(() => planOf(shop, 'orders=2', false), /2 instances of orders .* PostgreSQL/);
+	assert.throws(
+		() => planOf(shop, 'orders=2', false),
+		/2 instances of orders .* PostgreSQL .* replicated/,
+	);
 	assert.equal(planOf(shop, 'orders=2', true).length, 4);
 });

@@ -1,62 +1,61 @@
-import type { App } from 'flotilla';
 import { nearest } from 'flotilla/edge';
+import type { OpenProject } from '../project/open-project.ts';
+import {
+	checkSqlite,
+	groupOf,
+	INSTANCES_MAX,
+	type ProcessGroup,
+} from '../project/process-groups.ts';
+import { CAN_SHARE_PORTS } from '../project/workers.ts';
 import { UsageError } from '../usage-error.ts';
-import type { Bounds } from './scaler.ts';
 
 /** A process of `flotilla up`. */
 export interface Planned {
-	/** The name in logs and of its data folder: `orders-1`, or `edge`. */
+	/** The name in logs and of its data folder: `orders-1`, or `edge` if there is only one. */
 	readonly name: string;
-	/** The service that it runs; `undefined` for the edge. */
-	readonly service: string | undefined;
+	readonly group: ProcessGroup;
 	/** Whether it only runs while the load needs it. */
 	readonly isSpare: boolean;
 }
 
 /**
- * Plans a process for each instance of each service, and the last one for the edge.
+ * Plans the configured processes, or else one for each service. Those of the edge come last.
  *
- * @param instances `products=3,orders=2..8`: the number of instances where it is not 1, or its bounds.
- * @throws {UsageError} A service is unknown, a number is out of range, or two instances have no common
+ * @param instances `products=3,orders=2..8`: other numbers of instances, or their bounds.
+ * @throws {UsageError} A name is unknown, a number is out of range, or two instances have no common
  *   database.
  */
 export function planOf(
-	{ name, services }: App,
+	{ app, groups: configured, refuse }: Pick<OpenProject, 'app' | 'groups' | 'refuse'>,
 	instances: string | undefined,
 	hasServer: boolean,
 ): readonly Planned[] {
-	const counts = countsOf(instances);
-	const known = services.map(({ contract }) => contract.name);
-	for (const [service, { max }] of counts) {
-		if (!known.includes(service)) {
-			throw new UsageError(
-				`'${name}' has no service '${service}'. Did you mean '${nearest(service, known)}'?`,
-			);
-		}
-		const hasDatabase = services.some((one) => one.contract.name === service && one.migrations);
-		if (max > 1 && hasDatabase && !hasServer) {
-			throw new UsageError(
-				`${max} instances of ${service} need one database server, but SQLite belongs to one process. ` +
-					'Set `database` to a PostgreSQL server.',
-			);
-		}
-	}
-	return [
-		...known.flatMap((service) => {
-			const { min, max } = counts.get(service) ?? { min: 1, max: 1 };
-			return Array.from({ length: max }, (_, index) => ({
-				name: `${service}-${index + 1}`,
-				service,
-				isSpare: index >= min,
-			}));
-		}),
-		{ name: 'edge', service: undefined, isSpare: false },
+	const groups = configured ?? [
+		...app.services.map(({ contract: { name } }) => groupOf(app, name, { serve: [name] })),
+		groupOf(app, 'edge', { serve: [] }),
 	];
+	const counts = countsOf(instances);
+	const known = groups.map(({ name }) => name);
+	const unknown = counts.keys().find((name) => !known.includes(name));
+	if (unknown !== undefined) {
+		throw new UsageError(
+			`'${app.name}' has no ${configured ? 'process' : 'service'} '${unknown}'. Did you mean '${nearest(unknown, known)}'?`,
+		);
+	}
+	return groups.flatMap((given) => {
+		const wanted = { ...given, ...counts.get(given.name) };
+		if (!hasServer) checkSqlite(wanted, refuse);
+		const group =
+			wanted.hasEdge && !CAN_SHARE_PORTS ? { ...wanted, min: 1, max: 1, cpus: 1 } : wanted;
+		return Array.from({ length: group.max }, (_, index) => ({
+			name: group.hasEdge && group.max === 1 ? group.name : `${group.name}-${index + 1}`,
+			group,
+			isSpare: index >= group.min,
+		}));
+	});
 }
 
-const INSTANCES_MAX = 100;
-
-function countsOf(text = ''): ReadonlyMap<string, Bounds> {
+function countsOf(text = ''): ReadonlyMap<string, Pick<ProcessGroup, 'min' | 'max'>> {
 	const entries = text.split(',').filter((entry) => entry !== '');
 	return new Map(
 		entries.map((entry) => {

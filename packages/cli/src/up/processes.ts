@@ -34,11 +34,11 @@ export class Processes {
 			request: () => requestOf(planned),
 			print: (text) => this.print(planned, text),
 			onRunning: (message) => {
-				registry?.set(planned, message.address);
+				registry?.set(planned, message.addresses);
 				onRunning(planned, message);
 			},
 			onEnded: () => {
-				registry?.set(planned, undefined);
+				registry?.set(planned, []);
 				onEnded(planned);
 			},
 		});

@@ -12,7 +12,7 @@ interface Elsewhere {
 /** The registry file that all processes follow. */
 export class RegistryFile implements Disposable {
 	readonly path: string;
-	readonly #known = new Map<Planned, object>();
+	readonly #known = new Map<Planned, readonly object[]>();
 	readonly #elsewhere: readonly string[];
 	readonly #others: Registry | undefined;
 	readonly #unwarn: (() => void) | undefined;
@@ -32,10 +32,10 @@ export class RegistryFile implements Disposable {
 		this.#write();
 	}
 
-	/** Sets the address of an instance; `undefined` while it does not run. */
-	set(planned: Planned, address: object | undefined): void {
-		if (address === undefined) this.#known.delete(planned);
-		else this.#known.set(planned, address);
+	/** Sets the addresses of a process; none while it does not run. */
+	set(planned: Planned, addresses: readonly object[]): void {
+		if (addresses.length === 0) this.#known.delete(planned);
+		else this.#known.set(planned, addresses);
 		this.#write();
 	}
 
@@ -49,9 +49,9 @@ export class RegistryFile implements Disposable {
 		const instances = new Map<string, readonly object[]>(
 			this.#elsewhere.map((service) => [service, this.#others?.instancesOf(service) ?? []]),
 		);
-		for (const [{ service }, address] of this.#known) {
-			if (service !== undefined)
-				instances.set(service, [...(instances.get(service) ?? []), address]);
+		for (const [{ group }, addresses] of this.#known) {
+			for (const service of group.services)
+				instances.set(service, [...(instances.get(service) ?? []), ...addresses]);
 		}
 		const text = JSON.stringify(Object.fromEntries(instances));
 		writeFileSync(`${this.path}.new`, text, { mode: 0o600 });

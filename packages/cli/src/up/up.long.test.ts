@@ -219,7 +219,7 @@ test('a busy service gets another process, which takes its share of the calls', 
 				seen.add(((await answer.json()) as { readonly by: number }).by);
 			}
 		}
-		await up.says('stderr', /^hash-2 +starts, 2 of 2: \d+ % busy$/m);
+		await up.says('stderr', /^hash-2 +hash scales from 1 to 2: \d+ % busy(?:, panic)?$/m);
 		assert.equal(await up.stop('SIGTERM'), 0);
 		for (const one of seen) await gone(one);
 	});

@@ -1,15 +1,13 @@
 import { join } from 'node:path';
 import type { App } from 'flotilla';
 import { exitCodes } from '../exit-codes.ts';
-import { loadApp } from '../project/app-module.ts';
-import { moduleOf, type Project, projectOf } from '../project/project.ts';
-import { readSettings } from '../project/read-settings.ts';
+import { openProject } from '../project/open-project.ts';
+import { serveOf } from '../project/process-groups.ts';
 import { databasesOf } from '../project/running-app.ts';
-import { configNamed, type TypedSettings } from '../project/settings-options.ts';
+import type { TypedSettings } from '../project/settings-options.ts';
 import { addressLines, type EdgeAddresses } from '../run/addresses.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
-import { UsageError } from '../usage-error.ts';
 import { admitFleet } from './admission.ts';
 import { Autoscaling } from './autoscaling.ts';
 import type { MemberMessage } from './messages.ts';
@@ -26,16 +24,15 @@ export interface UpRequest {
 }
 
 /**
- * Runs each instance of each service of an app in a process of its own, and the edge in another one.
+ * Runs the configured processes of an app, or else one for each service and one for the edge.
  *
  * @returns The exit code, after a signal to stop.
  * @throws {UsageError} There is no such app, or the instances are impossible. Nothing was started.
  */
 export async function up({ path, typed, instances, json }: UpRequest): Promise<number> {
-	const project = projectOf(path, configNamed(typed));
-	const settings = await readSettings(project, typed);
-	const app = await loadedApp(project, settings.app);
-	const plan = planOf(app, instances, settings.database !== undefined);
+	const opened = await openProject(path, typed);
+	const { project, settings, app } = opened;
+	const plan = planOf(opened, instances, settings.database !== undefined);
 	const root = join(project.folder, '.flotilla');
 	// Refuses a malformed URL, and connects to nothing.
 	await databasesOf(app, settings, project);
@@ -55,6 +52,8 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 	const dataOf = ({ name }: Planned): string =>
 		settings.data === undefined ? join(root, `${app.name}-${name}`) : join(settings.data, name);
 	const always = plan.filter(({ isSpare }) => !isSpare);
+	const edges = always.filter(({ group }) => group.hasEdge);
+	const [firstEdge, ...otherEdges] = edges as [Planned, ...Planned[]];
 	const started = new Map<Planned, MemberMessage>();
 	/** Those that have run, or ended before. */
 	const tried = new Set<Planned>();
@@ -64,19 +63,21 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 	 * services that cannot start.
 	 */
 	const startEdge = (): void => {
-		if (tried.size < always.length - 1 || interruption.signal.aborted) return;
-		edge ??= processes.start(plan.at(-1) as Planned);
+		if (tried.size < always.length - edges.length || interruption.signal.aborted) return;
+		edge ??= processes.start(firstEdge);
 	};
 	using scaling = new DisposableStack();
 	const processes = new Processes({
 		...{ plan, registry },
 		requestOf: (planned) => {
-			const own = { serve: planned.service ?? 'none', data: dataOf(planned) };
+			const { group } = planned;
+			const own = { serve: serveOf(group), cpus: `${group.cpus}`, data: dataOf(planned) };
 			// With port 0, clients keep the address that the first process of the edge got.
-			const url = started.get(planned)?.edge?.url;
+			const url = started.get(firstEdge)?.edge?.url;
 			const port = (url && new URL(url).port) || typed.port;
 			return {
 				path,
+				sharesPort: group.max > 1,
 				typed: { ...typed, ...own, port, registry: registry?.path ?? typed.registry },
 			};
 		},
@@ -86,6 +87,9 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 			tried.add(planned);
 			startEdge();
 			if (message.edge === undefined || !isFirst || interruption.signal.aborted) return;
+			// Only now is their port known.
+			if (planned === firstEdge) for (const other of otherEdges) void processes.start(other);
+			if (planned.isSpare || !edges.every((one) => started.has(one))) return;
 			const running = always.filter((one) => started.has(one));
 			greet(app, { running, missing: always.length - running.length, edge: message.edge }, json);
 			scaling.use(new Autoscaling({ plan, processes, dataOf }));
@@ -97,27 +101,17 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 	});
 	interruption.onImpatience = () => processes.killAll();
 	const services = Promise.all(
-		always.filter(({ service }) => service).map((planned) => processes.start(planned)),
+		always.filter(({ group }) => !group.hasEdge).map((planned) => processes.start(planned)),
 	);
 	startEdge();
 	await Promise.race([interruption.requested(), services.then(() => edge)]);
 	scaling.dispose();
 	// The last calls of the edge may still need any service.
-	await processes.stop(plan.at(-1) as Planned);
+	await Promise.all(plan.filter(({ group }) => group.hasEdge).map((one) => processes.stop(one)));
 	await processes.stopAll();
 	await Promise.all([services, edge]);
 	// Without a request to stop, all processes stay down.
 	return interruption.signal.aborted ? interruption.endCode : exitCodes.found;
-}
-
-async function loadedApp(project: Project, configured: string | undefined): Promise<App> {
-	const refuse = (): never => {
-		throw new UsageError(
-			'The module starts a program of its own. `flotilla up` needs one that exports the app by default.',
-		);
-	};
-	const module = moduleOf(project, configured);
-	return (await loadApp(module, { arguments: [], onProgram: refuse })) ?? refuse();
 }
 
 interface Greeting {

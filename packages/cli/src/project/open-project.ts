@@ -1,0 +1,59 @@
+import { readFileSync } from 'node:fs';
+import type { App } from 'flotilla';
+import { shownPath } from '../terminal/shown-path.ts';
+import { UsageError } from '../usage-error.ts';
+import { loadApp } from './app-module.ts';
+import { groupsOf, type ProcessGroup, type Refuse } from './process-groups.ts';
+import { moduleOf, type Project, projectOf } from './project.ts';
+import { readSettings } from './read-settings.ts';
+import type { Settings } from './settings.ts';
+import { configNamed, type TypedSettings } from './settings-options.ts';
+
+/** An app that is imported and does not run. */
+export interface OpenProject {
+	readonly project: Project;
+	readonly settings: Settings;
+	readonly app: App;
+	/** The checked setting `processes`, if there is one. */
+	readonly groups: readonly ProcessGroup[] | undefined;
+	readonly refuse: Refuse;
+}
+
+/** @throws {UsageError} There is no such app, or its `processes` are wrong. */
+export async function openProject(
+	path: string | undefined,
+	typed: TypedSettings,
+): Promise<OpenProject> {
+	const project = projectOf(path, configNamed(typed));
+	const settings = await readSettings(project, typed);
+	const module = moduleOf(project, settings.app);
+	const app = (await loadApp(module, { arguments: [], onProgram })) ?? onProgram();
+	const file = configNamed(typed) ?? project.configFile;
+	const refuse: Refuse = (below, problem) => {
+		if (file === undefined || settings.processes === undefined) throw new UsageError(problem);
+		const keys = ['processes', ...below];
+		const line = lineOf(keys, readFileSync(file, 'utf8'));
+		throw new UsageError(`${shownPath(file)}:${line}: ${keys.join('.')}: ${problem}`);
+	};
+	const groups = settings.processes && groupsOf(app, settings.processes, refuse);
+	return { project, settings, app, groups, refuse };
+}
+
+function onProgram(): never {
+	throw new UsageError(
+		'The module starts a program of its own. This command needs one that exports the app by default.',
+	);
+}
+
+/** Returns the line of the innermost key that the source spells out. */
+function lineOf(keys: readonly string[], source: string): number {
+	const code = source.replaceAll(/^[ \t]*(?:\/\/|\/?\*).*$/gm, '');
+	const written = [...code.matchAll(/([^\s'"{,]+)['"]?\s*:/g)];
+	let at = 0;
+	for (const key of keys) {
+		const found = written.find(({ 1: name, index }) => name === key && index > at);
+		if (found === undefined) break;
+		at = found.index;
+	}
+	return code.slice(0, at).split('\n').length;
+}

@@ -1,0 +1,149 @@
+import type { App } from 'flotilla';
+import { nearest } from 'flotilla/edge';
+import type { ProcessConfig } from './config.ts';
+import { CPUS_MAX } from './settings.ts';
+
+/** The equal processes of one entry of `processes`, with the defaults filled in. */
+export interface ProcessGroup {
+	readonly name: string;
+	readonly services: readonly string[];
+	/** Its services that have a database. */
+	readonly databases: readonly string[];
+	/** An edge with services is the whole app. */
+	readonly hasEdge: boolean;
+	readonly min: number;
+	readonly max: number;
+	readonly busy: number;
+	readonly waitingSeconds: number | undefined;
+	readonly memoryMiB: number;
+	readonly cpus: number;
+}
+
+/** Where the databases of an app are. */
+export type Storage = 'sqlite' | 'postgres' | 'replicated';
+
+/** Throws an error about a place in `processes`: `['orders', 'serve']`. */
+export type Refuse = (path: readonly string[], problem: string) => never;
+
+export const INSTANCES_MAX = 100;
+
+export const WAYS_OUT =
+	'Set `database` to a PostgreSQL server, or run the whole app on replicated databases.';
+
+const whole = (least: number, most: number) => (value: unknown) =>
+	Number.isInteger(value) && Number(value) >= least && Number(value) <= most;
+const isCount = whole(1, INSTANCES_MAX);
+
+const FIELDS: Readonly<
+	Record<keyof ProcessConfig, readonly [string, (value: unknown) => boolean]>
+> = {
+	serve: [
+		'a list of names of services',
+		(value) => Array.isArray(value) && value.every((name) => typeof name === 'string'),
+	],
+	instances: [
+		`a number or [minimum, maximum], from 1 to ${INSTANCES_MAX}`,
+		(value) =>
+			isCount(value) || (Array.isArray(value) && value.length === 2 && value.every(isCount)),
+	],
+	busy: [
+		'a share from 0.1 to 0.9',
+		(value) => typeof value === 'number' && value >= 0.1 && value <= 0.9,
+	],
+	waitingSeconds: ['a whole number from 1 to 3600', whole(1, 3_600)],
+	memoryMiB: ['a whole number from 128 to 1048576', whole(128, 1_048_576)],
+	cpus: [`a whole number from 1 to ${CPUS_MAX}`, whole(1, CPUS_MAX)],
+};
+
+/** Fills in the defaults of a valid entry. */
+export function groupOf(app: App, name: string, config: ProcessConfig): ProcessGroup {
+	const { serve, instances = 1, busy = 0.6, waitingSeconds, cpus = 1 } = config;
+	const [min, max] = typeof instances === 'number' ? [instances, instances] : instances;
+	const own = app.services.filter(({ contract }) => serve?.includes(contract.name) ?? true);
+	return {
+		...{ name, min, max, busy, waitingSeconds, cpus },
+		services: own.map(({ contract }) => contract.name),
+		databases: own.filter(({ migrations }) => migrations).map(({ contract }) => contract.name),
+		hasEdge: serve === undefined || serve.length === 0,
+		memoryMiB: config.memoryMiB ?? 512 * cpus,
+	};
+}
+
+/** Checks the setting `processes` against an app. The group with the edge comes last. */
+export function groupsOf(
+	app: App,
+	processes: Readonly<Record<string, ProcessConfig>>,
+	refuse: Refuse,
+): readonly ProcessGroup[] {
+	const known = app.services.map(({ contract }) => contract.name);
+	const groups = Object.entries(processes).map(([name, config]) => {
+		checkEntry(config, known, (path, problem) => refuse([name, ...path], problem));
+		checkName(app.name, name, refuse);
+		return groupOf(app, name, config);
+	});
+	for (const service of known) {
+		const [first, second] = groups.filter(({ services }) => services.includes(service));
+		if (first === undefined) refuse([], `No process serves '${service}'. Add it to a \`serve\`.`);
+		if (second !== undefined) {
+			refuse(
+				[second.name],
+				`'${first.name}' serves '${service}' already. Remove it from one of them.`,
+			);
+		}
+	}
+	const [edge, second] = groups.filter(({ hasEdge }) => hasEdge);
+	if (edge === undefined) refuse([], 'No process has the edge. Add `edge: { serve: [] }`.');
+	if (second !== undefined)
+		refuse([second.name], `'${edge.name}' has the edge already. Remove one of them.`);
+	return [...groups.filter((group) => group !== edge), edge];
+}
+
+/** Refuses a group whose instances would each have a database of their own. */
+export function checkSqlite({ name, max, cpus, databases }: ProcessGroup, refuse: Refuse): void {
+	if (databases.length === 0 || max * cpus === 1) return;
+	refuse(
+		[name, max > 1 ? 'instances' : 'cpus'],
+		`${max * cpus} instances of ${databases.join(', ')} need the same data, but SQLite belongs to one instance. ${WAYS_OUT}`,
+	);
+}
+
+/** Returns the setting `serve` of a process; `undefined` for the whole app. */
+export function serveOf({ services, hasEdge }: ProcessGroup): string | undefined {
+	if (services.length === 0) return 'none';
+	return hasEdge ? undefined : services.join(',');
+}
+
+function checkEntry(config: ProcessConfig, services: readonly string[], refuse: Refuse): void {
+	for (const [key, value] of Object.entries(config)) {
+		if (!Object.hasOwn(FIELDS, key)) {
+			refuse([key], `There is no such key. Did you mean '${nearest(key, Object.keys(FIELDS))}'?`);
+		}
+		const [wanted, accepts] = FIELDS[key as keyof ProcessConfig];
+		if (value !== undefined && !accepts(value)) refuse([key], `Expected ${wanted}.`);
+	}
+	const { serve = [], instances } = config;
+	const unknown = serve.find((name) => !services.includes(name));
+	if (unknown !== undefined) {
+		refuse(
+			['serve'],
+			`The app has no service '${unknown}'. Did you mean '${nearest(unknown, services)}'?`,
+		);
+	}
+	if (typeof instances === 'object' && instances[0] > instances[1]) {
+		refuse(['instances'], `The minimum ${instances[0]} is above the maximum ${instances[1]}.`);
+	}
+}
+
+/** Labels have 63 characters, and Kubernetes adds 11 to the name of a StatefulSet. */
+const NAME_MAX = 52;
+
+function checkName(app: string, name: string, refuse: Refuse): void {
+	if (name === 'migrate')
+		refuse([name], 'The job of the migrations has this name. Choose another.');
+	const most = NAME_MAX - app.length - 1;
+	if (/^[a-z](?:[a-z0-9-]*[a-z0-9])?$/.test(name) && name.length <= most) return;
+	refuse(
+		[name],
+		`Kubernetes does not take this name. Use 1 to ${most} of a-z, 0-9 and -, with a letter first and no - last.`,
+	);
+}

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { get, type IncomingMessage } from 'node:http';
+import { json } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { CAN_SHARE_PORTS } from '../project/workers.ts';
+import { RunningCommand } from '../run/testing-running-command.ts';
+import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { PROCESSES } from './testing-processes.ts';
+
+const options = { skip: !CAN_SHARE_PORTS && 'only Linux shares a port', timeout: 120_000 };
+
+/** Answers with ten times the id of the process, plus that of the thread. */
+const THREADS = `import { threadId } from 'node:worker_threads';
+${PROCESSES.replace('process.pid', 'process.pid * 10 + threadId')}`;
+
+/** Calls over new connections until two threads have answered. @returns The number of their processes. */
+async function processesOfTwoThreads(url: string): Promise<number> {
+	const seen = new Set<number>();
+	while (seen.size < 2) {
+		const response = await new Promise<IncomingMessage>((resolve, reject) => {
+			get(`${url}/v1/ask`, { agent: false }, resolve).on('error', reject);
+		});
+		assert.equal(response.statusCode, 200);
+		seen.add(((await json(response)) as { readonly i: number }).i);
+	}
+	return new Set([...seen].map((id) => Math.floor(id / 10))).size;
+}
+
+test(
+	'up runs the configured processes: two edges on one port, and two workers in a process',
+	options,
+	() => {
+		const config = `export default { processes: {
+		front: { serve: [], instances: 2 }, back: { serve: ['who', 'asker'], cpus: 2 } } };`;
+		return inFolder({ 'app.ts': THREADS, 'flotilla.config.ts': config }, async (folder) => {
+			await using up = new RunningCommand({ folder }, 'up', '--port', '0');
+			await up.says('stdout', /runs in 3 processes: back-1, front-1, front-2$/m);
+			assert.equal(await processesOfTwoThreads(await up.url()), 1);
+			assert.equal((await flotilla(folder, 'call', 'who.am')).code, 0);
+			assert.equal(await up.stop('SIGTERM'), 0);
+		});
+	},
+);
+
+test('the workers of run share the port of the edge, and stop with their process', options, () =>
+	inFolder({ 'app.ts': THREADS }, async (folder) => {
+		await using run = new RunningCommand({ folder }, 'run', '--port', '0', '--cpus', '2');
+		assert.equal(await processesOfTwoThreads(await run.url()), 1);
+		assert.equal(await run.stop('SIGTERM'), 0);
+	}),
+);
+
+test('a worker that ends takes its process along', options, () =>
+	inFolder(
+		{ 'app.ts': THREADS.replace('+ threadId', '+ (threadId && process.exit(7))') },
+		async (folder) => {
+			await using run = new RunningCommand({ folder }, 'run', '--port', '0', '--cpus', '2');
+			await assert.rejects(processesOfTwoThreads(await run.url()));
+			assert.equal(await run.ended(), 1);
+			assert.match(run.stderr, /worker-2 has ended with 7/);
+		},
+	),
+);
+
+test('two workers on SQLite are refused', options, () =>
+	inFolder({}, async (folder) => {
+		const { stderr } = await flotilla(folder, 'run', '--port', '0', '--cpus', '2');
+		assert.match(stderr, /2 instances of counter .* PostgreSQL .* replicated databases/);
+	}),
+);

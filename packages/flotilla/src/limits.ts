@@ -200,6 +200,20 @@ export const limits = {
 	frameBytes: 16_777_216,
 	/** Nesting depth of a frame between instances: `jsonDepth` for its value, and some levels around it. */
 	frameDepth: 210,
+	/** Bytes after which the log of a member begins a new file. A start writes the last one again. */
+	logSegmentBytes: 8_388_608,
+	/** Entries of a replicated log after which a member takes a snapshot. */
+	snapshotAfterEntries: 100_000,
+	/** Bytes of entries after which a member takes a snapshot. */
+	snapshotAfterBytes: 67_108_864,
+	/** Bytes of undecided entries, beyond which the writer refuses further ones. */
+	undecidedBytes: 8_388_608,
+	/** Bytes that a member has yet to write or apply. Beyond it, the member ignores messages. */
+	memberBacklogBytes: 134_217_728,
+	/** Messages that wait for the connection to a member; beyond it, the oldest is dropped. */
+	memberMessagesWaiting: 16,
+	/** Time for the answer of a member, and for a member that lags to catch up with a read. */
+	memberAnswerMs: 2_000,
 	/** Characters of the handler name in a frame. */
 	handlerNameLength: 100,
 	/** Bytes of a frame from a peer that has not yet authenticated. */

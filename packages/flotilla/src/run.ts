@@ -3,6 +3,7 @@
 export type { FabricOptions, PeerAddress, Peers } from './discovery/peers.ts';
 export type { Address, TlsOptions } from './host/network.ts';
 export { type Endpoint, type Registry, staticRegistry } from './host/registry.ts';
+export { readWhole, writeWhole } from './host/whole-file.ts';
 export { type DnsOptions, dns } from './node/dns-registry.ts';
 export { fileRegistry } from './node/file-registry.ts';
 export { LogView } from './node/log-view.ts';
@@ -13,7 +14,6 @@ export {
 	configuration,
 	configurationHelp,
 } from './run/configuration.ts';
-export { readWhole, writeWhole } from './run/data-folder.ts';
 export type { CallOrigin, Fleet, Health } from './run/fleet.ts';
 export { main } from './run/main.ts';
 export { checkOptions, type RunOptions, run } from './run/run.ts';

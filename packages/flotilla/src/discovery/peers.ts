@@ -1,8 +1,9 @@
 import { runInContext } from '../context/current.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { ask } from '../fabric/ask.ts';
 import type { ClientConnection } from '../fabric/client-connection.ts';
 import { decodeError } from '../fabric/error-body.ts';
-import { type Body, frameKind, malformed } from '../fabric/frame.ts';
+import { type Body, frameKind } from '../fabric/frame.ts';
 import {
 	answering,
 	checkHandlerName,
@@ -153,7 +154,9 @@ export class Peers {
 	async ask(to: PeerAddress, name: string, body: Body): Promise<Uint8Array> {
 		checkHandlerName(name);
 		if (this.#isHere(to)) return new Promise((...settle) => this.#askHere(name, body, ...settle));
-		return this.#exchange(await this.#connectionTo(to), to, name, body);
+		const { clock } = this.#parts.host;
+		const request = { name, body, of: to.service, clock, timeoutMs: limits.deliveryAnswerMs };
+		return ask(await this.#connectionTo(to), request);
 	}
 
 	/** Sends a message without an answer, which may get lost. Throws like `ask` if no instance can be reached. */
@@ -246,42 +249,8 @@ export class Peers {
 		if (connection !== undefined) return connection;
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', `The instance of ${service} has just stopped.`);
 	}
-
-	#exchange(
-		connection: ClientConnection,
-		{ service }: PeerAddress,
-		name: string,
-		body: Body,
-	): Promise<Uint8Array> {
-		const { clock } = this.#parts.host;
-		return new Promise((resolve, reject) => {
-			const number = connection.request(name, body, {
-				frame: (kind, answer) => {
-					// The body is a view of a buffer that the stream may reuse.
-					if (kind === frameKind.reply) resolve(answer.slice());
-					else if (kind === frameKind.error) reject(decodeError(answer));
-					else throw malformed(`its kind ${kind} is not an answer to '${name}'`);
-					timer.cancel();
-				},
-				lost: () => {
-					timer.cancel();
-					reject(unanswered(service, connection));
-				},
-			});
-			// After the request, because that may throw and leave nothing to cancel.
-			const timer = clock.setTimer(limits.deliveryAnswerMs, () => {
-				connection.cancel(number, 'FLOTILLA_DEADLINE_EXCEEDED');
-				reject(unanswered(service, connection));
-			});
-		});
-	}
 }
 
 function copyOf(body: Body): Uint8Array {
 	return typeof body === 'string' ? new TextEncoder().encode(body) : new Uint8Array(body);
-}
-
-function unanswered(service: string, { peer }: ClientConnection): FlotillaError {
-	const message = `The instance ${peer} of ${service} did not answer in time.`;
-	return new FlotillaError('FLOTILLA_CONNECTION_LOST', message);
 }

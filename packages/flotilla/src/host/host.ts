@@ -22,6 +22,14 @@ export interface Host {
 	readonly disk: Disk;
 	readonly databases: Databases;
 	readonly logs: LogSink;
+	/**
+	 * Logs the reason and ends the process as failed, so that its supervisor starts it again. It may
+	 * return first: the caller must do no further work.
+	 *
+	 * @param reason Completes "the process ends, because".
+	 * @param cause A simulation reports it as a bug, unless it is an error of the platform.
+	 */
+	end(reason: string, cause?: unknown): void;
 	/** The folder that the processes of this user on this machine share; absent: the user has none. */
 	readonly userFolder?: string;
 	/** The environment variables, which have settings of services; absent for none. */

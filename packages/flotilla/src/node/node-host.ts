@@ -30,11 +30,14 @@ export function nodeHost(options: NodeHostOptions = {}): Host {
 		...(fileDescriptor !== undefined && { fileDescriptor }),
 		...(level !== undefined && { level }),
 	});
-	const diskFailed = ({ message: error, code }: FlotillaError): void => {
-		const message = 'the process ends, because its disk failed';
-		logs.write({ timeMs: clock.wallMs(), level: 'error', message, fields: { error, code } });
+	const end = (reason: string, cause?: unknown): void => {
+		const { message: error, code, stack } = (cause ?? {}) as Partial<FlotillaError>;
+		const message = `the process ends, because ${reason}`;
+		const fields = code === undefined ? { error, stack } : { error, code };
+		logs.write({ timeMs: clock.wallMs(), level: 'error', message, fields });
 		endProcess(1);
 	};
+	const diskFailed = (error: FlotillaError): void => end('its disk failed', error);
 	return {
 		clock,
 		random,
@@ -43,6 +46,7 @@ export function nodeHost(options: NodeHostOptions = {}): Host {
 		disk: new NodeDisk(diskFailed),
 		databases: new NodeDatabases(clock, random, diskFailed),
 		logs,
+		end,
 		environment: process.env,
 		...userFolder(),
 	};

@@ -1,6 +1,7 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Disk, DiskLock } from '../host/disk.ts';
 import type { Host } from '../host/host.ts';
+import { readWhole, writeWhole } from '../host/whole-file.ts';
 
 /** The format of data folders. A newer one is refused, an older one can be opened. */
 const formatVersion = 1;
@@ -54,46 +55,6 @@ export async function openDataFolder(
 	} catch (error) {
 		await lock.release();
 		throw error;
-	}
-}
-
-/**
- * Writes a small file atomically: after a crash it is complete or absent.
- *
- * @param mode Permission bits, such as 0o600.
- */
-export async function writeWhole(
-	disk: Disk,
-	folder: string,
-	name: string,
-	text: string,
-	mode: number,
-): Promise<void> {
-	const temporary = `${folder}/${name}.new`;
-	await disk.remove(temporary);
-	const file = await disk.open(temporary, { create: true, mode });
-	try {
-		await file.append(new TextEncoder().encode(text));
-		await file.sync();
-	} finally {
-		await file.close();
-	}
-	await disk.rename(temporary, `${folder}/${name}`);
-	await disk.syncFolder(folder);
-}
-
-/** Reads a small file; `undefined` when it does not exist. */
-export async function readWhole(
-	disk: Disk,
-	folder: string,
-	name: string,
-): Promise<string | undefined> {
-	if (!(await disk.list(folder))?.includes(name)) return undefined;
-	const file = await disk.open(`${folder}/${name}`);
-	try {
-		return new TextDecoder().decode(await file.read(0, await file.sizeBytes()));
-	} finally {
-		await file.close();
 	}
 }
 

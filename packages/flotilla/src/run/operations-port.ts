@@ -2,6 +2,7 @@ import { errorTable } from '../errors/error-table.ts';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { Address } from '../host/network.ts';
+import { writeWhole } from '../host/whole-file.ts';
 import { limits } from '../limits.ts';
 import {
 	type HttpRequest,
@@ -12,7 +13,6 @@ import {
 import { thisProcess } from '../node/process.ts';
 import type { OperationsHandler } from '../service/feature.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
-import { writeWhole } from './data-folder.ts';
 import type { Health } from './fleet.ts';
 
 /** In the data folder of a running process: where its operations port is, for its owner only. */

@@ -11,6 +11,7 @@ export interface Devices {
 	readonly disk: Disk;
 	readonly databases: Databases;
 	readonly logs: LogSink;
+	readonly end: Host['end'];
 }
 
 /** Makes the simulated host: the second implementation of the interfaces in `host/`. */

@@ -1,3 +1,4 @@
+import { isFlotillaError } from 'flotilla';
 import type { Databases, Host, SqliteValue, SqlRow } from 'flotilla/engine';
 import { cryptographyOf } from '../cryptography/simulated-cryptography.ts';
 import { DatabaseMachine } from '../database/database-machine.ts';
@@ -46,6 +47,7 @@ export class SimulatedHardware {
 			network: network.networkOf(process),
 			databases,
 			logs: log.sinkOf(process),
+			end: (reason, cause) => this.#end(process, reason, cause),
 		};
 		return hostOf(kernel, process, devices);
 	}
@@ -91,6 +93,16 @@ export class SimulatedHardware {
 	close(): void {
 		for (const server of this.#servers.values()) server.close();
 		for (const storage of this.#storages.values()) storage.close();
+	}
+
+	#end(process: SimulatedProcess, reason: string, cause: unknown): void {
+		const { kernel, fail } = this.#options;
+		const end = (): void => {
+			// A restart must not hide a broken invariant.
+			if (cause !== undefined && !isFlotillaError(cause)) throw cause;
+			fail(process, 'crash');
+		};
+		kernel.after(0, process, 'end', reason, end, () => `the process ends, because ${reason}`);
 	}
 
 	#embedded(service: string): readonly EmbeddedStorage[] {

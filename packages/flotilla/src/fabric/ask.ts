@@ -1,0 +1,48 @@
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { Clock } from '../host/clock.ts';
+import type { ClientConnection } from './client-connection.ts';
+import { decodeError } from './error-body.ts';
+import { type Body, frameKind, malformed } from './frame.ts';
+
+interface Request {
+	/** The name of the handler. */
+	readonly name: string;
+	readonly body: Body;
+	/** The service or group of the other instance, for errors. */
+	readonly of: string;
+	readonly clock: Clock;
+	readonly timeoutMs: number;
+}
+
+/**
+ * Sends a request that has one answer.
+ *
+ * @throws {FlotillaError} The error of the handler; `FLOTILLA_CONNECTION_LOST` without an answer.
+ */
+export function ask(
+	connection: ClientConnection,
+	{ name, body, of, clock, timeoutMs }: Request,
+): Promise<Uint8Array> {
+	return new Promise((resolve, reject) => {
+		const lost = (): void => {
+			timer.cancel();
+			const message = `The instance ${connection.peer} of ${of} did not answer in time.`;
+			reject(new FlotillaError('FLOTILLA_CONNECTION_LOST', message));
+		};
+		const number = connection.request(name, body, {
+			frame: (kind, answer) => {
+				// The body is a view of a buffer that the stream may reuse.
+				if (kind === frameKind.reply) resolve(answer.slice());
+				else if (kind === frameKind.error) reject(decodeError(answer));
+				else throw malformed(`its kind ${kind} is not an answer to '${name}'`);
+				timer.cancel();
+			},
+			lost,
+		});
+		// After the request, because that may throw and leave nothing to cancel.
+		const timer = clock.setTimer(timeoutMs, () => {
+			connection.cancel(number, 'FLOTILLA_DEADLINE_EXCEEDED');
+			lost();
+		});
+	});
+}

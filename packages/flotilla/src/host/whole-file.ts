@@ -1,0 +1,46 @@
+import type { Disk } from './disk.ts';
+
+/**
+ * Writes a small file atomically: after a crash it is complete or absent.
+ *
+ * @param mode Permission bits, such as 0o600.
+ */
+export async function writeWhole(
+	disk: Disk,
+	folder: string,
+	name: string,
+	content: string | Uint8Array,
+	mode: number,
+): Promise<void> {
+	const temporary = `${folder}/${name}.new`;
+	await disk.remove(temporary);
+	const file = await disk.open(temporary, { create: true, mode });
+	try {
+		await file.append(typeof content === 'string' ? new TextEncoder().encode(content) : content);
+		await file.sync();
+	} finally {
+		await file.close();
+	}
+	await disk.rename(temporary, `${folder}/${name}`);
+	await disk.syncFolder(folder);
+}
+
+/** Reads a small file; `undefined` when it does not exist. */
+export async function readWhole(
+	disk: Disk,
+	folder: string,
+	name: string,
+): Promise<string | undefined> {
+	if (!(await disk.list(folder))?.includes(name)) return undefined;
+	return new TextDecoder().decode(await readBytes(disk, `${folder}/${name}`));
+}
+
+/** Reads a file that exists and fits into memory. */
+export async function readBytes(disk: Disk, path: string): Promise<Uint8Array> {
+	const file = await disk.open(path);
+	try {
+		return await file.read(0, await file.sizeBytes());
+	} finally {
+		await file.close();
+	}
+}

@@ -1,0 +1,26 @@
+/**
+ * Conflict-free replicated data types, without I/O. A runtime stores their differences and carries them between replicas.
+ *
+ * @module
+ */
+
+export {
+	type Crdt,
+	type CrdtReplica,
+	counter,
+	mapOf,
+	register,
+	type SharedCounter,
+	type SharedMap,
+	type SharedRegister,
+	type SharedSet,
+	set,
+} from './crdt/data-types.ts';
+export {
+	type CrdtEntry,
+	type CrdtPath,
+	type CrdtState,
+	type DotStore,
+	dotStore,
+} from './crdt/dot-store.ts';
+export type { Dot, Dots } from './crdt/dots.ts';

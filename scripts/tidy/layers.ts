@@ -25,6 +25,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 			'jobs',
 			'two-phase-commit',
 			'sagas',
+			'shared-values',
 			'eventsourcing',
 			'consensus',
 			'replication',
@@ -36,7 +37,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 		...['kernel', 'network', 'disk', 'cryptography', 'database', 'globals', 'drive', 'modules'],
 		...['machine', 'scenario', 'simulation', 'findings', 'batch', 'cores'],
 	],
-	'packages/protocols/src/': ['autoscaling', 'core', 'log', 'raft', 'paxos', 'pbft'],
+	'packages/protocols/src/': ['autoscaling', 'core', 'log', 'raft', 'paxos', 'pbft', 'crdt'],
 };
 
 const REAL_WORLD = 'node';

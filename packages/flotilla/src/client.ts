@@ -4,6 +4,7 @@
  * @module
  */
 
+export { type CausalSessionOptions, causalSession } from './client/causal-session.ts';
 export type { HttpCallOptions, HttpClientOptions } from './client/edge.ts';
 export { type ServerEvent, serverEvents } from './client/event-stream.ts';
 export { type HttpClient, httpClient } from './client/http-client.ts';

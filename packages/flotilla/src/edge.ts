@@ -5,6 +5,7 @@
  * @module
  */
 
+export { isConsistency, Seen } from './context/consistency.ts';
 export { uuidV7 } from './context/identifiers.ts';
 export { TraceContext } from './context/trace-context.ts';
 export { asyncApiDocument } from './contract/asyncapi.ts';

@@ -10,6 +10,7 @@ export { refuseReservedVerb } from './database/portable-statement.ts';
 // The client of every database server.
 export type { ServerConnection, TransactionStart } from './database/server/server-connection.ts';
 export { ServerDatabase, type ServerDatabaseOptions } from './database/server/server-database.ts';
+export type { ReplicaServer } from './database/server/server-replica.ts';
 export { singleStatement } from './database/single-statement.ts';
 // SQLite, for hosts with connections of their own.
 export { makeDurable } from './database/sqlite/durability.ts';
@@ -42,6 +43,8 @@ export type {
 	Isolation,
 	OpenDatabaseOptions,
 	PreparedTransaction,
+	ReadReplica,
+	ReplicaRead,
 	ScriptSession,
 	SqlJson,
 	SqlResult,

@@ -6,6 +6,7 @@
 
 // Contracts.
 
+export type { Consistency } from './context/consistency.ts';
 export type { CallOptions, Client, Result } from './contract/client.ts';
 export { type Contract, contract } from './contract/contract.ts';
 export { DeclaredError, isDeclaredError } from './contract/declared-error.ts';
@@ -78,6 +79,20 @@ export type {
 	NewEvent,
 	Versioned,
 } from './eventsourcing/definition.ts';
+
+// Shared values.
+
+export {
+	type Crdt,
+	counter,
+	mapOf,
+	register,
+	type SharedCounter,
+	type SharedMap,
+	type SharedRegister,
+	type SharedSet,
+	set,
+} from '@flotilla/protocols/crdt';
 
 // The way to and from other systems.
 

@@ -324,6 +324,26 @@ export const limits = {
 	signingKeyMs: 2_592_000_000,
 	/** How long the successor is public before it signs, because verifiers keep the keys that they know. */
 	signingKeyAnnouncedMs: 3_600_000,
+	/** How often a `causal` or `eventual` read looks whether its view has reached the replica. */
+	replicaPollEveryMs: 50,
+	/** Time for a read replica on a server to tell its position. Beyond it, the primary answers. */
+	replicaAnswerMs: 1_000,
+	/** How long reads go to the primary after its read replica has failed. */
+	replicaRestMs: 5_000,
+	/** Characters of the name of a shared value. */
+	sharedNameLength: 255,
+	/** Bytes of a shared value with its bookkeeping; of each key, if it is a map. A write that grows it further is refused. */
+	sharedValueBytes: 65_536,
+	/** Bytes of all shared values of a service, in 256 equal parts. A write that grows a full part is refused. */
+	sharedServiceBytes: 67_108_864,
+	/** How often the instances of a service compare digests of their shared values. */
+	sharedDigestsEveryMs: 10_000,
+	/** How long an instance waits for the shared values of the others when it starts. */
+	sharedStartMs: 2_000,
+	/** Bytes of shared values after which an answer to digests ends. The rest follows in further answers. */
+	sharedBatchBytes: 1_048_576,
+	/** Characters that the file of shared values gains before it is written anew, if it has also doubled. */
+	sharedJournalLength: 1_048_576,
 	/** Cryptographic keys whose parsed form is cached. */
 	keysKept: 256,
 	/** Keys that one rate limiter remembers. Beyond it, the least recently used starts afresh. */

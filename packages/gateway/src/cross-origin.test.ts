@@ -27,7 +27,7 @@ function shared({ headers }: Response): Record<string, string> {
 }
 
 const exposed =
-	'etag, idempotency-replayed, preference-applied, ratelimit, ratelimit-policy, retry-after, traceparent, www-authenticate, x-request-id';
+	'etag, flotilla-seen, idempotency-replayed, preference-applied, ratelimit, ratelimit-policy, retry-after, traceparent, www-authenticate, x-request-id';
 
 test('a page of a named origin may read answers and refusals, and their headers', async () => {
 	for (const path of [
@@ -77,7 +77,7 @@ test('a preflight is answered with what the path takes', async () => {
 		'access-control-expose-headers': exposed,
 		'access-control-allow-methods': 'DELETE, OPTIONS, PUT',
 		'access-control-allow-headers':
-			'authorization, content-type, idempotency-key, if-match, if-none-match, last-event-id, prefer, traceparent, tracestate, x-request-id',
+			'authorization, content-type, flotilla-consistency, flotilla-seen, idempotency-key, if-match, if-none-match, last-event-id, prefer, traceparent, tracestate, x-request-id',
 		'access-control-max-age': '600',
 	});
 	assert.equal((await edge.fetch('/v1/nothing', preflight(origin, 'GET'))).status, 404);

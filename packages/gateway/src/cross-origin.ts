@@ -15,10 +15,10 @@ export interface CorsOptions {
 
 /** The request headers that pages of other origins may send. */
 const taken =
-	'authorization, content-type, idempotency-key, if-match, if-none-match, last-event-id, prefer, traceparent, tracestate, x-request-id';
+	'authorization, content-type, flotilla-consistency, flotilla-seen, idempotency-key, if-match, if-none-match, last-event-id, prefer, traceparent, tracestate, x-request-id';
 /** The response headers that pages of other origins may read. */
 const exposed =
-	'etag, idempotency-replayed, preference-applied, ratelimit, ratelimit-policy, retry-after, traceparent, www-authenticate, x-request-id';
+	'etag, flotilla-seen, idempotency-replayed, preference-applied, ratelimit, ratelimit-policy, retry-after, traceparent, www-authenticate, x-request-id';
 
 /** Cross-origin resource sharing on the server side. @see https://fetch.spec.whatwg.org/#http-cors-protocol */
 export class CrossOrigin {

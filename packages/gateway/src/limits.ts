@@ -139,6 +139,8 @@ export const fixedLimits = {
 	tokenKeptMs: 60_000,
 	/** Characters of an unknown path in the log. */
 	loggedPathLength: 200,
+	/** Characters of the header `Flotilla-Seen`; a longer one gets 400. */
+	seenLength: 4_096,
 	/** Characters of a GraphQL document; a longer one is refused, and so is one beyond the limits of its tokens, brackets and fields. */
 	graphqlLength: 32_768,
 	/** Characters of all GraphQL documents that are kept, each of which takes up to 200 bytes. */

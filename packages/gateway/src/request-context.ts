@@ -2,6 +2,7 @@ import { IncomingMessage, type ServerResponse } from 'node:http';
 import { type Operation, TraceContext } from 'flotilla/edge';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
+import { consistencyOf, sessionOf } from './consistency-headers.ts';
 import { Credentials } from './credentials/credentials.ts';
 import { fixedLimits } from './limits.ts';
 import type { Attempt } from './pipeline/attempts.ts';
@@ -114,6 +115,8 @@ export class RequestContext implements RequestRecord {
 			address: this.#addresses.of(this.request),
 			trace: this.trace,
 			signal: this.gone,
+			consistency: consistencyOf(this.request),
+			seen: sessionOf(this.request, this.response),
 			record: this,
 		};
 	}

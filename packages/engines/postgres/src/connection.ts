@@ -40,6 +40,9 @@ const BEGIN = 'begin isolation level serializable, read write';
  */
 const BEGIN_READ_ONLY = 'begin isolation level serializable, read only';
 
+/** A standby has no serializable transactions. */
+const BEGIN_ON_STANDBY = 'begin isolation level repeatable read, read only';
+
 /**
  * For migrations and the platform's own tables. With `serializable`, a statement that waits for a
  * lock would read the state from before it got the lock.
@@ -59,6 +62,8 @@ export interface ConnectionOptions {
 	readonly url: string;
 	readonly database?: string;
 	readonly schema?: string;
+	/** Whether it only reads, from a standby. */
+	readonly isReplica?: boolean;
 	readonly statementTimeoutMs: number;
 	/** Shared by the connections of a database, so that all prepare what one of them has used before. */
 	readonly texts: StatementTexts;
@@ -121,7 +126,7 @@ export class PostgresConnection implements ServerConnection {
 					then set_config('synchronous_commit', 'on', false) end`,
 			);
 			if (row?.encoding !== 'UTF8') throw wrongEncoding(row?.encoding);
-			if (row.standby === true) throw isStandby(options.name);
+			if (row.standby === true && !options.isReplica) throw isStandby(options.name);
 			return connection;
 		} catch (error) {
 			await connection.close();
@@ -154,7 +159,7 @@ export class PostgresConnection implements ServerConnection {
 				// The driver repeats a statement whose plan was out of date, perhaps after its transaction
 				// has ended. There it must change nothing.
 				default_transaction_read_only: true,
-				default_transaction_isolation: 'serializable',
+				default_transaction_isolation: options.isReplica ? 'repeatable read' : 'serializable',
 				...(options.schema !== undefined && { search_path: `"${options.schema}"` }),
 			},
 			types,
@@ -183,7 +188,8 @@ export class PostgresConnection implements ServerConnection {
 		const { endsAtOnce = false, isolation } = start ?? {};
 		// The session's default is a serializable snapshot for each statement.
 		const isDefault = endsAtOnce && isolation !== 'read-committed';
-		const begun = start && !isDefault && this.#send(beginOf(start), [], { simple: true });
+		const begun =
+			start && !isDefault && this.#send(beginOf(start, this.#options), [], { simple: true });
 		const sent = this.#send(text, values, { prepare });
 		const ended = endsAtOnce && !isDefault && this.#send('commit', [], { simple: true });
 		return this.#result(Promise.all([sent, begun, ended]));
@@ -347,7 +353,11 @@ export class PostgresConnection implements ServerConnection {
 	}
 }
 
-function beginOf({ readOnly, isolation = 'serializable' }: TransactionStart): string {
+function beginOf(
+	{ readOnly, isolation = 'serializable' }: TransactionStart,
+	{ isReplica }: ConnectionOptions,
+): string {
+	if (isReplica) return BEGIN_ON_STANDBY;
 	if (isolation === 'read-committed')
 		return readOnly ? 'begin isolation level read committed, read only' : BEGIN_READ_COMMITTED;
 	return readOnly ? BEGIN_READ_ONLY : BEGIN;

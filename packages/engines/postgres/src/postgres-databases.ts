@@ -13,6 +13,7 @@ import { type ConnectionOptions, PostgresConnection } from './connection.ts';
 import { codeOf, isStale, NO_SUCH_DATABASE } from './postgres-errors.ts';
 import { Servers } from './servers.ts';
 import { StatementTexts } from './statement-texts.ts';
+import { walPositions } from './wal-positions.ts';
 
 /**
  * The layout of services on a server:
@@ -32,6 +33,11 @@ export interface PostgresOptions {
 	 * `flotilla-registry` for the list of instances, or `flotilla-rates` for the `rateStore` of gateways.
 	 */
 	readonly url: string | ((service: string) => string);
+	/**
+	 * A hot standby of that server, in the form of `url`, for `causal` and `eventual` queries. The primary answers while the
+	 * standby is away, or behind the session of the caller. When absent, all queries are strong.
+	 */
+	readonly replicaUrl?: string | ((service: string) => string) | undefined;
 	/** `database` when absent. */
 	readonly layout?: PostgresLayout;
 	/** A prefix for the name of each database or schema: `a-z`, `0-9` and `_`; empty when absent. */
@@ -64,11 +70,13 @@ const ALREADY_THERE: ReadonlySet<unknown> = new Set(['42P04', '42P06', '23505'])
 const NAME_BYTES_MAX = 63;
 
 const URL_SUBJECT = 'The url of a PostgreSQL server';
+const REPLICA_SUBJECT = 'The replicaUrl of a PostgreSQL server';
 
 type ServiceConnection = Omit<ConnectionOptions, 'url'>;
 
 interface OpenParts {
 	readonly servers: Servers;
+	readonly replicas: Servers | undefined;
 	readonly physicalName: string;
 	readonly rerunShare: number;
 	readonly connectionsMax: number;
@@ -92,9 +100,16 @@ export class PostgresDatabases implements Databases {
 		const { rerunShare = 0, among = 1 } = options;
 		const physicalName = this.#physicalName(name);
 		const servers = this.#serversOf(name);
+		const replicas = this.#replicasOf(name);
 		try {
 			const connectionsMax = this.#connectionsMax(among);
-			return await this.#open(name, { servers, physicalName, rerunShare, connectionsMax });
+			return await this.#open(name, {
+				servers,
+				replicas,
+				physicalName,
+				rerunShare,
+				connectionsMax,
+			});
 		} catch (error) {
 			const { cause = error } = error as { readonly cause?: unknown };
 			const reason = cause instanceof AggregateError ? cause.errors[0] : cause;
@@ -108,7 +123,7 @@ export class PostgresDatabases implements Databases {
 
 	async #open(
 		name: string,
-		{ servers, physicalName, rerunShare, connectionsMax }: OpenParts,
+		{ servers, replicas, physicalName, rerunShare, connectionsMax }: OpenParts,
 	): Promise<Database> {
 		const { layout = 'database' } = this.#options;
 		const { clock, random } = nodeHost();
@@ -130,6 +145,10 @@ export class PostgresDatabases implements Databases {
 			rerunShare,
 			// This can happen only once per connection, so retrying ends.
 			isTransient: isStale,
+			replica: replicas && {
+				...walPositions,
+				connect: () => connectTo(replicas, { ...connection, isReplica: true }),
+			},
 		};
 		if (layout === 'schema') {
 			// `if not exists` would need the right to create schemas, even where the schema exists.
@@ -159,6 +178,12 @@ export class PostgresDatabases implements Databases {
 		const { url } = this.#options;
 		if (typeof url === 'string') return new Servers(url, URL_SUBJECT);
 		return new Servers(url(name), `The url for ${name}`);
+	}
+
+	#replicasOf(name: string): Servers | undefined {
+		const { replicaUrl: url } = this.#options;
+		if (url === undefined) return undefined;
+		return new Servers(typeof url === 'string' ? url : url(name), REPLICA_SUBJECT);
 	}
 
 	#physicalName(name: string): string {
@@ -207,6 +232,7 @@ function checkOptions(options: PostgresOptions): void {
 	const { url, prefix = '', maxConnections = 10, statementTimeoutMs = 30_000 } = options;
 	const { maxConnectionsOfProcess = 50 } = options;
 	if (typeof url !== 'function') new Servers(url, URL_SUBJECT);
+	if (typeof options.replicaUrl === 'string') new Servers(options.replicaUrl, REPLICA_SUBJECT);
 	if (!/^[a-z0-9_]*$/.test(prefix)) {
 		throw new TypeError(`a prefix has a-z, 0-9 and _, unlike ${prefix}`);
 	}

@@ -1,5 +1,6 @@
 import type { Cancellation } from '../context/cancellation.ts';
 import type { Cause } from '../context/cause.ts';
+import type { Consistency, Seen } from '../context/consistency.ts';
 import type { Context, Priority } from '../context/context.ts';
 import { uuidV8 } from '../context/identifiers.ts';
 import type { Principal } from '../context/principal.ts';
@@ -17,6 +18,9 @@ export interface InvokeOptions {
 	readonly timeoutMs?: number | undefined;
 	readonly signal?: AbortSignal | undefined;
 	readonly idempotencyKey?: string | undefined;
+	readonly consistency?: Consistency | undefined;
+	/** The session of a caller from outside or from another instance. A calling context has its own. */
+	readonly seen?: Seen | undefined;
 	/** Set only by a gateway: the command must have an answer already, and does not run. */
 	readonly onlyRecorded?: boolean | undefined;
 	/** Called before the answer, or the declared error, when it was recorded for an earlier try. */
@@ -51,6 +55,8 @@ export class CallContext implements Context {
 	readonly isOutside: boolean;
 	readonly cancellation: Cancellation;
 	readonly inTransaction: boolean = false;
+	readonly consistency: Consistency;
+	readonly seen: Seen | undefined;
 	/** The number of calls above this one. */
 	readonly depth: number;
 	/** The name of the service that runs this call, which is the peer of the calls that it makes. */
@@ -85,6 +91,8 @@ export class CallContext implements Context {
 		this.peer = parts.parent instanceof CallContext ? parts.parent.service : parts.peer;
 		this.isOutside = parts.isOutside;
 		this.cancellation = parts.cancellation;
+		this.consistency = parts.consistency ?? 'strong';
+		this.seen = parts.seen;
 		this.depth = parts.depth;
 		this.service = parts.operation.service;
 		this.input = parts.input;
@@ -197,6 +205,8 @@ export interface CallContextParts {
 	readonly onlyRecorded: boolean;
 	readonly inner: InnerCommand | undefined;
 	readonly branch: Branch | undefined;
+	readonly consistency?: Consistency | undefined;
+	readonly seen?: Seen | undefined;
 	/** The saga whose code makes the call, as `trips/ID`. */
 	readonly saga?: string;
 	readonly host: Host;

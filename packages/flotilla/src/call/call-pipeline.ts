@@ -1,4 +1,5 @@
 import { Cancellation } from '../context/cancellation.ts';
+import { isConsistency } from '../context/consistency.ts';
 import type { Context } from '../context/context.ts';
 import { currentContext, runInContext } from '../context/current.ts';
 import { TraceContext } from '../context/trace-context.ts';
@@ -252,6 +253,9 @@ export class CallPipeline {
 		const unauthorized =
 			isOutside && !target.isRemote ? authorizationError(operation, principal) : undefined;
 		if (unauthorized !== undefined) return unauthorized;
+		const consistency = options?.consistency;
+		const unfit = consistency === undefined ? undefined : levelError(operation, consistency);
+		if (unfit !== undefined) return unfit;
 		const ownMs = startMs + (options?.timeoutMs ?? operation.timeoutMs);
 		const deadlineMs =
 			parent !== undefined && parent.deadlineMs < ownMs ? parent.deadlineMs : ownMs;
@@ -283,6 +287,8 @@ export class CallPipeline {
 			onlyRecorded: options?.onlyRecorded ?? false,
 			inner,
 			branch: branchOf(operation, parent, options),
+			consistency,
+			seen: parent === undefined ? options?.seen : parent.seen,
 			host: this.#host,
 			logger: target.logger,
 		});
@@ -359,6 +365,14 @@ export class CallPipeline {
 function roomFor(parent: Context | undefined, options: InvokeOptions | undefined): number {
 	const priority = parent?.priority ?? options?.remote?.priority;
 	return priority === 'background' ? limits.callsUnderWay / 2 : limits.callsUnderWay;
+}
+
+/** Refuses an unknown consistency level, and a weak one for a command. */
+function levelError({ kind, address }: Operation, level: unknown): FlotillaError | undefined {
+	if (kind === 'query' ? isConsistency(level) : level === 'strong') return undefined;
+	const allowed = kind === 'query' ? "'strong', 'causal' or 'eventual'" : "'strong' for a command";
+	const message = `${address} did not run: its option 'consistency' is '${String(level)}', but must be ${allowed}.`;
+	return new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details: { operation: address } });
 }
 
 function nothing(): void {}

@@ -41,6 +41,8 @@ test('a request arrives as it was sent', () => {
 				priority: perhaps(fc.constantFrom('normal', 'background')),
 				idempotencyKey: perhaps(fc.string()),
 				onlyRecorded: perhaps(fc.constant(true)),
+				consistency: perhaps(fc.constantFrom('causal' as const, 'eventual' as const)),
+				seen: perhaps(fc.string()),
 				transaction: perhaps(fc.uuid().map((id) => `wallets/${id}`)),
 			},
 			...{ credit: perhaps(whole), input: json },

@@ -1,3 +1,4 @@
+import { type Consistency, isConsistency } from '../context/consistency.ts';
 import type { Priority } from '../context/context.ts';
 import type { Principal } from '../context/principal.ts';
 import {
@@ -36,6 +37,10 @@ export interface CallRequest {
 	readonly transaction: string | undefined;
 	/** For a streaming result: the number of items that may be sent before the caller requests more. */
 	readonly credit: number | undefined;
+	/** `strong` when absent or unknown. */
+	readonly consistency: Consistency | undefined;
+	/** The text of the caller's session, if it has one: see `Seen`. */
+	readonly seen: string | undefined;
 	/** The input in wire form. It is the last field, so that descriptions of frames show it. */
 	readonly input: unknown;
 }
@@ -64,6 +69,8 @@ export function decodeRequest(body: Uint8Array): CallRequest {
 		onlyRecorded: fields.onlyRecorded === true || undefined,
 		transaction: optional(fields, 'transaction', transactionId),
 		credit: optional(fields, 'credit', whole),
+		consistency: isConsistency(fields.consistency) ? fields.consistency : undefined,
+		seen: optional(fields, 'seen', text),
 		input: fields.input,
 	};
 }

@@ -1,4 +1,5 @@
 import { Cancellation } from '../context/cancellation.ts';
+import { Seen } from '../context/consistency.ts';
 import { TraceContext } from '../context/trace-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
@@ -54,7 +55,7 @@ export class CallServer {
 			isReplayed = true;
 		};
 		try {
-			const options = optionsOf(request, cancellation, incoming.peer.instance, onReplay);
+			const options = optionsOf(request, cancellation, incoming, onReplay);
 			const answer = await this.#caller.invoke(operation, request.input, options);
 			const body = answer === undefined ? '' : JSON.stringify(answer);
 			if (isReplayed) incoming.replay(body);
@@ -71,7 +72,7 @@ export class CallServer {
 		incoming: IncomingRequest,
 	): Promise<void> {
 		const { input, credit = 1 } = request;
-		const options = optionsOf(request, cancellation, incoming.peer.instance);
+		const options = optionsOf(request, cancellation, incoming);
 		const flow = new ItemFlow(incoming, cancellation, credit);
 		try {
 			const items = this.#caller.stream(operation, input, options)[Symbol.asyncIterator]();
@@ -95,11 +96,12 @@ export class CallServer {
 function optionsOf(
 	request: CallRequest,
 	cancellation: Cancellation,
-	instance: string,
+	incoming: IncomingRequest,
 	onReplay?: () => void,
 ): InvokeOptions {
 	const { timeoutMs, principal, traceparent, tracestate, from, depth, priority } = request;
 	const { transaction } = request;
+	const { instance } = incoming.peer;
 	const branch = transaction === undefined ? undefined : { transaction, instance };
 	return {
 		timeoutMs,
@@ -108,11 +110,22 @@ function optionsOf(
 		trace: TraceContext.parse(traceparent, tracestate),
 		idempotencyKey: request.idempotencyKey,
 		onlyRecorded: request.onlyRecorded,
+		consistency: request.consistency,
+		seen: sessionOf(request, incoming),
 		cancellation,
 		remote: { peer: from, depth, priority, branch },
 		wire: true,
 		onReplay,
 	};
+}
+
+/** The session of the caller, who hears of each advance. A newer format counts as none, so its causal reads are strong. */
+function sessionOf(request: CallRequest, incoming: IncomingRequest): Seen | undefined {
+	const seen = request.seen === undefined ? undefined : Seen.parse(request.seen);
+	if (seen === undefined) return undefined;
+	const tell = (): void => incoming.seen(seen.text);
+	seen.onAdvance = tell;
+	return seen;
 }
 
 function cancelled({ address }: Operation, code: string): FlotillaError {

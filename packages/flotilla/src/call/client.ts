@@ -48,10 +48,11 @@ export function createClientWith<C extends Contract, Options extends CallOptions
 	return Object.freeze({ ...calls, try: Object.freeze(tries) }) as Client<C>;
 }
 
-function onlyKnown({ timeoutMs, signal, idempotencyKey }: CallOptions): CallOptions {
+function onlyKnown({ timeoutMs, signal, idempotencyKey, consistency }: CallOptions): CallOptions {
 	return {
 		...(timeoutMs !== undefined && { timeoutMs }),
 		...(signal !== undefined && { signal }),
 		...(idempotencyKey !== undefined && { idempotencyKey }),
+		...(consistency !== undefined && { consistency }),
 	};
 }

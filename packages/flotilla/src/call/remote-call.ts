@@ -4,7 +4,7 @@ import type { Instances } from '../discovery/instances.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { ClientConnection } from '../fabric/client-connection.ts';
 import { decodeError } from '../fabric/error-body.ts';
-import { type FrameKind, frameKind, malformed, parseBody } from '../fabric/frame.ts';
+import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../fabric/frame.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import { Attempts } from './attempts.ts';
@@ -68,6 +68,8 @@ function requestOf(call: CallContext): string {
 		onlyRecorded: call.onlyRecorded || undefined,
 		transaction: call.branch?.transaction,
 		credit: operation.streaming ? limits.streamItemsAhead : undefined,
+		consistency: call.consistency === 'strong' ? undefined : call.consistency,
+		seen: call.seen?.text,
 		input: call.input,
 	});
 }
@@ -82,6 +84,7 @@ function ask(connection: ClientConnection, call: CallContext): Promise<unknown> 
 		const unsubscribe = (): void => call.cancellation.unsubscribe(cancel);
 		const number = connection.request(callHandler, requestOf(call), {
 			frame: (kind, body) => {
+				if (kind === frameKind.seen && call.seen?.merge(textOf(body))) return;
 				const isReplay = kind === frameKind.replay;
 				if (call.command !== undefined) call.command.isReplayed = isReplay;
 				if (kind === frameKind.reply || isReplay) {

@@ -1,6 +1,6 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { ClientConnection } from '../fabric/client-connection.ts';
-import { type FrameKind, frameKind, malformed, parseBody } from '../fabric/frame.ts';
+import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../fabric/frame.ts';
 import { limits } from '../limits.ts';
 import type { CallContext } from './call-context.ts';
 import { callHandler } from './call-request.ts';
@@ -37,6 +37,7 @@ export class RemoteItems implements AsyncIterableIterator<unknown> {
 		this.begun.catch(() => {});
 		this.#number = connection.request(callHandler, request, {
 			frame: (kind, body) => {
+				if (kind === frameKind.seen && call.seen?.merge(textOf(body))) return;
 				if (kind === frameKind.item) this.#take(body);
 				else this.#finish(kind === frameKind.end ? undefined : errorOf(kind, body));
 			},

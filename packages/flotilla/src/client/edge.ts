@@ -168,7 +168,7 @@ export class Edge implements Invoker<HttpCallOptions> {
 	async #headersOf(
 		call: ClientCall,
 		{ body, ifMatch }: HttpRequest,
-		{ idempotencyKey, awaitOutcomeMs }: HttpCallOptions,
+		{ idempotencyKey, awaitOutcomeMs, consistency }: HttpCallOptions,
 	): Promise<Headers> {
 		const { operation } = call;
 		const token = await call.whileOpen(this.#token?.());
@@ -181,6 +181,7 @@ export class Edge implements Invoker<HttpCallOptions> {
 			...(typeof token === 'string' && { authorization: `Bearer ${token}` }),
 			// Without a time, unlike within the fleet, because a visitor's clock may be years off.
 			...(isRecorded && { 'idempotency-key': idempotencyKey ?? this.#web.uniqueName() }),
+			...(consistency !== undefined && { 'flotilla-consistency': consistency }),
 			...(awaitOutcomeMs !== undefined && { prefer: `wait=${Math.ceil(awaitOutcomeMs / 1_000)}` }),
 		});
 	}

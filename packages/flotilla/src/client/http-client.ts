@@ -48,19 +48,8 @@ export function httpClient<C extends Contract>(
 	const reachable = [...contract.operations].filter(([, { http }]) => http !== undefined);
 	const edge = new Edge(options, web);
 	const calls = { ...contract, operations: new Map(reachable) };
-	return createClientWith(calls, edge, onlyKnown) as unknown as HttpClient<C>;
-}
-
-function onlyKnown({
-	timeoutMs,
-	signal,
-	idempotencyKey,
-	awaitOutcomeMs,
-}: HttpCallOptions): HttpCallOptions {
-	return {
-		...(timeoutMs !== undefined && { timeoutMs }),
-		...(signal !== undefined && { signal }),
-		...(idempotencyKey !== undefined && { idempotencyKey }),
-		...(awaitOutcomeMs !== undefined && { awaitOutcomeMs }),
-	};
+	// The gateway decides who calls, so no option needs to be dropped.
+	return createClientWith(calls, edge, (given: HttpCallOptions) => ({
+		...given,
+	})) as unknown as HttpClient<C>;
 }

@@ -1,5 +1,6 @@
 import type { Cancellation } from './cancellation.ts';
 import type { Cause } from './cause.ts';
+import type { Consistency, Seen } from './consistency.ts';
 import type { Principal } from './principal.ts';
 import type { TraceContext } from './trace-context.ts';
 
@@ -16,6 +17,10 @@ export interface Context {
 	/** The calling service, authenticated by the transport. */
 	readonly peer: string | undefined;
 	readonly cancellation: Cancellation;
+	/** The level at which a query reads; `strong` when absent. The calls that it makes have their own. */
+	readonly consistency?: Consistency;
+	/** The session of the caller, which all calls below it share; absent for none, as in background work. */
+	readonly seen?: Seen | undefined;
 	/** Whether a transaction is open. The code may then await only its statements. */
 	readonly inTransaction: boolean;
 	/** The command or event that this code handles. It does not travel. */

@@ -1,3 +1,4 @@
+import type { Consistency } from '../context/consistency.ts';
 import type { Contract } from './contract.ts';
 import type { DeclaredError } from './declared-error.ts';
 import type { ErrorOf, OperationDefinition, StreamOf } from './definition.ts';
@@ -14,6 +15,8 @@ export interface CallOptions {
 	 * same key and input gets the first answer. A new one when absent.
 	 */
 	readonly idempotencyKey?: string;
+	/** How new the data of a query must be; `strong` when absent. Commands are always `strong`. */
+	readonly consistency?: Consistency;
 }
 
 /** An answer as a value: the output, or an error that the contract declares. */

@@ -80,7 +80,7 @@ export const errorTable = {
 		remedy: 'Wait as long as the header Retry-After says, then try again.',
 	},
 	FLOTILLA_CALL_IN_TX: {
-		when: 'A transaction called a service, which would hold its locks while the network is slow.',
+		when: 'A transaction called a service, which would hold its locks while the network is slow; or it changed a shared value.',
 		effect: 'none',
 		status: 500,
 		remedy: 'Make the call before the transaction, or emit an event in it.',
@@ -290,6 +290,12 @@ export const errorTable = {
 		effect: 'none',
 		status: 503,
 		remedy: 'Try again later. `flotilla events views` shows the lag and its cause.',
+	},
+	FLOTILLA_SHARED_VALUE_FULL: {
+		when: 'A write would grow a shared value, or all those of its service, beyond the limit.',
+		effect: 'none',
+		status: 503,
+		remedy: 'Remove entries, spread the value over the keys of a map, or keep it in the database.',
 	},
 	FLOTILLA_STREAM_UNREADABLE: {
 		when: 'A stream has an event that its aggregate can no longer read, or lacks one of its versions.',

@@ -253,6 +253,7 @@ export class ClientConnection {
 			case frameKind.refusal:
 			case frameKind.error:
 			case frameKind.item:
+			case frameKind.seen:
 			case frameKind.end:
 				this.#hand(kind, number, body);
 				return;

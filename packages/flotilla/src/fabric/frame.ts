@@ -20,6 +20,7 @@ export const frameKind = {
 	item: 35,
 	end: 36,
 	replay: 37,
+	seen: 38,
 } as const;
 
 export type FrameKind = (typeof frameKind)[keyof typeof frameKind];

@@ -14,7 +14,8 @@ export interface AnswerSink {
 	readonly peer: Peer;
 	readonly isHeld: boolean;
 	answer(request: IncomingRequest, kind: FrameKind, body: Body): void;
-	item(request: IncomingRequest, body: Body): void;
+	/** Sends a frame that does not end the exchange. */
+	item(request: IncomingRequest, kind: FrameKind, body: Body): void;
 }
 
 /**
@@ -78,6 +79,11 @@ export class IncomingRequest {
 
 	/** @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the item was not sent. */
 	item(body: Body): void {
-		this.#sink.item(this, body);
+		this.#sink.item(this, frameKind.item, body);
+	}
+
+	/** Returns the session that came with the request, before an answer or an item that has advanced it. */
+	seen(text: string): void {
+		this.#sink.item(this, frameKind.seen, text);
 	}
 }

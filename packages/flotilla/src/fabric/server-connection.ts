@@ -116,8 +116,8 @@ export class ServerConnection implements AnswerSink {
 		this.#requests.delete(request.number);
 	}
 
-	item(request: IncomingRequest, body: Body): void {
-		if (this.#awaits(request)) this.#send(frameKind.item, request.number, body);
+	item(request: IncomingRequest, kind: FrameKind, body: Body): void {
+		if (this.#awaits(request)) this.#send(kind, request.number, body);
 	}
 
 	/** A cancel frees the number at once, and the next request must not get this one's answer. */

@@ -14,6 +14,8 @@ export interface Database {
 	readonly dialect: Dialect;
 	/** Whether several processes may open it at the same time. */
 	readonly shared: boolean;
+	/** A copy for `causal` and `eventual` reads; absent if there is none, so that all reads are strong. */
+	readonly replica?: ReadReplica | undefined;
 
 	/**
 	 * Runs `work` in one read-write transaction. Commits it, or rolls it back if `work` rejects.
@@ -73,6 +75,34 @@ export interface Database {
 
 	/** Refuses new transactions, waits for running ones, and closes. Idempotent. */
 	close(): Promise<void>;
+}
+
+/**
+ * A copy of a database that may be behind. It applies the commits in their order. A position is a whole number that
+ * grows with them, and means the same in every process.
+ */
+export interface ReadReplica {
+	/** Returns a position that includes all that the ended transactions and snapshots of the `Database` have seen. */
+	position(): Promise<number>;
+
+	/**
+	 * Like `Database.snapshot`, on a state that includes a position. That may come from a stranger, so a position that
+	 * the database never had must cost no more than a strong read.
+	 */
+	snapshot<T>(work: (session: SqlSession) => Promise<T>, read: ReplicaRead): Promise<T>;
+}
+
+/** One read of a replica. */
+export interface ReplicaRead {
+	/** The position that the state must include; 0 for any state. */
+	readonly atLeast: number;
+	/**
+	 * Called after the read, even if its function has thrown.
+	 *
+	 * @param position Includes all that it has seen.
+	 * @param ageMs An estimate of how long ago the copy was last known to be up to date.
+	 */
+	saw(position: number, ageMs: number): void;
 }
 
 /** A transaction between `prepare` and `decide`. */

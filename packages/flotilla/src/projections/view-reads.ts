@@ -6,6 +6,7 @@ import { limits } from '../limits.ts';
 import type { ChangeSignal } from '../messaging/change-signal.ts';
 import { latest, parseToken } from '../messaging/token.ts';
 import { insist } from '../streams/insist.ts';
+import { readHead } from '../streams/log-positions.ts';
 import type { SnapshotRequest } from '../work/unit-of-work.ts';
 import { type Cursors, type Generation, readable } from './generations.ts';
 import { refuseProjection } from './projection.ts';
@@ -54,7 +55,7 @@ export class ViewReads {
 		work: (session: SqlSession) => Promise<T>,
 		request: SnapshotRequest,
 	): Promise<T> {
-		const { store, moves, clock } = this.#parts;
+		const { moves, clock } = this.#parts;
 		const endMs = clock.monotonicMs() + limits.viewAwaitedMs;
 		const wanted = request.after === undefined ? {} : await this.#positionsOf(request);
 		using moved = moves.watch('');
@@ -62,9 +63,7 @@ export class ViewReads {
 		for (let isFirst = true; refusal === undefined; isFirst = false) {
 			const attempt: Attempt = { wanted };
 			try {
-				const result = await store.database.snapshot((session) =>
-					work(this.#over(session, attempt)),
-				);
+				const result = await request.take((session) => work(this.#over(session, attempt)));
 				// `work` may have caught the error of its statement.
 				if (attempt.obstacle === undefined) return result;
 			} catch (error) {
@@ -81,7 +80,9 @@ export class ViewReads {
 					moved.wake();
 				});
 			}
-			await moved.wait(Math.min(leftMs, limits.pollEveryMs), request.cancellation);
+			// A replica may get the rows later than the signal.
+			const pollMs = request.mayLag ? limits.replicaPollEveryMs : limits.pollEveryMs;
+			await moved.wait(Math.min(leftMs, pollMs), request.cancellation);
 		}
 		throw refusal;
 	}
@@ -108,7 +109,8 @@ export class ViewReads {
 	}
 
 	/** Turns tokens into positions. Leaves out those of logs from which no view is derived. */
-	async #positionsOf({ after = [], cancellation: call }: SnapshotRequest): Promise<Cursors> {
+	async #positionsOf(request: SnapshotRequest): Promise<Cursors> {
+		const { after = [], cancellation: call } = request;
 		const { clock } = this.#parts;
 		const tokens = [after].flat();
 		if (tokens.length > limits.tokensPerRead) {
@@ -128,13 +130,26 @@ export class ViewReads {
 				const position =
 					typeof place === 'number'
 						? place
-						: await insist({ clock, cancellation }, () => log.position({ place }));
+						: ((await this.#latestOfReplica(service, place, request)) ??
+							(await insist({ clock, cancellation }, () => log.position({ place }))));
 				wanted[service] = Math.max(position, wanted[service] ?? 0);
 			}
 			return wanted;
 		} finally {
 			late.cancel();
 		}
+	}
+
+	/** Finds the end of this service's own log at the level of the read, which then needs no other instance. */
+	async #latestOfReplica(
+		service: string,
+		place: string,
+		{ mayLag, take }: SnapshotRequest,
+	): Promise<number | undefined> {
+		if (!mayLag || place !== latest || service !== this.#parts.store.database.name)
+			return undefined;
+		const { head, unnumbered } = await take(readHead);
+		return unnumbered === undefined ? head : undefined;
 	}
 
 	/** Makes a session that puts the names of tables into statements. */

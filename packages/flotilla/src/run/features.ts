@@ -6,6 +6,7 @@ import { projections } from '../projections/feature.ts';
 import { SagasFeature } from '../sagas/feature.ts';
 import type { FeatureFactory } from '../service/feature.ts';
 import { Lifecycle } from '../service/lifecycle.ts';
+import { sharedValues } from '../shared-values/feature.ts';
 import { Streams } from '../streams/feature.ts';
 import { TwoPhaseCommit } from '../two-phase-commit/feature.ts';
 import { RecordSweeper } from '../work/record-sweeper.ts';
@@ -13,6 +14,7 @@ import { processStatus } from './process-status.ts';
 
 /** The features of every process, in the order in which they start. */
 export const builtInFeatures: readonly FeatureFactory[] = [
+	sharedValues,
 	(parts) => new Lifecycle(parts),
 	(parts) => new RecordSweeper(parts),
 	(parts) => new TwoPhaseCommit(parts),

@@ -1,3 +1,4 @@
+import type { Consistency, Seen } from '../context/consistency.ts';
 import type { Principal } from '../context/principal.ts';
 import type { TraceContext } from '../context/trace-context.ts';
 import type { Client } from '../contract/client.ts';
@@ -26,7 +27,7 @@ export interface Fleet extends AsyncDisposable {
 	readonly telemetry: Telemetry;
 
 	/**
-	 * Creates a typed client for callers outside of services.
+	 * Creates a typed client for callers outside of services. All clients of a fleet are one session for `causal` reads.
 	 *
 	 * @param caller The principal on whose behalf it calls: their scopes must suffice, as at the edge; a guest when
 	 *   its principal is `undefined`. Without a caller, the program itself calls, and may call every operation.
@@ -75,6 +76,10 @@ export interface CallOrigin {
 	readonly onlyRecorded?: boolean | undefined;
 	/** Called before the answer, or the declared error, when it was recorded for an earlier try. */
 	readonly onReplay?: (() => void) | undefined;
+	/** The level of a query; `strong` when absent. */
+	readonly consistency?: Consistency | undefined;
+	/** The session of the caller, which the call advances. Without one, `causal` is `strong`. */
+	readonly seen?: Seen | undefined;
 	/** The timeout in milliseconds; that of the contract when absent. */
 	readonly timeoutMs?: number | undefined;
 	/** Cancels the call when it aborts. */

@@ -3,6 +3,7 @@ import { callHandler } from '../call/call-request.ts';
 import { CallServer } from '../call/call-server.ts';
 import { createClient } from '../call/client.ts';
 import { remoteHandler } from '../call/remote-call.ts';
+import { Seen } from '../context/consistency.ts';
 import type { Client } from '../contract/client.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import type { Contract } from '../contract/contract.ts';
@@ -60,6 +61,8 @@ export class RunningFleet implements Fleet {
 	readonly #registry: DatabaseRegistry | undefined;
 	readonly #features: readonly Feature[];
 	readonly #health: HealthCheck;
+	/** The session of all clients. */
+	readonly #seen = new Seen();
 	#operations: OperationsPort | undefined;
 	#ready: Promise<unknown> = Promise.resolve();
 	#isReady = false;
@@ -94,7 +97,7 @@ export class RunningFleet implements Fleet {
 		const { broker } = parts;
 		const given = { app, services, units, host, telemetry, peers: this.#peers, broker, calls };
 		this.#features = [...builtInFeatures, ...app.features].map(
-			(make): Feature => make(given as never),
+			(make): Feature => make({ ...given, folder: folder.path } as never),
 		);
 		for (const { handlers = {} } of this.#features) {
 			for (const [name, handler] of Object.entries(handlers)) this.#peers.handle(name, handler);
@@ -151,13 +154,12 @@ export class RunningFleet implements Fleet {
 		contract: C,
 		caller?: Pick<CallOrigin, 'principal' | 'trace'>,
 	): Client<C> {
-		if (caller === undefined) return createClient(contract, this.#calls);
-		const user = { ...caller, isOutside: true };
+		const origin = { ...caller, isOutside: caller !== undefined, seen: this.#seen };
 		return createClient(contract, {
 			invoke: (operation, input, options) =>
-				this.#calls.invoke(operation, input, { ...options, ...user }),
+				this.#calls.invoke(operation, input, options ? { ...options, ...origin } : origin),
 			stream: (operation, input, options) =>
-				this.#calls.stream(operation, input, { ...options, ...user }),
+				this.#calls.stream(operation, input, { ...options, ...origin }),
 		});
 	}
 

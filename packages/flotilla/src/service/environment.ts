@@ -1,6 +1,8 @@
+import type { Crdt } from '@flotilla/protocols/crdt';
 import type { SessionOptions, Sessions } from '../authentication/sessions.ts';
 import type { Guard, GuardOptions } from '../call/guard.ts';
 import type { Logger } from '../call/logger.ts';
+import type { Consistency } from '../context/consistency.ts';
 import type { Principal } from '../context/principal.ts';
 import type { Client, ErrorMakers } from '../contract/client.ts';
 import type { Contract } from '../contract/contract.ts';
@@ -87,6 +89,18 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 	 */
 	guard(name: string, options?: GuardOptions): Guard;
 
+	/**
+	 * Declares a value that each instance of this service keeps, reads and writes on its own, also during a partition:
+	 * `const views = shared('views', mapOf(counter))`. The instances converge when they reach each other.
+	 *
+	 * A write resolves when it is on the disk of this instance. It belongs to no transaction, so a retried command
+	 * repeats it. It rejects with `FLOTILLA_SHARED_VALUE_FULL` beyond 64 KiB, which each key of a map has for itself.
+	 *
+	 * @param name 1 to 255 characters. Another type under the same name is another value.
+	 * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the name or type is invalid, or the service has started.
+	 */
+	shared<Handle>(name: string, type: Crdt<Handle>): Handle;
+
 	/** Keys, signatures and password hashes. */
 	readonly crypto: Cryptography;
 
@@ -115,6 +129,8 @@ export interface Call<D extends OperationDefinition = OperationDefinition> {
 	readonly peer: string | undefined;
 	/** The time until the caller stops waiting, in milliseconds; `Infinity` without a deadline. */
 	readonly remainingMs: number;
+	/** The level at which `read` works. Queries of other services are `strong`, unless the handler passes it on. */
+	readonly consistency: Consistency;
 	/** Aborts when the caller stops waiting. */
 	readonly signal: AbortSignal;
 	/** Creates the declared errors: `throw errors.notFound({ id })`. */

@@ -97,6 +97,8 @@ export interface FeatureParts {
 	readonly services: readonly Service[];
 	/** The transactions of the services with a database, by name of the service. */
 	readonly units: ReadonlyMap<string, UnitOfWork>;
+	/** The path of the data folder. */
+	readonly folder: string;
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly peers: Peers;

@@ -41,7 +41,7 @@ const same = (value: never): unknown => value;
 function answerBy({ operation, target, conversion, calls }: Route) {
 	const { input: toCurrent = same, output: toOld = same } = conversion;
 	return async (input: never, call: CallContext): Promise<unknown> => {
-		const { command, isOutside, onlyRecorded } = call;
+		const { command, isOutside, onlyRecorded, consistency } = call;
 		const converted = toCurrent(input);
 		let isReplay = false;
 		const own = command && {
@@ -52,7 +52,9 @@ function answerBy({ operation, target, conversion, calls }: Route) {
 			},
 		};
 		try {
-			const answer = toOld((await calls.invoke(target, converted, { isOutside, ...own })) as never);
+			const answer = toOld(
+				(await calls.invoke(target, converted, { isOutside, consistency, ...own })) as never,
+			);
 			if (command === undefined || !isReplay) return answer;
 			command.isReplayed = true;
 			// Nobody checks replayed answers, and this one is made anew.
@@ -67,9 +69,12 @@ function answerBy({ operation, target, conversion, calls }: Route) {
 
 function streamBy({ operation, target, conversion, calls }: Route) {
 	const { input: toCurrent = same, output: toOld = same } = conversion;
-	return async function* (input: never, { isOutside }: CallContext): AsyncIterable<unknown> {
+	return async function* (
+		input: never,
+		{ isOutside, consistency }: CallContext,
+	): AsyncIterable<unknown> {
 		try {
-			for await (const item of calls.stream(target, toCurrent(input), { isOutside })) {
+			for await (const item of calls.stream(target, toCurrent(input), { isOutside, consistency })) {
 				yield toOld(item as never);
 			}
 		} catch (error) {

@@ -59,10 +59,11 @@ export class CommandRunner {
 
 	/** Wraps a handler so that it takes effect once for each idempotency key. */
 	idempotent(handler: Handler): (input: never, call: never) => unknown {
-		return (input: never, call: CallContext) =>
+		const run = (input: never, call: CallContext) =>
 			call.operation.idempotent
 				? runHandler(handler, input, call)
 				: this.#runOnce(handler, input, call);
+		return this.#unit.replicaReads?.command(run) ?? run;
 	}
 
 	/** Implements `tx` of the environment: the one transaction of the running command. */

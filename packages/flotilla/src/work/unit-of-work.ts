@@ -19,6 +19,7 @@ import {
 	insertRecord,
 	type RecordKey,
 } from './idempotency-store.ts';
+import { ReplicaReads } from './replica-reads.ts';
 import type { TransactionPart, TransactionRun } from './transaction-part.ts';
 
 export interface UnitOfWorkParts {
@@ -50,6 +51,10 @@ export interface Ending {
 export interface SnapshotRequest extends Pick<Context, 'cancellation'> {
 	/** The tokens of events that its views must have seen. */
 	readonly after: string | readonly string[] | undefined;
+	/** Whether it may come from a replica that is behind. */
+	readonly mayLag: boolean;
+	/** Takes a snapshot at the consistency level of the call. */
+	take<T>(work: (session: SqlSession) => Promise<T>): Promise<T>;
 }
 
 /** Called when a transaction was prepared; call `committed` after it has committed here. */
@@ -71,10 +76,14 @@ export class UnitOfWork {
 	onPrepared: PreparedListener = () => {};
 	/** Takes the snapshots of `read`. The feature that keeps views replaces it. */
 	snapshot: <T>(work: (session: SqlSession) => Promise<T>, request: SnapshotRequest) => Promise<T> =
-		(work) => this.database.snapshot(work);
+		(work, { take }) => take(work);
+	/** `undefined` for a database without a replica. */
+	readonly replicaReads: ReplicaReads | undefined;
 
 	constructor(parts: UnitOfWorkParts) {
 		this.#parts = parts;
+		const { database, telemetry } = parts;
+		this.replicaReads = database.replica && new ReplicaReads(database, database.replica, telemetry);
 		this.#writes = this.#activity('transaction', 'info');
 		this.#reads = this.#activity('read', 'debug');
 	}
@@ -133,6 +142,10 @@ export class UnitOfWork {
 		after?: SnapshotRequest['after'],
 	): Promise<T> {
 		const within = transactionContext(context);
+		const { replicaReads, database } = this;
+		const mayLag = replicaReads !== undefined && (context.consistency ?? 'strong') !== 'strong';
+		const take: SnapshotRequest['take'] = (use) =>
+			replicaReads?.snapshot(use, context) ?? database.snapshot(use);
 		return this.#recorded(context, this.#reads, () =>
 			this.snapshot(
 				async (session) => {
@@ -141,7 +154,7 @@ export class UnitOfWork {
 					for (const feature of this.#features) Object.assign(t, feature.read?.(context, session));
 					return runInContext(within, work, t, undefined);
 				},
-				{ after, cancellation: context.cancellation },
+				{ after, mayLag, take, cancellation: context.cancellation },
 			),
 		);
 	}

@@ -54,10 +54,15 @@ export function refuseWithJson(context: RequestContext, status: GrpcStatus): voi
 }
 
 /** Names and values in turn, which Node.js sends without copying them. */
-function headersOf({ headers, isReplay, operation }: RequestContext, type: string): string[] {
+function headersOf(
+	{ headers, isReplay, operation, response }: RequestContext,
+	type: string,
+): string[] {
 	const list = ['content-type', type];
 	for (const name in headers) list.push(name, headers[name] as string);
 	if (isReplay) list.push('idempotency-replayed', 'true');
+	const seen = response.getHeader('flotilla-seen');
+	if (seen !== undefined) list.push('flotilla-seen', String(seen));
 	if (operation?.deprecated)
 		list.push(...Object.entries(deprecationHeaders(operation.deprecated)).flat());
 	return list;

@@ -19,7 +19,7 @@ export interface Reachable {
 }
 
 /** A request as its protocol describes it. The pipeline does the rest. */
-export interface EdgeRequest {
+export interface EdgeRequest extends Pick<CallOrigin, 'consistency' | 'seen'> {
 	readonly credentials: Credentials;
 	/** The address of the client, as `ClientAddresses` finds it. */
 	readonly address: string;
@@ -236,6 +236,8 @@ function callerOf(operation: Operation, { principal, hasExpired, request }: Admi
 		timeoutMs: timeoutMs && Math.min(timeoutMs, operation.timeoutMs),
 		idempotencyKey: recordsAnswers(operation) ? idempotencyKey : undefined,
 		onlyRecorded: hasExpired,
+		consistency: operation.kind === 'query' ? request.consistency : undefined,
+		seen: request.seen,
 		onReplay: () => {
 			record.isReplay = true;
 		},

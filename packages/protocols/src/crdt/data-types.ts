@@ -33,7 +33,7 @@ export interface SharedSet {
 	remove(element: string): Promise<void>;
 }
 
-/** A JSON value, at first `undefined`. Of concurrent writes all replicas keep the same one; no clock decides. */
+/** A JSON value, at first `undefined`. All replicas keep the same one of concurrent writes; no clock decides. */
 export interface SharedRegister<T> {
 	get(): T | undefined;
 	/** Rejects with a `TypeError` if the value has no JSON. */

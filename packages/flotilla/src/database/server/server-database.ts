@@ -5,6 +5,7 @@ import type {
 	Dialect,
 	Isolation,
 	PreparedTransaction,
+	ReadReplica,
 	ScriptSession,
 	SqlSession,
 	SqlStatement,
@@ -17,6 +18,7 @@ import { ConnectionPool } from './connection-pool.ts';
 import { Contention, pauseMs } from './contention.ts';
 import { Notifications } from './notifications.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
+import { type ReplicaServer, ServerReplica } from './server-replica.ts';
 import { type Commit, ServerTransaction } from './server-transaction.ts';
 
 /** A closed connection fails within this time. Only a server that does not respond takes longer. */
@@ -35,6 +37,8 @@ export interface ServerDatabaseOptions {
 	readonly endOfTurn: EndOfTurn;
 	/** The share of transactions whose function runs twice on purpose, 0 to 1. */
 	readonly rerunShare: number;
+	/** A read replica, which gets up to `connectionsMax` connections of its own. */
+	readonly replica?: ReplicaServer | undefined;
 	/** See `ConflictRetryOptions`. */
 	readonly isTransient?: (refusal: FlotillaError) => boolean;
 }
@@ -52,6 +56,7 @@ export class ServerDatabase implements Database {
 	readonly #notifications: Notifications;
 	readonly #detector: ExternalAwaitDetector;
 	readonly #contention: Contention;
+	readonly #replica: ServerReplica | undefined;
 	readonly #continuedSnapshots: WeakSet<SqlStatement['strings']> = new WeakSet();
 	readonly #underWay: Set<Promise<unknown>> = new Set();
 	#closed: Promise<void> | undefined;
@@ -73,6 +78,12 @@ export class ServerDatabase implements Database {
 		const runningMax = Math.max(1, connectionsMax - 1);
 		this.#contention = new Contention({ database: name, runningMax, clock });
 		this.#detector = new ExternalAwaitDetector(name, endOfTurn);
+		const parts = { primary: this, connectionsMax, clock, detector: this.#detector };
+		this.#replica = options.replica && new ServerReplica({ ...options.replica, ...parts });
+	}
+
+	get replica(): ReadReplica | undefined {
+		return this.#replica;
 	}
 
 	transaction<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T> {
@@ -142,7 +153,7 @@ export class ServerDatabase implements Database {
 
 	async #close(): Promise<void> {
 		await Promise.allSettled(this.#underWay);
-		await Promise.all([this.#pool.close(), this.#notifications.close()]);
+		await Promise.all([this.#pool.close(), this.#notifications.close(), this.#replica?.close()]);
 	}
 
 	/** Refuses new work after `close`, and lets `close` wait for earlier work. */

@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { app, type Consistency, contract, service } from 'flotilla';
+import { type Operation, Seen } from 'flotilla/edge';
+import { run } from 'flotilla/run';
+import connect from 'postgres';
+import { z } from 'zod';
+import { postgres } from './postgres-databases.ts';
+import { type TestServers, testServers } from './testing-server.ts';
+
+const server = process.env.FLOTILLA_POSTGRES_URL;
+const skip = server === undefined && 'FLOTILLA_POSTGRES_URL is not set';
+
+const Count = z.object({ notes: z.int(), standby: z.boolean() });
+const Notes = contract('notes', {
+	version: 1,
+	queries: { count: { output: z.string(), auth: 'public', timeoutMs: 60_000 } },
+	commands: { add: { auth: 'public', timeoutMs: 60_000 } },
+});
+const migrations = [{ name: '0001', sql: 'create table notes (id bigint)' }];
+const notes = service(Notes, { migrations }, ({ tx, read }) => ({
+	queries: {
+		count: async () => {
+			const row = await read(
+				(t) => t.one(Count)`select count(*) as notes, pg_is_in_recovery() as standby from notes`,
+			);
+			return `${row.notes} from the ${row.standby ? 'standby' : 'primary'}`;
+		},
+	},
+	commands: { add: () => tx(async (t) => void (await t.run`insert into notes values (1)`)) },
+}));
+
+/** A fleet on a primary and a standby, whose replay has paused before the migration. */
+async function replicatedNotes(servers: TestServers, signal: AbortSignal) {
+	const primary = await servers.start();
+	const standby = await servers.follow(primary);
+	const admin = connect(standby.url, { max: 1 });
+	const pause = async () => {
+		await admin`select pg_wal_replay_pause()`;
+		while ((await admin`select pg_get_wal_replay_pause_state() as state`)[0]?.state !== 'paused')
+			await sleep(10);
+	};
+	await pause();
+	const fleet = await run(app('notes', [notes]), {
+		...{ dataDir: join(servers.folder, 'fleet'), logLevel: 'error' },
+		databases: postgres({ url: primary.url, replicaUrl: standby.url, layout: 'schema' }),
+	});
+	const call = (name: string, origin: object) =>
+		fleet.invoke(Notes.operations.get(name) as Operation, undefined, origin);
+	const count = (consistency: Consistency, seen?: Seen) => call('count', { consistency, seen });
+	/** The primary also answers for a standby that is slow. */
+	const fromStandby = async (consistency: Consistency, seen?: Seen) => {
+		for (;;) {
+			const answer = String(await count(consistency, seen && Seen.parse(seen.text)));
+			if (answer.endsWith('standby')) return Number.parseInt(answer, 10);
+			await sleep(20, undefined, { signal });
+		}
+	};
+	const close = async () => void (await Promise.all([fleet.close(), admin.end({ timeout: 0 })]));
+	return {
+		primary,
+		standby,
+		admin,
+		pause,
+		fleet,
+		call,
+		count,
+		fromStandby,
+		[Symbol.asyncDispose]: close,
+	};
+}
+
+const options = { skip, timeout: 180_000 };
+
+test(
+	'weak reads use a standby, unless it lacks a migration, is behind the session, or is dead',
+	options,
+	async (t) => {
+		await using servers = await testServers(server as string);
+		if (servers === undefined) return t.skip('the programs of the server are not on this machine');
+		await using all = await replicatedNotes(servers, t.signal);
+		const { admin, call, count, fromStandby } = all;
+		assert.equal(await count('eventual'), '0 from the primary');
+		await admin`select pg_wal_replay_resume()`;
+		assert.equal(await fromStandby('eventual'), 0);
+
+		await all.pause();
+		const [writer, repeater, reader] = [new Seen(), new Seen(), new Seen()];
+		for (const seen of [writer, repeater]) await call('add', { seen, idempotencyKey: 'once' });
+		assert.equal(await fromStandby('eventual', writer), 0);
+		assert.equal(await fromStandby('causal', reader), 0);
+		assert.equal(await count('strong', reader), '1 from the primary');
+		const forged = Seen.parse(`v1 notes=${Number.MAX_SAFE_INTEGER}`);
+		for (const seen of [writer, repeater, reader, forged, undefined]) {
+			assert.equal(await count('causal', seen), '1 from the primary');
+		}
+		const ages = /flotilla_read_age_seconds_sum\{.*eventual.*\} (.+)/.exec(
+			all.fleet.telemetry.metrics.prometheusText(),
+		);
+		assert.ok(Number(ages?.[1]) > 0);
+
+		await admin`select pg_wal_replay_resume()`;
+		assert.equal(await fromStandby('causal', writer), 1);
+		await admin`select pg_terminate_backend(pid) from pg_stat_activity where application_name like 'flotilla%'`;
+		await all.standby.kill();
+		assert.equal(await count('eventual'), '1 from the primary');
+	},
+);
+
+test('a standby answers weak reads while its primary is dead', options, async (t) => {
+	await using servers = await testServers(server as string);
+	if (servers === undefined) return t.skip('the programs of the server are not on this machine');
+	await using all = await replicatedNotes(servers, t.signal);
+	const seen = new Seen();
+	await all.admin`select pg_wal_replay_resume()`;
+	await all.call('add', { seen });
+	assert.equal(await all.fromStandby('causal', seen), 1);
+	await all.primary.kill();
+	const answerAt = (level: Consistency) =>
+		all.count(level, level === 'causal' ? seen : undefined).catch(({ code }) => code);
+	while ((await answerAt('strong')) !== 'FLOTILLA_DATABASE_UNAVAILABLE')
+		await sleep(20, undefined, t);
+	while ((await answerAt('causal')) !== '1 from the standby') await sleep(20, undefined, t);
+});

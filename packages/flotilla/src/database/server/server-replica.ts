@@ -1,0 +1,147 @@
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { Clock } from '../../host/clock.ts';
+import type {
+	Database,
+	ReadReplica,
+	ReplicaRead,
+	SqlSession,
+	SqlStatement,
+} from '../../host/database.ts';
+import { limits } from '../../limits.ts';
+import type { ExternalAwaitDetector } from '../external-await.ts';
+import type { RunOutcome } from '../session-run.ts';
+import { ConnectionPool } from './connection-pool.ts';
+import type { ServerConnection } from './server-connection.ts';
+import { ServerTransaction } from './server-transaction.ts';
+
+/** A server that follows the primary, and the statements that tell how far each is. */
+export interface ReplicaServer {
+	/** Opens a connection to the replica. Rejects with the errors of `Database`. */
+	readonly connect: () => Promise<ServerConnection>;
+	/** For the primary: one row, whose `position` includes every commit. */
+	readonly committed: SqlStatement;
+	/** For the replica: one row with its `position` and `age_ms`, or none if it has ceased to be a replica. */
+	readonly applied: SqlStatement;
+}
+
+interface ServerReplicaParts extends ReplicaServer {
+	readonly primary: Pick<Database, 'name' | 'snapshot'>;
+	readonly connectionsMax: number;
+	readonly clock: Pick<Clock, 'setTimer' | 'monotonicMs'>;
+	readonly detector: ExternalAwaitDetector;
+}
+
+/**
+ * Reads from the replica of a database server. The primary answers whenever the replica is behind the session, away, or
+ * lacks a migration.
+ */
+export class ServerReplica implements ReadReplica {
+	readonly #parts: ServerReplicaParts;
+	readonly #pool: ConnectionPool;
+	#restsUntilMs = Number.NEGATIVE_INFINITY;
+
+	constructor(parts: ServerReplicaParts) {
+		this.#parts = parts;
+		this.#pool = new ConnectionPool(parts.primary.name, parts.connectionsMax, parts.connect);
+	}
+
+	async position(): Promise<number> {
+		const { primary, committed } = this.#parts;
+		const { rows } = await primary.snapshot((session) => session.query(committed));
+		return Number(rows[0]?.position);
+	}
+
+	async snapshot<T>(work: (session: SqlSession) => Promise<T>, read: ReplicaRead): Promise<T> {
+		const outcome = await this.#tryReplica(work, read);
+		if (outcome?.type === 'returned') return outcome.value;
+		if (outcome !== undefined) throw outcome.error;
+		try {
+			return await this.#parts.primary.snapshot(work);
+		} finally {
+			read.saw(await this.position(), 0);
+		}
+	}
+
+	close(): Promise<void> {
+		return this.#pool.close();
+	}
+
+	/** Returns `undefined` if the primary must answer. */
+	async #tryReplica<T>(
+		work: (session: SqlSession) => Promise<T>,
+		read: ReplicaRead,
+	): Promise<RunOutcome<T> | undefined> {
+		const { clock } = this.#parts;
+		if (clock.monotonicMs() < this.#restsUntilMs) return undefined;
+		const acquired = this.#pool.acquire();
+		try {
+			return await this.#readOn(await this.#inTime(acquired), work, read);
+		} catch {
+			this.#restsUntilMs = clock.monotonicMs() + limits.replicaRestMs;
+			return undefined;
+		} finally {
+			acquired.then(
+				(connection) => this.#pool.release(connection),
+				() => {},
+			);
+		}
+	}
+
+	/** Uses one connection for all steps, because one address may stand for several replicas. */
+	async #readOn<T>(
+		connection: ServerConnection,
+		work: (session: SqlSession) => Promise<T>,
+		{ atLeast, saw }: ReplicaRead,
+	): Promise<RunOutcome<T> | undefined> {
+		// Not inside the snapshot: there the position may be newer than the rows.
+		const before = await this.#progressOf(connection);
+		if (before.position < atLeast) return undefined;
+		const transaction = new ServerTransaction(
+			connection,
+			{ readOnly: true, losses: 0 },
+			new WeakSet(),
+		);
+		const ran = await this.#parts.detector.run(
+			(statement) => transaction.execute(statement),
+			work,
+			() => void transaction.commit('commit'),
+		);
+		const outcome = await transaction.end(ran, 'commit');
+		if (outcome.type !== 'returned' && mayBeOfReplica(outcome.error)) return undefined;
+		saw((await this.#progressOf(connection)).position, before.ageMs);
+		return outcome;
+	}
+
+	async #progressOf(connection: ServerConnection): Promise<{ position: number; ageMs: number }> {
+		const start = { readOnly: true, endsAtOnce: true, losses: 0 };
+		try {
+			const [row] = (await this.#inTime(connection.execute(this.#parts.applied, start))).rows;
+			if (row === undefined) throw this.#unavailable('follows no primary');
+			return { position: Number(row.position), ageMs: Number(row.age_ms) };
+		} catch (error) {
+			void connection.close();
+			throw error;
+		}
+	}
+
+	#inTime<T>(answer: Promise<T>): Promise<T> {
+		return new Promise((resolve, reject) => {
+			const timer = this.#parts.clock.setTimer(limits.replicaAnswerMs, () =>
+				reject(this.#unavailable('does not answer')),
+			);
+			void answer.then(resolve, reject).finally(() => timer.cancel());
+		});
+	}
+
+	#unavailable(problem: string): FlotillaError {
+		const message = `The replica of database ${this.#parts.primary.name} ${problem}.`;
+		return new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message);
+	}
+}
+
+/** Whether the primary may not have this error: a lost connection, a conflict with the replay, an older schema. */
+function mayBeOfReplica(error: unknown): boolean {
+	return (
+		isFlotillaError(error) && /^FLOTILLA_(DATABASE_|COMMIT_UNKNOWN|ROW_INVALID)/.test(error.code)
+	);
+}

@@ -1,0 +1,71 @@
+import type { CallContext } from '../call/call-context.ts';
+import type { Context } from '../context/context.ts';
+import { isDeclaredError } from '../contract/declared-error.ts';
+import type { Database, ReadReplica, SqlSession } from '../host/database.ts';
+import type { Histogram } from '../telemetry/histogram.ts';
+import type { Telemetry } from '../telemetry/telemetry.ts';
+
+type Handler = (input: never, call: never) => unknown;
+
+/** Reads a database that has a replica at the level of each call, and tells the session of the call what it has seen. */
+export class ReplicaReads {
+	readonly #database: Database;
+	readonly #replica: ReadReplica;
+	readonly #ages: Readonly<Record<'causal' | 'eventual', Histogram>>;
+
+	constructor(database: Database, replica: ReadReplica, { metrics }: Telemetry) {
+		this.#database = database;
+		this.#replica = replica;
+		const agesOf = (consistency: string): Histogram =>
+			metrics.histogram(
+				'flotilla_read_age_seconds',
+				'Time since the replica that answered a read was last known to be up to date.',
+				{ db_namespace: database.name, consistency },
+			);
+		this.#ages = { causal: agesOf('causal'), eventual: agesOf('eventual') };
+	}
+
+	snapshot<T>(work: (session: SqlSession) => Promise<T>, context: Context): Promise<T> {
+		const { consistency = 'strong', seen } = context;
+		const { name } = this.#database;
+		const atLeast = consistency === 'eventual' ? 0 : seen?.positionIn(name);
+		// A caller without a session may have seen anything.
+		if (consistency === 'strong' || atLeast === undefined) {
+			return this.#observed(context, () => this.#database.snapshot(work));
+		}
+		const saw = (position: number, ageMs: number): void => {
+			seen?.advance(name, position);
+			this.#ages[consistency].record(ageMs);
+		};
+		return this.#replica.snapshot(work, { atLeast, saw });
+	}
+
+	/** Wraps a whole command, because its answer may also come from an earlier try, a concurrent one, or a saga. */
+	command(run: Handler): Handler {
+		return (input, call: CallContext) =>
+			this.#observed(
+				call,
+				async () => run(input, call as never),
+				() => !call.operation.idempotent || call.command?.transaction !== 'none',
+			);
+	}
+
+	/** Advances the session after an answer. A declared error is an answer too. */
+	async #observed<T>(
+		{ seen }: Context,
+		work: () => Promise<T>,
+		usedDatabase = () => true,
+	): Promise<T> {
+		let hasSeen = false;
+		try {
+			const result = await work();
+			hasSeen = usedDatabase();
+			return result;
+		} catch (error) {
+			hasSeen = isDeclaredError(error);
+			throw error;
+		} finally {
+			if (hasSeen) seen?.advance(this.#database.name, await this.#replica.position());
+		}
+	}
+}

@@ -1,0 +1,40 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { type Consistency, FlotillaError } from 'flotilla';
+import { isConsistency, Seen } from 'flotilla/edge';
+import { fixedLimits } from './limits.ts';
+
+/**
+ * Reads the level at which the queries of a request run.
+ *
+ * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`
+ */
+export function consistencyOf({ headers }: IncomingMessage): Consistency | undefined {
+	const level = headers['flotilla-consistency'];
+	if (level === undefined || isConsistency(level)) return level;
+	const message = 'The header Flotilla-Consistency must be strong, causal or eventual.';
+	throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', message);
+}
+
+/**
+ * Reads the session of a request, and returns it in the response if it advances. It needs no signature: it belongs to this
+ * request alone, and a forged position makes a read `eventual` or `strong`, which the client may ask for anyway.
+ *
+ * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`
+ */
+export function sessionOf(
+	{ headers }: IncomingMessage,
+	response: ServerResponse,
+): Seen | undefined {
+	const text = headers['flotilla-seen'] as string | undefined;
+	if (text === undefined) return undefined;
+	const seen = text.length <= fixedLimits.seenLength ? Seen.parse(text) : undefined;
+	if (seen === undefined) {
+		const message = `The header Flotilla-Seen must be 'v1' or that of an earlier response, with at most ${fixedLimits.seenLength} characters.`;
+		throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', message);
+	}
+	const tell = (): void => {
+		if (!response.headersSent) response.setHeader('flotilla-seen', seen.text);
+	};
+	seen.onAdvance = tell;
+	return seen;
+}

@@ -1,0 +1,21 @@
+import { app, counter, service, set } from 'flotilla';
+import { Guests } from './contracts.ts';
+
+const guests = service(Guests, ({ shared }) => {
+	const process = crypto.randomUUID();
+	const [present, arrivals] = [shared('present', set), shared('arrivals', counter)];
+	return {
+		queries: { look: () => ({ process, present: present.get(), arrivals: arrivals.get() }) },
+		commands: {
+			arrive: async ({ name }) => {
+				// A retried call counts again, so the scenario hears of each run.
+				await fetch('https://witness.example/');
+				await Promise.all([present.add(name), arrivals.add(1)]);
+			},
+			leave: ({ name }) => present.remove(name),
+		},
+	};
+});
+
+const party = app('party', [guests]);
+export default party;

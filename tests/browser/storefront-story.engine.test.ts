@@ -234,6 +234,25 @@ suite('the storefront', { skip: noBrowser }, () => {
 		assert.equal(await page.evaluate('scrollY'), 0);
 	});
 
+	test('a basket follows its customer to another browser, and a product counts its views', async () => {
+		const person = await registered(shop.url);
+		await using phone = await browser.open(shop.url);
+		await using laptop = await browser.open(shop.url);
+		const [first, second] = [new Visit(phone.page), new Visit(laptop.page)];
+		await first.comesAs(person);
+		await Promise.all([
+			phone.page.waitForResponse('**/v1/basket/TEA-007'),
+			first.putIntoBasket('TEA-007'),
+		]);
+		await first.sees('1 view');
+		await second.putIntoBasket('TEA-008');
+		await second.comesAs(person);
+		await laptop.page.getByRole('link', { name: 'Basket 2' }).waitFor();
+		await laptop.page.goto(`${shop.url}/products/TEA-007`);
+		await second.sees('1 item in your basket');
+		await second.sees('2 views');
+	});
+
 	test('a session that the shop no longer takes leads to the sign-in, and back', async () => {
 		await using tab = await browser.open(shop.url);
 		const { page } = tab;

@@ -3,6 +3,7 @@ import { type OrdersOptions, orders } from '@shop/orders';
 import { type PaymentsOptions, payments, payments1 } from '@shop/payments';
 import { products } from '@shop/products';
 import { users } from '@shop/users';
+import { visits } from '@shop/visits';
 import { giftCards, wallets } from '@shop/wallets';
 import { type App, app } from 'flotilla';
 
@@ -14,7 +15,7 @@ export const defaultOptions: ShopOptions = { checkout: 'saga', declineAboveMinor
 /** Makes the shop with other options. It has a mailer if there is a mail server. */
 export function configuredShop({ mailUrl, ...options }: ShopOptions): App {
 	const mailers = mailUrl === undefined ? [] : [mailer({ mailUrl })];
-	return app('shop', [...smallShop(options).services, giftCards, wallets, ...mailers]);
+	return app('shop', [...smallShop(options).services, giftCards, wallets, visits, ...mailers]);
 }
 
 /** Makes a shop of the four services that an order needs, for simulations and benchmarks. */

@@ -327,6 +327,7 @@ test('the public interface matches its OpenAPI document', async () => {
 	);
 	assert.deepEqual(routes.toSorted(), [
 		'DELETE /v1/sessions',
+		'GET /v1/basket',
 		'GET /v1/categories',
 		'GET /v1/customers/{userId}/orders',
 		'GET /v1/keys',
@@ -347,10 +348,12 @@ test('the public interface matches its OpenAPI document', async () => {
 		'POST /v1/gift-cards',
 		'POST /v1/orders',
 		'POST /v1/orders/{id}/cancel',
+		'POST /v1/products/{sku}/views',
 		'POST /v1/sessions',
 		'POST /v1/sessions/renewal',
 		'POST /v1/users',
 		'POST /v1/wallet/gift-cards',
+		'PUT /v1/basket/{sku}',
 		'PUT /v1/products/{sku}/stock',
 	]);
 	assert.equal((await shop.ask('GET /health/live')).status, 200);

@@ -13,6 +13,7 @@ const policy: MeshPolicy = mesh({
 		{ from: 'products', to: 'orders', events: true },
 		{ from: 'payments', to: 'orders', events: true },
 		{ from: 'payments', to: 'products', events: true },
+		{ from: 'visits', to: 'products', operations: ['get'] },
 		{ from: 'wallets', to: 'cards', operations: ['empty'] },
 		{ from: 'wallets', to: 'payments', operations: ['credit', 'deposit'] },
 		{ from: 'recommendations', to: 'orders', events: true },

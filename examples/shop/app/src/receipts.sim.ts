@@ -8,7 +8,7 @@ import { confirmedOrders } from './testing-replay.ts';
 export const receipts: Simulation = simulation(
 	'customers get their receipts',
 	import.meta.resolve('./app-with-mail.ts'),
-	{ instances: 2, forMs: 15_000 },
+	{ instances: { visits: 1 }, forMs: 15_000 },
 	async (world) => {
 		/** The addresses by the idempotency keys of the mails. */
 		const mails = new Map<string, string>();

@@ -12,7 +12,7 @@ const CARD_MINOR = 40_000;
 export const giftCards: Simulation = simulation(
 	'gift cards are redeemed once',
 	import.meta.resolve('./app.ts'),
-	{ instances: { users: 1, products: 1, orders: 1 }, forMs: 15_000 },
+	{ instances: { users: 1, products: 1, orders: 1, visits: 1 }, forMs: 15_000 },
 	async (world) => {
 		neverWrong(world);
 		checkoutsEnd(world);

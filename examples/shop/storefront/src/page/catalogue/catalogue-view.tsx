@@ -29,7 +29,7 @@ export function CatalogueView({ query, category }: Search) {
 	const { value, failure, retry } = useLoaded(async (signal) => {
 		const wanted = { query: query || undefined, category: category || undefined };
 		const list = await loadList(length, (page) =>
-			products.search({ ...wanted, ...page }, { signal }),
+			products.search({ ...wanted, ...page }, { signal, consistency: 'eventual' }),
 		);
 		last = { key, list };
 		return list;
@@ -58,7 +58,10 @@ export function CatalogueView({ query, category }: Search) {
 
 /** Links that narrow the search to one category. */
 function Categories({ query, category }: Search) {
-	const { value } = useLoaded((signal) => products.categories(undefined, { signal }), '');
+	const { value } = useLoaded(
+		(signal) => products.categories(undefined, { signal, consistency: 'eventual' }),
+		'',
+	);
 	const names = value?.categories.map(({ name }) => name) ?? [];
 	return (
 		<nav class="categories" aria-label="Categories">

@@ -9,7 +9,7 @@ export async function loadProducts(
 ): Promise<ReadonlyMap<string, Product>> {
 	const found = await Promise.all(
 		skus.map((sku) =>
-			products.get({ sku }, { signal }).catch((error: unknown) => {
+			products.get({ sku }, { signal, consistency: 'causal' }).catch((error: unknown) => {
 				if (!isDeclaredError(error, 'notFound')) throw error;
 			}),
 		),

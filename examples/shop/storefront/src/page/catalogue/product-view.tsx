@@ -1,7 +1,7 @@
 import type { Product } from '@shop/contracts';
 import { quantityOf } from '../basket/basket.ts';
 import { addToBasket, basket } from '../basket/kept-basket.ts';
-import { products } from '../connection/clients.ts';
+import { products, views } from '../connection/clients.ts';
 import { useLoaded } from '../connection/loaded.ts';
 import { FailureNotice } from '../design/notice.tsx';
 import { counted, money, stock, stockProblem } from '../design/numbers.ts';
@@ -10,7 +10,10 @@ import { catalogueAddress } from './catalogue-view.tsx';
 import { ProductPicture } from './product-line.tsx';
 
 export function ProductView({ sku }: { readonly sku: string }) {
-	const { value, failure, retry } = useLoaded((signal) => products.get({ sku }, { signal }), sku);
+	const { value, failure, retry } = useLoaded(
+		(signal) => products.get({ sku }, { signal, consistency: 'eventual' }),
+		sku,
+	);
 	if (value !== undefined) return <Details product={value} />;
 	if (failure?.kind === 'refused') {
 		return (
@@ -24,6 +27,7 @@ export function ProductView({ sku }: { readonly sku: string }) {
 
 function Details({ product }: { readonly product: Product }) {
 	const { sku, name, price, available, category = '', description } = product;
+	const viewed = useLoaded((signal) => views.countView({ sku }, { signal }), sku).value;
 	const inBasket = quantityOf(basket.value, sku);
 	return (
 		<Page title={name} class="product">
@@ -35,7 +39,10 @@ function Details({ product }: { readonly product: Product }) {
 			<div class="details">
 				<p class="lead">{description}</p>
 				<p class="price">{money(price.amountMinor)}</p>
-				<p class="fine">{stock(available)}</p>
+				<p class="fine">
+					{stock(available)}
+					{viewed && ` · ${counted(viewed.views, 'view')}`}
+				</p>
 				{available > 0 && (
 					<button type="button" class="button main" onClick={() => addToBasket(product)}>
 						Add to basket

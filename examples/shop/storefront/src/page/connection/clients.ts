@@ -1,16 +1,21 @@
-import { Orders, Payments, Products, Users, Wallets } from '@shop/contracts';
-import { httpClient } from 'flotilla/client';
+import { Orders, Payments, Products, Users, Visits, Wallets } from '@shop/contracts';
+import { causalSession, httpClient } from 'flotilla/client';
 import { beginSession, endSession, session } from '../account/session.ts';
 import { checkPresence } from './presence.ts';
+
+/** Remembers what this browser has seen, so that any instance shows the order that was just placed. */
+const sessionFetch = causalSession({ storage: localStorage });
 
 export const users = httpClient(Users, { fetch: observedFetch });
 export const products = httpClient(Products, { fetch: observedFetch });
 export const payments = httpClient(Payments, { fetch: observedFetch });
+export const views = httpClient(Visits, { fetch: observedFetch, attemptsMax: 1 });
 /** For the public queries of orders, which must not wait for a session. */
 export const sales = httpClient(Orders, { fetch: observedFetch });
 
 const asCustomer = { fetch: renewingFetch, token: () => session.peek()?.token ?? nextToken() };
 export const orders = httpClient(Orders, asCustomer);
+export const baskets = httpClient(Visits, asCustomer);
 export const wallets = httpClient(Wallets, asCustomer);
 
 /** Returns the next token of the session. Ends the session in this browser if it has ended in the shop. */
@@ -36,7 +41,7 @@ async function renewingFetch(url: string, init: RequestInit): Promise<Response> 
 /** Calls `fetch`, and detects an unreachable shop. */
 async function observedFetch(url: string, init: RequestInit): Promise<Response> {
 	try {
-		const response = await fetch(url, init);
+		const response = await sessionFetch(url, init);
 		if (response.status >= 502 && response.status <= 504) void checkPresence();
 		return response;
 	} catch (error) {

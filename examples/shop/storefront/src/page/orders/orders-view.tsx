@@ -12,7 +12,7 @@ import { StatusLabel } from './outcome.tsx';
 export function OrdersView() {
 	const length = listLength();
 	const { value: list, failure } = useLoaded(
-		(signal) => loadList(length, (page) => orders.list(page, { signal })),
+		(signal) => loadList(length, (page) => orders.list(page, { signal, consistency: 'causal' })),
 		String(length),
 	);
 	const signOut = (): void => {

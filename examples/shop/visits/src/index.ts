@@ -1,0 +1,1 @@
+export { visits } from './service.ts';

@@ -15,11 +15,17 @@ export { singleStatement } from './database/single-statement.ts';
 // SQLite, for hosts with connections of their own.
 export { makeDurable } from './database/sqlite/durability.ts';
 export type {
+	ChangesetConnection,
 	SqliteConnection,
 	SqliteStatement,
 	SqliteValue,
 } from './database/sqlite/sqlite-connection.ts';
-export { SqliteDatabase, type SqliteDatabaseOptions } from './database/sqlite/sqlite-database.ts';
+export {
+	type EmbeddedDatabases,
+	SqliteDatabase,
+	type SqliteDatabaseOptions,
+	type SqliteFile,
+} from './database/sqlite/sqlite-database.ts';
 export { sqliteError } from './database/sqlite/sqlite-errors.ts';
 export { StatementCache } from './database/sqlite/statement-cache.ts';
 // The wire.

@@ -344,6 +344,20 @@ export const limits = {
 	sharedBatchBytes: 1_048_576,
 	/** Characters that the file of shared values gains before it is written anew, if it has also doubled. */
 	sharedJournalLength: 1_048_576,
+	/** Bytes of the changes of one transaction on a replicated database: keys, and new values. Beyond it, `FLOTILLA_DATABASE_STATEMENT`. */
+	replicatedChangesBytes: 4_194_304,
+	/** How long a member waits for a majority. Then a read or a transaction fails with `FLOTILLA_UNAVAILABLE`, or with `FLOTILLA_COMMIT_UNKNOWN` if it was proposed. */
+	majorityAwaitedMs: 3_000,
+	/** How long other members wait for one whose turn it is to write. */
+	writeTurnMs: 500,
+	/** The same for a transaction that has outlasted a turn, at most. */
+	writeTurnMaxMs: 60_000,
+	/** Runs of a transaction during which another member wrote. Then it fails with `FLOTILLA_UNAVAILABLE`. */
+	writeTurnsLost: 5,
+	/** The time from an erasure to the snapshot that removes the data from a member's log. */
+	logPurgedAfterMs: 60_000,
+	/** How far an entry may advance the clock of a member: a day. A later time is ignored. */
+	groupClockLeapMs: 86_400_000,
 	/** Cryptographic keys whose parsed form is cached. */
 	keysKept: 256,
 	/** Keys that one rate limiter remembers. Beyond it, the least recently used starts afresh. */

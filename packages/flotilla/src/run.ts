@@ -8,6 +8,7 @@ export { type DnsOptions, dns } from './node/dns-registry.ts';
 export { fileRegistry } from './node/file-registry.ts';
 export { LogView } from './node/log-view.ts';
 export { configurationFile, type Process, programChannel } from './node/process.ts';
+export { type Replicated, type ReplicatedOptions, replicated } from './replication/replicated.ts';
 export {
 	type ConfigurationFile,
 	type ConfigurationSources,

@@ -31,6 +31,12 @@ export const Settings = z.object({
 		.regex(/^postgres(?:ql)?:\/\//)
 		.optional()
 		.describe('A PostgreSQL server, postgres://..., instead of the embedded SQLite.'),
+	member: z.string().min(1).optional().describe('Its name among the members.'),
+	members: z
+		.string()
+		.min(1)
+		.optional()
+		.describe('Shops on this machine that replicate their data: a=127.0.0.1:7501,b=...,c=...'),
 	mailUrl: z
 		.url({ protocol: /^https?$/ })
 		.optional()

@@ -4,7 +4,7 @@ import { bearerToken, credentials, type EdgeListener, gateway, listen } from '@f
 import { fallback, folder as storefront } from '@shop/storefront';
 import { tokenIssuer } from '@shop/users';
 import { FlotillaError, isFlotillaError } from 'flotilla';
-import { type RunOptions, run, writeWhole } from 'flotilla/run';
+import { type RunOptions, replicated, run, writeWhole } from 'flotilla/run';
 import { configuredShop } from './app.ts';
 import { customerTokens } from './customer-tokens.ts';
 import { links } from './links.ts';
@@ -42,7 +42,7 @@ export async function openShop(settings: Settings, processId: number): Promise<O
 		await run(configuredShop({ checkout, declineAboveMinor, ...(mailUrl && { mailUrl }) }), {
 			dataDir: folder,
 			logLevel: settings.logLevel,
-			...(settings.database !== undefined && { databases: await server(settings.database) }),
+			...(await databasesOf(settings)),
 		}),
 	);
 	const operator = await operatorToken(fleet, folder);
@@ -94,7 +94,15 @@ async function listenAt({ host, port }: Settings): Promise<EdgeListener> {
 }
 
 /** Imports the PostgreSQL client only if it is used, because most shops start with SQLite. */
-async function server(url: string): Promise<NonNullable<RunOptions['databases']>> {
+async function databasesOf({
+	database: url,
+	member = '',
+	members = '',
+}: Settings): Promise<Pick<RunOptions, 'databases'>> {
+	const isMember = member !== '' || members !== '';
+	if (url === undefined) return isMember ? { databases: replicated({ member, members }) } : {};
+	if (isMember)
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', "Set either 'members' or 'database'.");
 	const { postgres } = await import('@flotilla/postgres');
-	return postgres({ url, prefix: 'shop_' });
+	return { databases: postgres({ url, prefix: 'shop_' }) };
 }

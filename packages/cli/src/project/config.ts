@@ -36,6 +36,12 @@ export interface Config {
 	 * `@flotilla/postgres` with its other options.
 	 */
 	readonly database?: string | NonNullable<RunOptions['databases']>;
+	/** The name of this process among `members`. */
+	readonly member?: string;
+	/** The 3, 5 or 7 processes that replicate their SQLite databases: `a=HOST:PORT,b=…`. These ports serve only them. */
+	readonly members?: string;
+	/** How the members agree; `raft` when absent. */
+	readonly protocol?: 'raft' | 'paxos';
 	/** The broker of the relays and feeds of the app: `nats({ servers })` of `@flotilla/nats`. */
 	readonly broker?: NonNullable<RunOptions['broker']>;
 	/**

@@ -14,7 +14,8 @@ export function partOf(settings: Settings): Part {
 	const services = servicesOf(serve);
 	const hasEdge = services === undefined || services.length === 0;
 	const serving = services !== undefined && { serve: services };
-	if (registry === undefined && services === undefined) return { options: {}, hasEdge };
+	if (registry === undefined && services === undefined && settings.member === undefined)
+		return { options: {}, hasEdge };
 	const listenAt = addressOf(listen);
 	const fabric = {
 		...(registry && { registry: typeof registry === 'string' ? fileRegistry(registry) : registry }),

@@ -10,7 +10,7 @@ import {
 	type Verifier,
 } from '@flotilla/gateway';
 import { type App, FlotillaError } from 'flotilla';
-import { type Fleet, type RunOptions, run, writeWhole } from 'flotilla/run';
+import { type Fleet, type RunOptions, replicated, run, writeWhole } from 'flotilla/run';
 import { lockPath, readLock, requireLocked } from '../contract/lock-file.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { followConfiguration } from './follow-configuration.ts';
@@ -57,7 +57,14 @@ export async function startApp(
 	requireLocked(app, options.project.folder);
 	await using opened = new AsyncDisposableStack();
 	const { host, port, logLevel } = settings;
-	const data = resolve(settings.data ?? join(options.project.folder, '.flotilla', app.name));
+	const data = resolve(
+		settings.data ??
+			join(
+				options.project.folder,
+				'.flotilla',
+				settings.member ? `${app.name}-${settings.member}` : app.name,
+			),
+	);
 	const part = partOf(settings);
 	const listener = part.hasEdge
 		? opened.use(
@@ -189,9 +196,14 @@ function warnOfClosedOperations(fleet: Fleet, auth: Verifier | undefined): void 
 /** Imports the PostgreSQL client only if it is configured: the package is optional. */
 export async function databasesOf(
 	{ name }: App,
-	{ database }: Settings,
+	{ database, member = '', members = '', protocol }: Settings,
 	{ folder }: Project,
 ): Promise<RunOptions['databases']> {
+	if (member || members || protocol) {
+		if (database === undefined) return replicated({ member, members, protocol });
+		const message = "Members keep the data themselves. Set either 'members' or 'database'.";
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
 	if (typeof database !== 'string') return database;
 	try {
 		const { postgres } = await import('@flotilla/postgres');

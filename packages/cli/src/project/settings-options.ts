@@ -6,6 +6,9 @@ export type TypedSettings = Readonly<Record<string, string | undefined>>;
 
 /** The settings that make a process run a part of an app. */
 export const partSettings = [
+	'member',
+	'members',
+	'protocol',
 	'serve',
 	'registry',
 	'listen',

@@ -62,6 +62,27 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		accepts: (value) =>
 			typeof value === 'string' ? /^postgres(?:ql)?:\/\//.test(value) : isDatabases(value),
 	},
+	member: {
+		description: 'the name of this process in a group that replicates its databases',
+		placeholder: 'NAME',
+		json: { type: 'string' },
+		wanted: 'a name',
+		accepts: isText,
+	},
+	members: {
+		description: 'the 3, 5 or 7 members of that group, as a=HOST:PORT,b=HOST:PORT,...',
+		placeholder: 'LIST',
+		json: { type: 'string' },
+		wanted: 'NAME=HOST:PORT for each member, separated by commas',
+		accepts: isText,
+	},
+	protocol: {
+		description: 'how the members agree; raft when absent',
+		placeholder: 'NAME',
+		json: { type: 'string', enum: ['raft', 'paxos'] },
+		wanted: 'raft or paxos',
+		accepts: (value) => value === 'raft' || value === 'paxos',
+	},
 	serve: {
 		description: 'the services of this process, such as orders,payments; none for an edge alone',
 		placeholder: 'SERVICES',

@@ -27,6 +27,7 @@ Examples:
   flotilla run
   flotilla run src/app.ts --port 9000 --data /var/lib/orders
   FLOTILLA_DATABASE=postgres://orders:secret@db/orders flotilla run
+  flotilla run --member a --members a=10.0.0.1:7500,b=10.0.0.2:7500,c=10.0.0.3:7500
   flotilla run examples/shop/app/src/main.ts -- --port 0
 
 The log goes to standard error as JSON lines, the addresses go to standard output. After SIGTERM the

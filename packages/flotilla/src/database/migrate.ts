@@ -43,7 +43,8 @@ export async function checkMigrations(
 	crypto: Cryptography,
 ): Promise<void> {
 	const pending = await pendingSteps(database, stepsOfPlan(database, plan, crypto));
-	if (database.shared || !pending.some(({ owner }) => owner === 'service')) return;
+	const isOnServer = database.shared && database.nowMs === undefined;
+	if (isOnServer || !pending.some(({ owner }) => owner === 'service')) return;
 	const [inDoubt] = await database.prepared();
 	if (inDoubt === undefined) return;
 	const message = `The migrations of '${database.name}' did not run: the transaction ${inDoubt.id} is in doubt. Start the previous version until its coordinator has ended it.`;

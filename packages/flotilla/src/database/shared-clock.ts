@@ -7,12 +7,13 @@ const sqliteNow = sql`cast(round(unixepoch('now', 'subsec') * 1000) as integer)`
 
 /**
  * The present in milliseconds since 1970, as a piece of SQL. Processes that share a database have different
- * clocks, so they all use that of its server.
+ * clocks, so they all use that of its server, or of its members.
  */
 export function sharedNow(
-	{ shared, dialect }: Pick<Database, 'shared' | 'dialect'>,
+	database: Pick<Database, 'shared' | 'dialect' | 'nowMs'>,
 	clock: Clock,
 ): Sql {
-	if (!shared) return sql`${clock.wallMs()}`;
-	return dialect === 'postgres' ? postgresNow : sqliteNow;
+	if (database.nowMs !== undefined) return sql`${database.nowMs()}`;
+	if (!database.shared) return sql`${clock.wallMs()}`;
+	return database.dialect === 'postgres' ? postgresNow : sqliteNow;
 }

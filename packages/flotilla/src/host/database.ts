@@ -54,7 +54,8 @@ export interface Database {
 
 	/**
 	 * Runs `work` once, in one transaction, while no other process runs exclusive work on this
-	 * database. For migrations: `work` may run scripts and await anything.
+	 * database. For migrations: `work` may run scripts and await anything. A replicated database rolls
+	 * it back and runs it again if another member wrote meanwhile.
 	 */
 	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T>;
 
@@ -72,6 +73,9 @@ export interface Database {
 	 * server.
 	 */
 	purge?(): void;
+
+	/** The time on which the members of a replicated database agree, in milliseconds since 1970. Absent on others. */
+	nowMs?(): number;
 
 	/** Refuses new transactions, waits for running ones, and closes. Idempotent. */
 	close(): Promise<void>;

@@ -10,11 +10,15 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { SqliteConnection } from '../database/sqlite/sqlite-connection.ts';
-import { SqliteDatabase } from '../database/sqlite/sqlite-database.ts';
+import {
+	type EmbeddedDatabases,
+	SqliteDatabase,
+	type SqliteFile,
+} from '../database/sqlite/sqlite-database.ts';
 import { sqliteError } from '../database/sqlite/sqlite-errors.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
-import type { Database, Databases, OpenDatabaseOptions } from '../host/database.ts';
+import type { Database, OpenDatabaseOptions } from '../host/database.ts';
 import type { DiskLock } from '../host/disk.ts';
 import type { RandomSource } from '../host/random.ts';
 import { lockFile } from './disk-lock.ts';
@@ -35,7 +39,7 @@ const CHECKED_BYTES_MAX = 256 * 1024 * 1024;
  * No other code in this process may open these files, not even to read: on POSIX systems, closing
  * any descriptor of a file drops all locks that the process has on it.
  */
-export class NodeDatabases implements Databases {
+export class NodeDatabases implements EmbeddedDatabases {
 	readonly #clock: Clock;
 	readonly #random: RandomSource;
 	readonly #diskFailed: (error: FlotillaError) => void;
@@ -67,6 +71,18 @@ export class NodeDatabases implements Databases {
 	 * open.
 	 */
 	async open(name: string, options: OpenDatabaseOptions): Promise<Database> {
+		return this.#open(name, options, (file) => new SqliteDatabase(file));
+	}
+
+	openFile(name: string, options: OpenDatabaseOptions): Promise<SqliteFile> {
+		return this.#open(name, options, (file) => file);
+	}
+
+	async #open<T>(
+		name: string,
+		options: OpenDatabaseOptions,
+		use: (file: SqliteFile) => T,
+	): Promise<T> {
 		const path = pathOf(name, options.folder);
 		const { rerunShare = 0 } = options;
 		const undo: (() => void)[] = [];
@@ -80,12 +96,13 @@ export class NodeDatabases implements Databases {
 			undo.push(() => writer.close());
 			const reader = openSqliteReader(path);
 			undo.push(() => reader.close());
-			return new SqliteDatabase({
+			return use({
 				name,
 				clock: this.#clock,
 				endOfTurn,
 				writer,
 				reader,
+				openReader: () => openSqliteReader(path),
 				diskFailed: this.#diskFailed,
 				...(rerunShare > 0 && { rerun: () => this.#random.next() < rerunShare }),
 				afterClose: () => void lock.release(),

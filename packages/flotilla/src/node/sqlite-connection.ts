@@ -2,6 +2,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import { makeDurable } from '../database/sqlite/durability.ts';
 import type {
+	ChangesetConnection,
 	SqliteConnection,
 	SqliteStatement,
 	SqliteValue,
@@ -17,8 +18,11 @@ const BUSY_TIMEOUT_MS = 250;
 /** The size to which the write-ahead log is truncated after a large transaction. */
 const LOG_SIZE_BYTES = 64 * 1024 * 1024;
 
+/** SQLite's result code. */
+const CONSTRAINT = 19;
+
 /** Opens the writing connection, and creates the file if it is missing. */
-export function openSqliteWriter(path: string): SqliteConnection {
+export function openSqliteWriter(path: string): ChangesetConnection {
 	const connection = open(path, false);
 	try {
 		makeDurable(connection);
@@ -64,7 +68,7 @@ export function openUnusedSqliteFile(path: string): SqliteConnection {
 	return open(url, true);
 }
 
-function open(path: string | URL, readOnly: boolean): SqliteConnection {
+function open(path: string | URL, readOnly: boolean): ChangesetConnection {
 	const database = new DatabaseSync(path, {
 		readOnly,
 		timeout: BUSY_TIMEOUT_MS,
@@ -85,7 +89,7 @@ function open(path: string | URL, readOnly: boolean): SqliteConnection {
  * Adapts a connection of node:sqlite to the platform. Closing it closes the connection of the
  * driver.
  */
-export class NodeSqliteConnection implements SqliteConnection {
+export class NodeSqliteConnection implements ChangesetConnection {
 	readonly #database: DatabaseSync;
 
 	constructor(database: DatabaseSync) {
@@ -111,6 +115,23 @@ export class NodeSqliteConnection implements SqliteConnection {
 
 	exec(sql: string): void {
 		this.#database.exec(sql);
+	}
+
+	recordChanges(): () => Uint8Array {
+		const session = this.#database.createSession();
+		return () => {
+			try {
+				// Unlike a full changeset it lacks old values: deleting is cheap, and repeats no erased data.
+				return session.patchset();
+			} finally {
+				session.close();
+			}
+		};
+	}
+
+	applyChanges(changes: Uint8Array): void {
+		if (this.#database.applyChangeset(changes)) return;
+		throw Object.assign(new Error('recorded changes do not fit the rows'), { errcode: CONSTRAINT });
 	}
 
 	close(): void {

@@ -1,4 +1,5 @@
 import type { Database, Databases } from '../host/database.ts';
+import type { Member } from '../replication/member.ts';
 import type { Service } from '../service/service.ts';
 import type { DataFolder } from './data-folder.ts';
 
@@ -39,16 +40,17 @@ export async function openDatabases(
 }
 
 /**
- * Closes all databases, even if one fails, and releases their folder.
+ * Closes all databases, even if one fails, then their member, and releases their folder.
  *
  * @throws The first error.
  */
 export async function closeDatabases(
 	databases: ReadonlyMap<string, Database>,
-	folder?: DataFolder,
+	{ folder, member }: { readonly folder?: DataFolder; readonly member?: Member | undefined } = {},
 ): Promise<void> {
 	const closing = [...databases.values()].map((database) => database.close());
 	const closed = await Promise.allSettled(closing);
+	if (member !== undefined) closed.push(...(await Promise.allSettled([member.close()])));
 	await folder?.release();
 	for (const result of closed) if (result.status === 'rejected') throw result.reason;
 }

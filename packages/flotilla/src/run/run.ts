@@ -9,6 +9,8 @@ import type { Host } from '../host/host.ts';
 import type { LogLevel } from '../host/logs.ts';
 import type { Address } from '../host/network.ts';
 import { nodeHost } from '../node/node-host.ts';
+import { fabricOfMember } from '../replication/member.ts';
+import { isReplicated, type Replicated } from '../replication/replicated.ts';
 import { type App, addressesServed, contractsOf } from '../service/app.ts';
 import type { Feature } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
@@ -17,6 +19,7 @@ import { openDataFolder } from './data-folder.ts';
 import type { Fleet } from './fleet.ts';
 import { withToken } from './fleet-token.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
+import { openMember } from './open-member.ts';
 import { checkRegistry, openRegistry } from './open-registry.ts';
 import { RunningFleet } from './running-fleet.ts';
 import { readSettings } from './service-settings.ts';
@@ -47,8 +50,8 @@ export interface RunOptions {
 	 * `NOTIFIER_SMS_KEY`.
 	 */
 	readonly settings?: Readonly<Record<string, object>>;
-	/** Another database than embedded SQLite, such as `postgres({ url })`. */
-	readonly databases?: Databases;
+	/** Another database than embedded SQLite: `postgres({ url })`, or `replicated({ member, members })`. */
+	readonly databases?: Databases | Replicated;
 	/** The broker of the relays and feeds of the app, such as `nats({ servers })`. Without one they wait, and warn. */
 	readonly broker?: Broker;
 	/**
@@ -82,27 +85,38 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 	const host = options.host ?? nodeHost();
 	const { services, settings, rerunShare } = await checked(app, options, host);
 	const { policies = {}, around } = options;
-	const fabric = await withToken(options.fabric, host, app.name);
+	const [group, engine] = isReplicated(options.databases)
+		? [options.databases]
+		: [undefined, options.databases];
+	const fabric = await withToken(
+		group ? fabricOfMember(group, options.fabric) : options.fabric,
+		host,
+		app.name,
+	);
 	const { logLevel } = options;
 	const telemetry = new Telemetry({ ...host, ...(logLevel !== undefined && { logLevel }) });
 	const folder = await openDataFolder(host, options.dataDir, app.name);
 	let close = (): Promise<void> => folder.release();
 	try {
 		const isEmbedded = options.databases === undefined;
-		const server = options.databases ?? host.databases;
+		const member = engine
+			? undefined
+			: await openMember(group, folder, { host, fabric: fabric ?? {}, rerunShare });
+		close = () => closeDatabases(new Map(), { folder, member });
+		const server = member ?? engine ?? host.databases;
 		const databases = await openDatabases(services, {
 			...{ folder, isEmbedded, rerunShare },
 			databases: server,
 		});
-		close = () => closeDatabases(databases, folder);
+		close = () => closeDatabases(databases, { folder, member });
 		const isMixed = !isEmbedded && app.elsewhere.length > 0;
-		const registry = await openRegistry(fabric, isMixed, {
+		const registry = await openRegistry(member ? undefined : fabric, isMixed, {
 			...{ databases: server, folder, host },
 			serves: addressesServed(services),
 		});
 		close = async () => {
 			await registry?.close();
-			await closeDatabases(databases, folder);
+			await closeDatabases(databases, { folder, member });
 		};
 		const fleet = new RunningFleet({
 			broker: options.broker,
@@ -112,6 +126,7 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 				settings,
 				fabric,
 				registry,
+				member,
 				policies,
 				host,
 				telemetry,
@@ -123,6 +138,7 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 		const { operations = { host: '127.0.0.1', port: 0 } } = options;
 		// Opened before the migrations, so that a long migration does not look like a dead process.
 		if (operations !== false && options.host === undefined) await fleet.openOperations(operations);
+		if (member !== undefined) await member.join();
 		// Check all databases before changing the first.
 		const plans = services.flatMap((service) => planOf(service, databases, fleet.migrations));
 		for (const { database, plan } of plans) await checkMigrations(database, plan, host.crypto);
@@ -148,7 +164,8 @@ export async function checkOptions(app: App, options: Omit<RunOptions, 'dataDir'
 async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Host) {
 	const services = servedServices(app, options);
 	if (options.fabric === undefined) checkNeeds(app.name, services);
-	checkRegistry(options.fabric, options.databases === undefined);
+	if (!isReplicated(options.databases))
+		checkRegistry(options.fabric, options.databases === undefined);
 	if (options.around !== undefined && typeof options.around !== 'function') {
 		throw new FlotillaError(
 			'FLOTILLA_CONFIGURATION',

@@ -17,6 +17,7 @@ import type { Host } from '../host/host.ts';
 import type { Address } from '../host/network.ts';
 import { eitherRegistry } from '../host/registry.ts';
 import { limits } from '../limits.ts';
+import type { Member } from '../replication/member.ts';
 import { type App, addressesServed, contractsOf, contractsServed } from '../service/app.ts';
 import type { Feature } from '../service/feature.ts';
 import { loggerOf, startService } from '../service/running-service.ts';
@@ -40,6 +41,8 @@ interface RunningFleetParts {
 	readonly broker: Broker | undefined;
 	/** The registry on the database server, if there is one. The fleet closes it. */
 	readonly registry: DatabaseRegistry | undefined;
+	/** Present if the databases are replicated. The fleet closes it. */
+	readonly member: Member | undefined;
 	readonly policies: Readonly<Record<string, Partial<Policy>>>;
 	readonly host: Host;
 	readonly telemetry: Telemetry;
@@ -59,6 +62,7 @@ export class RunningFleet implements Fleet {
 	readonly #calls: CallPipeline;
 	readonly #peers: Peers;
 	readonly #registry: DatabaseRegistry | undefined;
+	readonly #member: Member | undefined;
 	readonly #features: readonly Feature[];
 	readonly #health: HealthCheck;
 	/** The session of all clients. */
@@ -79,7 +83,8 @@ export class RunningFleet implements Fleet {
 		this.#databases = databases;
 		this.#calls = new CallPipeline(host, telemetry);
 		this.#registry = parts.registry;
-		const registry = eitherRegistry(fabric?.registry, parts.registry);
+		this.#member = parts.member;
+		const registry = eitherRegistry(fabric?.registry, parts.registry ?? parts.member?.roster);
 		this.#peers = new Peers({
 			...{ host, telemetry, policies },
 			fabric: registry && { ...fabric, registry },
@@ -96,9 +101,11 @@ export class RunningFleet implements Fleet {
 		const calls = this.#calls;
 		const { broker } = parts;
 		const given = { app, services, units, host, telemetry, peers: this.#peers, broker, calls };
-		this.#features = [...builtInFeatures, ...app.features].map(
-			(make): Feature => make({ ...given, folder: folder.path } as never),
-		);
+		this.#features = [
+			...builtInFeatures,
+			...(parts.member ? [parts.member.feature] : []),
+			...app.features,
+		].map((make): Feature => make({ ...given, folder: folder.path } as never));
 		for (const { handlers = {} } of this.#features) {
 			for (const [name, handler] of Object.entries(handlers)) this.#peers.handle(name, handler);
 		}
@@ -220,6 +227,6 @@ export class RunningFleet implements Fleet {
 		await this.#registry?.close();
 		await this.#operations?.close();
 		await this.telemetry.flush();
-		await closeDatabases(this.#databases, this.#folder);
+		await closeDatabases(this.#databases, { folder: this.#folder, member: this.#member });
 	}
 }

@@ -1,12 +1,12 @@
 import type {
-	Database,
-	Databases,
+	ChangesetConnection,
+	EmbeddedDatabases,
 	makeDurable,
 	OpenDatabaseOptions,
 	RandomSource,
 	ServerDatabase,
-	SqliteConnection,
 	SqliteDatabase,
+	SqliteFile,
 	SqliteValue,
 	SqlRow,
 } from 'flotilla/engine';
@@ -37,22 +37,23 @@ export class EmbeddedStorage {
 	 * Returns the databases for a process of the machine, which opens them with its own copy of the
 	 * engine.
 	 */
-	databasesOf(process: SimulatedProcess, engine: OwnEngine): Databases {
+	databasesOf(process: SimulatedProcess, engine: OwnEngine): EmbeddedDatabases {
 		this.#wallMs = () => process.wallMs();
 		const clock = clockOf(this.#kernel, process);
-		return {
-			open: async (name, options: OpenDatabaseOptions): Promise<Database> => {
-				const { rerunShare = 0 } = options;
-				const writer = traced(this.#kernel, process, this.#file(name).connect());
-				engine.makeDurable(writer);
-				return new engine.SqliteDatabase({
-					name,
-					clock,
-					writer,
-					...(rerunShare > 0 && { rerun: () => process.random.next() < rerunShare }),
-				});
-			},
+		const connect = (name: string, { rerunShare = 0 }: OpenDatabaseOptions): SqliteFile => {
+			const writer = traced(this.#kernel, process, this.#file(name).connect());
+			engine.makeDurable(writer);
+			const rerun = (): boolean => process.random.next() < rerunShare;
+			return { name, clock, writer, ...(rerunShare > 0 && { rerun }) };
 		};
+		return {
+			open: async (name, options) => new engine.SqliteDatabase(connect(name, options)),
+			openFile: async (name, options) => connect(name, options),
+		};
+	}
+
+	has(name: string): boolean {
+		return this.#files.has(name);
 	}
 
 	rows(name: string, sql: string, values: readonly SqliteValue[]): readonly SqlRow[] {
@@ -94,8 +95,8 @@ export class EmbeddedStorage {
 function traced(
 	kernel: Kernel,
 	{ machine }: SimulatedProcess,
-	connection: SqliteConnection,
-): SqliteConnection {
+	connection: ChangesetConnection,
+): ChangesetConnection {
 	const note = (sql: string, answer: string): void => {
 		const words = (): string =>
 			`${sql.replaceAll(/\s+/g, ' ').trim().slice(0, 200)} → ${answer.slice(0, 120)}`;
@@ -124,6 +125,11 @@ function traced(
 		exec: (sql) => {
 			connection.exec(sql);
 			note(sql, '');
+		},
+		recordChanges: () => connection.recordChanges(),
+		applyChanges: (changes) => {
+			connection.applyChanges(changes);
+			note('apply changes', `${changes.length} bytes`);
 		},
 		close: () => connection.close(),
 	};

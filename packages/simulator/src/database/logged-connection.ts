@@ -1,7 +1,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import {
+	type ChangesetConnection,
 	NodeSqliteConnection,
-	type SqliteConnection,
 	type SqliteStatement,
 	type SqliteValue,
 } from 'flotilla/engine';
@@ -17,6 +17,9 @@ export interface Entry {
 	readonly sql: string;
 	/** `undefined` for a script, which has no parameters. */
 	readonly values: readonly SqliteValue[] | undefined;
+	/** Recorded changes, which were applied in the place of a statement. */
+	readonly changes?: Uint8Array;
+	readonly checksForeignKeys: boolean;
 	readonly kind: Kind;
 	readonly wallMs: number;
 	readonly drawn: number[];
@@ -32,11 +35,13 @@ export interface LoggedConnectionOptions {
 }
 
 /** A connection that records the statements of its open transaction, and reports commits. */
-export class LoggedConnection implements SqliteConnection {
+export class LoggedConnection implements ChangesetConnection {
 	readonly #options: LoggedConnectionOptions;
 	readonly #inner: NodeSqliteConnection;
 	#open: Entry[] = [];
 	#isSynced = true;
+	#checksForeignKeys = true;
+	#endRecording: (() => Uint8Array) | undefined;
 	#isClosed = false;
 	/** The running statement. */
 	running: Entry | undefined;
@@ -70,8 +75,24 @@ export class LoggedConnection implements SqliteConnection {
 		else this.#logged({ sql, values: undefined, kind }, () => this.#inner.exec(sql));
 	}
 
+	recordChanges(): () => Uint8Array {
+		this.#refuseClosed();
+		const end = this.#inner.recordChanges();
+		this.#endRecording = end;
+		return () => {
+			this.#endRecording = undefined;
+			return end();
+		};
+	}
+
+	applyChanges(changes: Uint8Array): void {
+		const entry = { sql: '', values: [], kind: 'writes', changes } as const;
+		this.#logged(entry, () => this.#inner.applyChanges(changes));
+	}
+
 	/** Rolls back an open transaction. The database stays unchanged. */
 	close(): void {
+		if (!this.#isClosed) this.#endRecording?.();
 		if (!this.#isClosed && this.inTransaction) this.#inner.exec('rollback');
 		this.#isClosed = true;
 	}
@@ -92,16 +113,22 @@ export class LoggedConnection implements SqliteConnection {
 		this.#refuseClosed();
 		const result = run();
 		if (/\bsynchronous\b/i.test(sql)) this.#isSynced = this.#synchronous() >= FULL;
+		if (sql.startsWith('pragma foreign_keys =')) this.#checksForeignKeys = sql.endsWith('on');
 		return result;
 	}
 
-	#logged<R>({ sql, values, kind }: Pick<Entry, 'sql' | 'values' | 'kind'>, run: () => R): R {
+	#logged<R>(statement: Pick<Entry, 'sql' | 'values' | 'kind' | 'changes'>, run: () => R): R {
 		this.#refuseClosed();
 		if (!this.inTransaction) {
 			this.#open = [];
 			if (!this.#isSynced) this.#options.beforeUnsynced();
 		}
-		const entry: Entry = { sql, values, kind, wallMs: this.#options.wallMs(), drawn: [] };
+		const entry: Entry = {
+			...statement,
+			checksForeignKeys: this.#checksForeignKeys,
+			wallMs: this.#options.wallMs(),
+			drawn: [],
+		};
 		this.#open.push(entry);
 		this.running = entry;
 		let succeeded = false;

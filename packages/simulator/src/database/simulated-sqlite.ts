@@ -1,6 +1,6 @@
 import { DatabaseSync } from 'node:sqlite';
 import { threadId } from 'node:worker_threads';
-import type { RandomSource, SqliteConnection, SqliteValue, SqlRow } from 'flotilla/engine';
+import type { ChangesetConnection, RandomSource, SqliteValue, SqlRow } from 'flotilla/engine';
 import { runOutside } from '../kernel/kernel.ts';
 import { type Entry, LoggedConnection, onlyReads } from './logged-connection.ts';
 import { replaceImpureFunctions, type Surroundings } from './virtual-functions.ts';
@@ -43,10 +43,10 @@ export class SimulatedSqlite {
 	}
 
 	/** Opens a connection. Ends the previous one as a crash of its process would. */
-	connect(): SqliteConnection {
+	connect(): ChangesetConnection {
 		this.disconnect();
-		// This setting belongs to the connection. Start with SQLite's default.
-		this.#database.exec('pragma synchronous = full');
+		// These settings belong to the connection. Start with the defaults.
+		this.#database.exec('pragma synchronous = full; pragma foreign_keys = on');
 		this.#connection = new LoggedConnection({
 			database: this.#database,
 			wallMs: () => this.#surroundings.wallMs(),
@@ -156,7 +156,10 @@ export class SimulatedSqlite {
 		for (const entry of entries) {
 			this.#replayed = { entry, next: 0 };
 			try {
-				if (entry.values === undefined) database.exec(entry.sql);
+				if (!database.isTransaction)
+					database.exec(`pragma foreign_keys = ${entry.checksForeignKeys}`);
+				if (entry.changes !== undefined) database.applyChangeset(entry.changes);
+				else if (entry.values === undefined) database.exec(entry.sql);
 				else database.prepare(entry.sql).all(...entry.values);
 			} catch {
 				// The statement failed the first time, too.

@@ -1,6 +1,6 @@
 import type { App } from 'flotilla';
 import type { Broker, Host } from 'flotilla/engine';
-import type { Fleet, RunOptions } from 'flotilla/run';
+import type { Fleet, ReplicatedOptions, RunOptions } from 'flotilla/run';
 import type { OwnEngine } from '../database/embedded-storage.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { type LoadOptions, loadIncarnation } from '../modules/incarnation.ts';
@@ -16,6 +16,8 @@ export interface Program {
 	readonly brokerWith: (host: Host) => Broker;
 	/** Whether the databases are on other machines. */
 	readonly isStateless: boolean;
+	/** Present if the process is a member of a group. */
+	readonly group: ReplicatedOptions | undefined;
 	readonly fabric: NonNullable<RunOptions['fabric']>;
 	readonly load: LoadOptions;
 	/** Wraps the handlers of the app for monitoring. */
@@ -36,7 +38,7 @@ export async function start(program: Program): Promise<Fleet> {
 	const { appUrl, serve, settings, hostWith, isStateless, fabric, load, watched } = program;
 	const incarnation = ++lastIncarnation;
 	const own = (url: string) => loadIncarnation(url, incarnation, load);
-	const { run } = (await own(runUrl)) as typeof import('flotilla/run');
+	const { run, replicated } = (await own(runUrl)) as typeof import('flotilla/run');
 	const host = hostWith((await own(engineUrl)) as unknown as OwnEngine);
 	return run(watched(appOf(appUrl, await own(appUrl))), {
 		dataDir: DATA_FOLDER,
@@ -46,6 +48,7 @@ export async function start(program: Program): Promise<Fleet> {
 		logLevel: 'warn',
 		rerunTransactions: RERUN_SHARE,
 		...(isStateless && { databases: host.databases }),
+		...(program.group && { databases: replicated(program.group) }),
 		...(serve !== undefined && { serve }),
 		...(settings !== undefined && { settings }),
 	});

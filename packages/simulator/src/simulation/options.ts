@@ -15,6 +15,11 @@ export interface SimulateOptions {
 	 */
 	readonly instances?: number | Readonly<Record<string, number>> | 'one process';
 	/**
+	 * Runs the app on `replicated()` databases, by Raft for `true`. `instances` is then 3 (when absent), 5 or 7 machines
+	 * `APP-1`, … that each run all services. With numbers by name, each service has a group of its own.
+	 */
+	readonly replicated?: boolean | 'raft' | 'paxos';
+	/**
 	 * `'database'`: the processes find each other by their database server, as a fleet without `registry` does.
 	 * When absent, they know all instances, but for the fault `discovery.stale`.
 	 */
@@ -51,6 +56,7 @@ export interface SimulateOptions {
 
 export const defaults = {
 	instances: 2,
+	members: 3,
 	clients: 2,
 	faults: 'all',
 	forMs: 30_000,
@@ -64,6 +70,7 @@ const CLIENTS_MAX = 16;
 const NAMES: Readonly<Record<keyof SimulateOptions, true>> = {
 	seed: true,
 	instances: true,
+	replicated: true,
 	registry: true,
 	settings: true,
 	clients: true,
@@ -86,6 +93,7 @@ export function checkOptions(options: SimulateOptions): void {
 			`There is no option '${unknown}'. There are: ${Object.keys(NAMES).join(', ')}.`,
 		);
 	}
+	checkReplicated(options);
 	const { only, drain = 'tick', registry } = options;
 	if (registry !== undefined && registry !== 'database') {
 		throw new TypeError(`'registry' is '${registry}', but only 'database' is possible.`);
@@ -113,6 +121,22 @@ export function checkOptions(options: SimulateOptions): void {
 	if (typeof instances !== 'object') return;
 	for (const [service, count] of Object.entries(instances)) {
 		whole(`instances.${service}`, count, 1, INSTANCES_MAX);
+	}
+}
+
+function checkReplicated({
+	replicated = false,
+	instances = defaults.members,
+	registry,
+}: SimulateOptions): void {
+	if (replicated === false) return;
+	if (![true, 'raft', 'paxos'].includes(replicated)) {
+		throw new TypeError(`'replicated' is ${replicated}, neither true, 'raft' nor 'paxos'.`);
+	}
+	if (registry !== undefined) throw new TypeError("'replicated' leaves no server for 'registry'.");
+	for (const count of typeof instances === 'object' ? Object.values(instances) : [instances]) {
+		if (count === 3 || count === 5 || count === 7) continue;
+		throw new TypeError(`'replicated' needs 3, 5 or 7 instances, not ${count}.`);
 	}
 }
 

@@ -1,6 +1,7 @@
 import { isFlotillaError } from 'flotilla';
 import type { Databases, Host, SqliteValue, SqlRow } from 'flotilla/engine';
 import { cryptographyOf } from '../cryptography/simulated-cryptography.ts';
+import { Copies } from '../database/copies.ts';
 import { DatabaseMachine } from '../database/database-machine.ts';
 import { EmbeddedStorage, type OwnEngine } from '../database/embedded-storage.ts';
 import { SimulatedDatabases } from '../database/simulated-databases.ts';
@@ -17,6 +18,8 @@ export interface SimulatedHardwareOptions {
 	readonly log: LogBook;
 	/** Whether databases are embedded in the processes instead of running on separate machines. */
 	readonly embedded: boolean;
+	/** Whether embedded databases of one name are copies of each other. */
+	readonly replicated: boolean;
 	/** Ends a process after a disk failure, or causes a power loss of its machine. */
 	readonly fail: (process: SimulatedProcess, how: Death) => void;
 }
@@ -65,6 +68,7 @@ export class SimulatedHardware {
 	onCommit(service: string, listener: () => void): void {
 		const server = this.#servers.get(service);
 		if (server !== undefined) server.onCommit(listener);
+		else if (this.#options.replicated) this.copiesOf(service).onCommit(listener);
 		else for (const storage of this.#embedded(service)) storage.onCommit(service, listener);
 	}
 
@@ -72,7 +76,14 @@ export class SimulatedHardware {
 	rows(service: string, sql: string, values: readonly SqliteValue[]): readonly SqlRow[] {
 		const server = this.#servers.get(service);
 		if (server !== undefined) return server.rows(sql, values);
+		if (this.#options.replicated) return this.copiesOf(service).rows(sql, values);
 		return this.#embedded(service).flatMap((storage) => [...storage.rows(service, sql, values)]);
+	}
+
+	/** @throws {TypeError} The service has no database. */
+	copiesOf(service: string): Copies {
+		this.#embedded(service);
+		return new Copies(service, this.#storages);
 	}
 
 	died(machine: string, process: SimulatedProcess | undefined, how: Death): void {

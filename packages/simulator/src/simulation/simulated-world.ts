@@ -1,7 +1,13 @@
 import type { App, Client, Contract } from 'flotilla';
 import { type ErrorCode, isFlotillaError } from 'flotilla';
 import { describeFrames } from 'flotilla/engine';
-import { type Endpoint, type Fleet, type Registry, staticRegistry } from 'flotilla/run';
+import {
+	type Endpoint,
+	type Fleet,
+	type Registry,
+	type ReplicatedOptions,
+	staticRegistry,
+} from 'flotilla/run';
 import {
 	type Failure,
 	type FailureKind,
@@ -46,6 +52,7 @@ export interface WorldParts {
 
 /** The port of every instance. Each is on a separate machine. */
 const fabricPort = 7_400;
+const memberPort = 7_500;
 
 /** The fleet refuses connections without this token. */
 const FLEET_TOKEN = 'the token of the simulated fleet';
@@ -120,12 +127,14 @@ export class SimulatedWorld implements World {
 		this.#monitor = new CallMonitor(parts.app, (message) =>
 			this.fail('always', 'an answer belongs to its question', message),
 		);
-		const embedded = options.instances === 'one process';
+		const replicated = Boolean(options.replicated);
+		const embedded = replicated || options.instances === 'one process';
 		this.#hardware = new SimulatedHardware({
 			kernel,
 			network: this.#network,
 			log: this.#log,
 			embedded,
+			replicated,
 			fail: (process, how) => this.#machines.fail(process, how),
 		});
 		this.#machines = new FleetOfMachines({
@@ -155,6 +164,10 @@ export class SimulatedWorld implements World {
 		for (const name of databases) {
 			const server = this.#hardware.addDatabase(name);
 			if (server !== undefined) this.#machines.addServer(server);
+			if (!options.replicated) continue;
+			this.eventually(`all copies of ${name} are equal`, () =>
+				this.#hardware.copiesOf(name).checkEqual(),
+			);
 		}
 		for (const [name, serve] of this.#places()) {
 			this.#addMachine(name, 'instance', serve);
@@ -194,6 +207,7 @@ export class SimulatedWorld implements World {
 			serve,
 			settings: options.settings,
 			isStateless: role === 'client' || options.instances !== 'one process',
+			group: options.replicated && role === 'instance' ? this.#groupOf(machine, serve) : undefined,
 			hostWith: (engine) => this.#hardware.hostOf(process, role, engine),
 			brokerWith: ({ clock }) => this.broker.of(process, clock),
 			fabric: {
@@ -207,6 +221,18 @@ export class SimulatedWorld implements World {
 		});
 		this.#fleets.set(machine, fleet);
 		return fleet;
+	}
+
+	/** The machines that run the same services form a group. */
+	#groupOf(member: string, serve: readonly string[] | undefined): ReplicatedOptions {
+		const places = this.#places().filter(([, other]) => other?.[0] === serve?.[0]);
+		return {
+			member,
+			members: Object.fromEntries(places.map(([name]) => [name, `${name}:${memberPort}`])),
+			protocol: this.#parts.options.replicated === 'paxos' ? 'paxos' : 'raft',
+			// Real logs are too long for a run to see a snapshot.
+			snapshotAfterEntries: [undefined, 30, 300][this.seed % 3],
+		};
 	}
 
 	get done(): boolean {
@@ -356,11 +382,18 @@ export class SimulatedWorld implements World {
 	/** Returns all machines and the services that each runs; `undefined` for all services. */
 	#places(): readonly (readonly [name: string, serve: readonly string[] | undefined])[] {
 		const { app, options } = this.#parts;
-		const { instances = defaults.instances } = options;
+		const usual = options.replicated ? defaults.members : defaults.instances;
+		const { instances = usual } = options;
 		if (instances === 'one process') return [[`${app.name}-1`, undefined]];
+		if (options.replicated && typeof instances === 'number') {
+			return Array.from({ length: instances }, (_, index) => [
+				`${app.name}-${index + 1}`,
+				undefined,
+			]);
+		}
 		return app.services.flatMap(({ contract: { name } }) => {
 			const own = typeof instances === 'number' ? instances : instances[name];
-			const count = own ?? defaults.instances;
+			const count = own ?? usual;
 			return Array.from({ length: count }, (_, index) => [`${name}-${index + 1}`, [name]] as const);
 		});
 	}

@@ -77,6 +77,11 @@ export class BatchQueue<Job> {
 		this.#plan();
 	}
 
+	/** Returns a batch with the jobs that have arrived since it was made, as far as they fit. */
+	filled(batch: readonly Job[]): readonly Job[] {
+		return [...batch, ...this.#waiting.splice(0, this.#sizeMax - batch.length)];
+	}
+
 	#plan(): void {
 		if (this.#planned) return;
 		this.#planned = true;
@@ -84,7 +89,7 @@ export class BatchQueue<Job> {
 			this.#planned = false;
 			const jobs = this.#waiting.splice(0, this.#sizeMax);
 			if (this.#waiting.length > 0) this.#plan();
-			await this.#run(jobs);
+			if (jobs.length > 0) await this.#run(jobs);
 		});
 	}
 }

@@ -4,6 +4,7 @@ import type { ScriptSession, SqlSession, SqlStatement } from '../../host/databas
 import { limits } from '../../limits.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
 import { type ExecuteStatement, type RunOutcome, ScriptRun } from '../session-run.ts';
+import type { Agreement, WriteTurn } from './agreement.ts';
 import { BatchQueue, type ConnectionQueue } from './connection-queue.ts';
 import {
 	deletePrepared,
@@ -62,6 +63,7 @@ export class GroupCommit {
 	readonly #control: Control;
 	readonly #diskFailed: ((error: FlotillaError) => void) | undefined;
 	readonly #standstill: Standstill;
+	readonly #agreement: Agreement | undefined;
 	#fatal: { readonly error: unknown } | undefined;
 	#schema: { readonly version: unknown; readonly hasDeferredConstraints: boolean } | undefined;
 
@@ -75,7 +77,9 @@ export class GroupCommit {
 		readonly clock: Pick<Clock, 'setTimer'>;
 		readonly rerun?: () => boolean;
 		readonly diskFailed?: (error: FlotillaError) => void;
+		readonly agreement?: Agreement | undefined;
 	}) {
+		this.#agreement = options.agreement;
 		this.#diskFailed = options.diskFailed;
 		this.#database = options.database;
 		this.#connection = options.connection;
@@ -93,6 +97,7 @@ export class GroupCommit {
 				return false; // The transactions themselves report the failure.
 			}
 		});
+		options.agreement?.onPreparedChange(() => this.#standstill.changed());
 		const cache = new StatementCache(options.connection);
 		this.#execute = (statement) => {
 			try {
@@ -145,12 +150,13 @@ export class GroupCommit {
 			return this.#execute(statement);
 		};
 		const run = async (): Promise<RunOutcome<T>> => {
+			statements.length = 0;
 			if (this.#hasDeferredConstraints()) throw this.#cannotPrepare();
 			const outcome = await this.#guard.run(execute, work);
 			if (outcome.type !== 'returned') return outcome;
 			this.#mapping(() => {
 				this.#control.rollBackToSavepoint.run([]);
-				insertPrepared(this.#connection, id, statements);
+				insertPrepared(this.#connection, { id, statements }, this.#agreement?.nowMs());
 			});
 			return outcome;
 		};
@@ -196,20 +202,47 @@ export class GroupCommit {
 	}
 
 	async #runBatch(jobs: readonly Job[]): Promise<void> {
-		const admitted = jobs.filter(
-			(job) => job.isPlatforms || !this.#keeps(() => this.#jobs.add(job), job.reject),
-		);
+		if (this.#agreement !== undefined) return this.#runAgreed(jobs, this.#agreement);
+		const admitted = this.#admitted(jobs);
 		const groups: (readonly Job[])[] = admitted.length === 0 ? [] : [admitted];
 		for (let group = groups.shift(); group !== undefined; group = groups.shift()) {
 			groups.unshift(...(await this.#runGroup(group)));
 		}
 	}
 
+	/** Runs each group in a turn of its own. Another process may prepare a transaction between two turns. */
+	async #runAgreed(jobs: readonly Job[], agreement: Agreement): Promise<void> {
+		const groups = [jobs];
+		for (let group = groups.shift(); group !== undefined; group = groups.shift()) {
+			let turn: WriteTurn | undefined;
+			try {
+				turn = await agreement.begin(false);
+				group = this.#admitted(group === jobs ? this.#jobs.filled(jobs) : group);
+				if (group.length > 0) groups.unshift(...(await this.#runGroup(group, turn)));
+			} catch (error) {
+				const { code } = this.#mapped(error);
+				// The changes were refused, for their size for example. Those of fewer jobs may pass.
+				const isRefused =
+					code === 'FLOTILLA_DATABASE_STATEMENT' || code === 'FLOTILLA_DATABASE_CONSTRAINT';
+				if (isRefused && group.length > 1) groups.unshift(...around(group, group.length >> 1));
+				else this.#rejectAll(group, () => this.#mapped(error));
+			} finally {
+				turn?.end();
+			}
+		}
+	}
+
+	#admitted(jobs: readonly Job[]): readonly Job[] {
+		return jobs.filter(
+			(job) => job.isPlatforms || !this.#keeps(() => this.#jobs.add(job), job.reject),
+		);
+	}
+
 	/**
 	 * Runs jobs in one SQLite transaction and settles them. If one of them prevents that, returns
 	 * smaller groups to run instead.
 	 */
-	async #runGroup(group: readonly Job[]): Promise<readonly (readonly Job[])[]> {
+	async #runGroup(group: readonly Job[], turn?: WriteTurn): Promise<readonly (readonly Job[])[]> {
 		if (this.#fatal !== undefined) {
 			this.#rejectAll(group, () => this.#shut());
 			return [];
@@ -232,8 +265,9 @@ export class GroupCommit {
 			this.#rejectAll(group, () => this.#mapped(error));
 			return [];
 		}
+		if (turn !== undefined && !(await turn.commit())) return [group];
 		try {
-			if (this.#connection.inTransaction) this.#control.commit.run([]);
+			if (turn === undefined && this.#connection.inTransaction) this.#control.commit.run([]);
 		} catch (error) {
 			return this.#commitFailed(group, error);
 		}
@@ -294,7 +328,19 @@ export class GroupCommit {
 		return new Promise((resolve, reject) => {
 			const begin = (): void =>
 				this.#turns.take(async () => {
-					if (!isKept(begin, reject)) await this.#runAlone(run).then(resolve, reject);
+					let turn: WriteTurn | undefined;
+					try {
+						if (this.#agreement !== undefined) turn = await this.#agreement.begin(true);
+						if (isKept(begin, reject)) return;
+						const [ran] = await Promise.allSettled([this.#runAlone(run)]);
+						if (turn !== undefined && !(await turn.commit())) begin();
+						else if (ran.status === 'fulfilled') resolve(ran.value);
+						else reject(ran.reason);
+					} catch (error) {
+						reject(this.#mapped(error));
+					} finally {
+						turn?.end();
+					}
 				});
 			begin();
 		});
@@ -317,7 +363,7 @@ export class GroupCommit {
 			throw error;
 		}
 		try {
-			this.#control.commit.run([]);
+			if (this.#agreement === undefined) this.#control.commit.run([]);
 		} catch (error) {
 			if (!isSurelyRefused(error)) {
 				this.#fail(error);

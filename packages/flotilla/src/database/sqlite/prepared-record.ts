@@ -12,13 +12,16 @@ const table = `
 create table if not exists flotilla_prepared (
 	id text not null primary key, statements text not null, at_ms integer not null
 )`;
-const nowMs = `cast(round(unixepoch('now', 'subsec') * 1000) as integer)`;
+const wallMs = `cast(round(unixepoch('now', 'subsec') * 1000) as integer)`;
 
 /** Reads the record; `undefined` when the database has none. */
-export function findPrepared(connection: SqliteConnection): PreparedRecord | undefined {
+export function findPrepared(
+	connection: SqliteConnection,
+	nowMs?: number,
+): PreparedRecord | undefined {
 	const named = `select 1 from sqlite_schema where name = 'flotilla_prepared'`;
 	if (connection.prepare(named).all([]).length === 0) return undefined;
-	const select = `select id, statements, ${nowMs} - at_ms as age_ms from flotilla_prepared`;
+	const select = `select id, statements, ${nowMs ?? wallMs} - at_ms as age_ms from flotilla_prepared`;
 	const [row] = connection.prepare(select).all([]);
 	if (row === undefined) return undefined;
 	const statements = JSON.parse(String(row.statements)) as readonly SqlStatement[];
@@ -31,12 +34,12 @@ export function findPrepared(connection: SqliteConnection): PreparedRecord | und
 
 export function insertPrepared(
 	connection: SqliteConnection,
-	id: string,
-	statements: readonly SqlStatement[],
+	{ id, statements }: Omit<PreparedRecord, 'ageMs'>,
+	nowMs?: number,
 ): void {
 	const record = statements.map(({ strings, values }) => ({ strings, values: values.map(encode) }));
 	connection.exec(table);
-	const insert = `insert into flotilla_prepared (id, statements, at_ms) values (?1, ?2, ${nowMs})`;
+	const insert = `insert into flotilla_prepared (id, statements, at_ms) values (?1, ?2, ${nowMs ?? wallMs})`;
 	connection.prepare(insert).run([id, JSON.stringify(record)]);
 }
 

@@ -23,6 +23,14 @@ export interface SqliteConnection {
 	close(): void;
 }
 
+/** A connection with SQLite's session extension (https://sqlite.org/sessionintro.html). */
+export interface ChangesetConnection extends SqliteConnection {
+	/** Records changed rows until the returned function is called, once. That gives their keys and new values. */
+	recordChanges(): () => Uint8Array;
+	/** Applies recorded changes, all or none. A missing row or a taken key fails like a constraint. */
+	applyChanges(changes: Uint8Array): void;
+}
+
 /** A compiled statement. It stays valid until its connection closes, even if the schema changes. */
 export interface SqliteStatement {
 	/** Whether it can return rows: a query, or a statement with `returning`. */

@@ -2,18 +2,21 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import type {
 	Database,
+	Databases,
 	Dialect,
 	Isolation,
+	OpenDatabaseOptions,
 	PreparedTransaction,
 	ScriptSession,
 	SqlSession,
 } from '../../host/database.ts';
 import { limits } from '../../limits.ts';
 import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
+import type { Agreement } from './agreement.ts';
 import { ConnectionQueue } from './connection-queue.ts';
 import { GroupCommit } from './group-commit.ts';
 import { Snapshots } from './snapshots.ts';
-import type { SqliteConnection } from './sqlite-connection.ts';
+import type { ChangesetConnection, SqliteConnection } from './sqlite-connection.ts';
 
 export interface SqliteDatabaseOptions {
 	/** The name of the service. */
@@ -35,6 +38,23 @@ export interface SqliteDatabaseOptions {
 	readonly diskFailed?: (error: FlotillaError) => void;
 	/** Called once, after both connections are closed. */
 	readonly afterClose?: () => void;
+	/** Called before each use of the writing connection. */
+	readonly beforeWriterTurn?: () => void;
+	/** Takes the place of COMMIT in a replicated database. */
+	readonly agreement?: Agreement;
+}
+
+/** The open connections to a file. A `SqliteDatabase` that is made of them closes them. */
+export interface SqliteFile extends SqliteDatabaseOptions {
+	readonly writer: ChangesetConnection;
+	/** Opens another read-only connection, which the caller closes. Absent if `reader` is. */
+	readonly openReader?: () => SqliteConnection;
+}
+
+/** The SQLite files of a host. Replicated databases need them. */
+export interface EmbeddedDatabases extends Databases {
+	/** Like `open`, but returns the bare connections. */
+	openFile(name: string, options: OpenDatabaseOptions): Promise<SqliteFile>;
 }
 
 /** A SQLite database: one process, one writing connection, group commit. */
@@ -58,7 +78,10 @@ export class SqliteDatabase implements Database {
 		const endOfTurn = options.endOfTurn ?? ((callback) => clock.defer(callback));
 		const guard = new ExternalAwaitDetector(name, endOfTurn);
 		const look = (): void => guard.look();
-		this.#writerTurns = new ConnectionQueue(clock, look);
+		this.#writerTurns = new ConnectionQueue(clock, () => {
+			look();
+			options.beforeWriterTurn?.();
+		});
 		this.#readerTurns = reader === undefined ? this.#writerTurns : new ConnectionQueue(clock, look);
 		this.#commits = new GroupCommit({
 			database: name,
@@ -66,6 +89,7 @@ export class SqliteDatabase implements Database {
 			guard,
 			turns: this.#writerTurns,
 			clock,
+			agreement: options.agreement,
 			...(rerun !== undefined && { rerun }),
 			...(diskFailed !== undefined && { diskFailed }),
 		});
@@ -109,6 +133,13 @@ export class SqliteDatabase implements Database {
 	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T> {
 		const refusal = this.#refusal(0);
 		return refusal === undefined ? this.#commits.exclusive(work) : Promise.reject(refusal);
+	}
+
+	/** Runs `use` while nothing else uses the writing connection. */
+	withWriter<T>(use: () => T | Promise<T>): Promise<T> {
+		return new Promise((resolve, reject) => {
+			this.#writerTurns.take(() => Promise.resolve().then(use).then(resolve, reject));
+		});
 	}
 
 	/** Does nothing: no other process has this database open. */

@@ -1,0 +1,56 @@
+import { withoutTextsAndComments } from '../database/portable-sql.ts';
+import type { SqliteConnection } from '../database/sqlite/sqlite-connection.ts';
+import { quoted, type Table, tablesOf } from './schema-rules.ts';
+
+/** The length at which a statement of a dump aims, and its most rows. */
+const PAGE_LENGTH = 262_144;
+const PAGE_ROWS = 256;
+
+/** Yields SQL that fills an empty database with the content of this one. Run it in one transaction. */
+export function* dump(connection: SqliteConnection): Generator<string> {
+	for (const table of tablesOf(connection)) {
+		yield table.sql;
+		yield* rowsOf(connection, table);
+	}
+	const others = `select sql from sqlite_schema where type <> 'table' and sql is not null order by name`;
+	for (const { sql } of connection.prepare(others).all([])) yield String(sql);
+	yield sequencesOf(connection);
+}
+
+/** Drops all tables and views. */
+export function empty(connection: SqliteConnection): void {
+	const select = `select type, name from sqlite_schema where type in ('table', 'view') and name not glob 'sqlite_*'`;
+	for (const { type, name } of connection.prepare(select).all([])) {
+		connection.exec(`drop ${type} ${quoted(name)}`);
+	}
+}
+
+/** SQL that sets the counters of `autoincrement` to their present values. Changesets lack them. */
+export function sequencesOf(connection: SqliteConnection): string {
+	const exists = `select 1 from sqlite_schema where name = 'sqlite_sequence'`;
+	if (connection.prepare(exists).all([]).length === 0) return '';
+	const select = `select group_concat(format('(%Q,%d)', name, seq) order by name) as list from sqlite_sequence where seq > 0`;
+	const list = connection.prepare(select).all([])[0]?.list;
+	return list ? `delete from sqlite_sequence; insert into sqlite_sequence values ${list}` : '';
+}
+
+function* rowsOf(connection: SqliteConnection, { name, sql, key }: Table): Generator<string> {
+	const found = connection.prepare('select name from pragma_table_info(?1)').all([name]);
+	const columns = found.map((column) => quoted(column.name));
+	const order = /\bwithout\s+rowid\b/i.test(withoutTextsAndComments(sql)) ? key : ['_rowid_'];
+	const select = `select ${literal(columns)} as flotilla_row, ${literal(order)} as flotilla_place from ${quoted(name)}`;
+	for (let where = '', count = 16; ; ) {
+		const page = connection.prepare(`${select} ${where} order by ${order} limit ${count}`).all([]);
+		if (page.length === 0) return;
+		const values = page.map((row) => `(${row.flotilla_row})`).join();
+		yield `insert into ${quoted(name)} (${columns}) values ${values}`;
+		if (page.length < count) return;
+		where = `where (${order}) > (${page.at(-1)?.flotilla_place})`;
+		count = Math.min(PAGE_ROWS, Math.ceil((count * PAGE_LENGTH) / values.length));
+	}
+}
+
+/** An expression for the values of columns as exact SQL. */
+function literal(columns: readonly string[]): string {
+	return `concat_ws(',', ${columns.map((column) => `quote(${column})`)})`;
+}

@@ -43,3 +43,4 @@ export { wireForm } from './contract/wire-form.ts';
 export { isErrorCode } from './errors/error-table.ts';
 export { nearest } from './errors/nearest.ts';
 export { type Rate, RateLimiter } from './resilience/rate-limiter.ts';
+export type { SpanShape } from './telemetry/spans.ts';

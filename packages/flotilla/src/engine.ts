@@ -76,6 +76,7 @@ export { limits } from './limits.ts';
 export { NodeCryptography } from './node/cryptography.ts';
 export { NodeDatabases } from './node/databases.ts';
 export { endOfTurn } from './node/end-of-turn.ts';
+export { serviceOfRecord } from './node/log-line.ts';
 export { type NodeHostOptions, nodeHost } from './node/node-host.ts';
 export { PasswordHasher } from './node/password-hash.ts';
 export { alternativeNames } from './node/peer-identity.ts';
@@ -83,3 +84,5 @@ export { NodeSqliteConnection } from './node/sqlite-connection.ts';
 export { replacePlaceholders, viewsNamed } from './projections/table-names.ts';
 // Rates that several processes count together.
 export type { RateClaim, RateGrant, RateStore, SharedRates } from './resilience/rate-store.ts';
+// For exporters of telemetry.
+export { bucketBoundsSeconds } from './telemetry/histogram.ts';

@@ -24,6 +24,12 @@ export const limits = {
 	jsonDepth: jsonDepthMax as typeof jsonDepthMax,
 	/** Label sets of one metric; further ones are counted together as `other`. */
 	seriesPerMetric: 2_000,
+	/** Attributes of a span; a definition with more is refused. */
+	spanAttributes: 8,
+	/** Characters of the error of a span; the rest is only in the log. */
+	spanErrorLength: 512,
+	/** Spans that wait for the next export; further ones replace the oldest, which are counted. */
+	exportedSpans: 65_536,
 	/** Characters of an idempotency key. */
 	idempotencyKeyLength: 255,
 	/** How long idempotency records are kept, of commands and of delivered events: 7 days. */

@@ -1,5 +1,5 @@
 import { IncomingMessage, type ServerResponse } from 'node:http';
-import { type Operation, TraceContext } from 'flotilla/edge';
+import { type Operation, type SpanShape, TraceContext } from 'flotilla/edge';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
 import { consistencyOf, sessionOf } from './consistency-headers.ts';
@@ -133,15 +133,14 @@ export class RequestContext implements RequestRecord {
 		const answered = complete || response.headersSent ? response.statusCode : 499;
 		const status = this.status ?? answered;
 		const outcome = this.problemCode ?? (status === 499 ? 'FLOTILLA_CANCELLED' : 'ok');
-		duration.record(method, this.route, status, durationMs);
-		fleet.telemetry.spans.add({
-			name: this.route === '' ? method : `${method} ${this.route}`,
-			kind: 'server',
-			trace: this.trace,
+		const { durations, shape } = duration.seriesOf(method, this.route, status);
+		durations.record(durationMs);
+		fleet.telemetry.spans.add(
+			outcome === 'ok' ? shape : { ...shape, outcome },
+			this.trace,
 			endMs,
 			durationMs,
-			outcome,
-		});
+		);
 		this.#log(fleet, method, status, durationMs, outcome);
 	}
 
@@ -204,30 +203,41 @@ const knownMethods: ReadonlySet<string> = new Set([
 	'OPTIONS',
 ]);
 
-/** The metric `http_server_request_duration_seconds`, with a cache of its series. */
+interface RequestSeries {
+	readonly durations: { record(durationMs: number): void };
+	readonly shape: SpanShape;
+}
+
+/** The metric `http.server.request.duration`, with a cache of its series and of their spans. */
 export class RequestDuration {
 	readonly #fleet: Fleet;
-	readonly #series = new Map<string, { record(durationMs: number): void }>();
+	readonly #series = new Map<string, RequestSeries>();
 
 	constructor(fleet: Fleet) {
 		this.#fleet = fleet;
 	}
 
-	record(method: string, route: string, status: number, durationMs: number): void {
+	seriesOf(method: string, route: string, status: number): RequestSeries {
 		const key = `${method} ${status} ${route}`;
 		let series = this.#series.get(key);
 		if (series === undefined) {
-			series = this.#fleet.telemetry.metrics.histogram(
-				'http_server_request_duration_seconds',
+			const attributes = {
+				'http.request.method': method,
+				'http.route': route,
+				'http.response.status_code': status,
+			};
+			const durations = this.#fleet.telemetry.metrics.histogram(
+				'http.server.request.duration',
 				'Duration of HTTP requests.',
-				{
-					http_request_method: method,
-					http_route: route,
-					http_response_status_code: String(status),
-				},
+				{ ...attributes, 'http.response.status_code': String(status) },
 			);
+			const name = route === '' ? method : `${method} ${route}`;
+			series = {
+				durations,
+				shape: { name, kind: 'server', service: 'edge', outcome: 'ok', attributes },
+			};
 			this.#series.set(key, series);
 		}
-		series.record(durationMs);
+		return series;
 	}
 }

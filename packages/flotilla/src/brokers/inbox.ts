@@ -133,7 +133,7 @@ export class Inbox {
 		const service = unit.database.name;
 		for (const [outcome, { length }] of Map.groupBy(outcomes, (one) => one)) {
 			const help = 'Messages that a feed has read from its broker.';
-			telemetry.metrics.counter('flotilla_feed_messages_total', help, { service, outcome }).value +=
+			telemetry.metrics.counter('flotilla.feed.messages', help, { service, outcome }).value +=
 				length;
 			if (outcome === 'rejected')
 				telemetry.log('warn', 'a feed rejected messages', { service, count: length });

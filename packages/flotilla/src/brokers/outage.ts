@@ -12,7 +12,7 @@ export class Outage {
 		this.#service = service;
 		this.#telemetry = telemetry;
 		const help = 'Whether the last attempt of a relay or a feed failed.';
-		this.#stalled = telemetry.metrics.gauge('flotilla_broker_stalled', help, { service });
+		this.#stalled = telemetry.metrics.gauge('flotilla.broker.stalled', help, { service });
 	}
 
 	failed(cause: unknown): void {

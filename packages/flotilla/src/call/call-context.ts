@@ -41,6 +41,7 @@ export interface InvokeOptions {
 		readonly depth: number;
 		readonly priority: Priority | undefined;
 		readonly branch?: Branch | undefined;
+		readonly isJob?: boolean;
 	};
 }
 

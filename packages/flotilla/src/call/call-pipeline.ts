@@ -14,6 +14,7 @@ import { limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { Branch } from './atomic-calls.ts';
 import { authorizationError } from './authorization.ts';
+import { CallActivities } from './call-activities.ts';
 import { CallContext, type InvokeOptions } from './call-context.ts';
 import {
 	cancelledError,
@@ -37,7 +38,7 @@ export interface LocalOperation {
 }
 
 interface Registered extends LocalOperation {
-	readonly activity: Activity;
+	readonly activities: CallActivities;
 	/** Whether it runs in another process; `run` then sends the call there. */
 	readonly isRemote: boolean;
 }
@@ -63,6 +64,13 @@ export class CallPipeline {
 		this.#host = host;
 		this.#telemetry = telemetry;
 		this.#deadlines = new Deadlines(host.clock);
+		const { metrics } = telemetry;
+		metrics.gauge('flotilla.calls.limit', 'The most calls in progress.', {}).value =
+			limits.callsUnderWay;
+		const active = metrics.gauge('flotilla.calls.active', 'Calls in progress.', {});
+		metrics.observe(() => {
+			active.value = this.#underWay;
+		});
 	}
 
 	register(local: LocalOperation): void {
@@ -82,20 +90,8 @@ export class CallPipeline {
 
 	#register(local: LocalOperation, isRemote: boolean): Registered {
 		const { operation } = local;
-		const activity = this.#telemetry.activity({
-			name: operation.address,
-			kind: isRemote ? 'client' : 'server',
-			metric: isRemote ? 'rpc_client_call_duration_seconds' : 'rpc_server_call_duration_seconds',
-			help: isRemote
-				? 'Duration of calls to operations that run elsewhere.'
-				: 'Duration of calls to operations.',
-			labels: {
-				rpc_service: `${operation.service}@${operation.version}`,
-				rpc_method: operation.name,
-			},
-			message: 'call',
-		});
-		const registered = { ...local, activity, isRemote };
+		const activities = new CallActivities(this.#telemetry, operation, isRemote);
+		const registered = { ...local, activities, isRemote };
 		this.#operations.set(operation.address, registered);
 		return registered;
 	}
@@ -173,7 +169,7 @@ export class CallPipeline {
 			ended: (error) => {
 				this.#streams--;
 				this.#openOutside.delete(result);
-				this.#ended(target as Registered, opened, startMs, error);
+				this.#ended(opened, startMs, error);
 			},
 		});
 		if (parent === undefined) this.#openOutside.add(result);
@@ -293,14 +289,15 @@ export class CallPipeline {
 			logger: target.logger,
 		});
 		const { wire = false, onReplay } = options ?? {};
-		if (parent === undefined) return { call, wire, onReplay, release: followed?.release };
+		const activity = target.activities.of(call.peer, options);
+		if (parent === undefined) return { call, activity, wire, onReplay, release: followed?.release };
 		const listener = (reason: FlotillaError): void => cancellation.cancel(reason);
 		parent.cancellation.subscribe(listener);
 		const release = (): void => {
 			followed?.release();
 			parent.cancellation.unsubscribe(listener);
 		};
-		return { call, wire, onReplay, release };
+		return { call, activity, wire, onReplay, release };
 	}
 
 	get deadlines(): Deadlines {
@@ -308,21 +305,21 @@ export class CallPipeline {
 	}
 
 	/** Called when a call ends, with its error if it failed. */
-	finished(target: Registered, opened: OpenedCall, startMs: number, error: unknown): void {
+	finished(opened: OpenedCall, startMs: number, error: unknown): void {
 		this.#underWay--;
-		this.#ended(target, opened, startMs, error);
+		this.#ended(opened, startMs, error);
 	}
 
-	#ended(target: Registered, { call, release }: OpenedCall, startMs: number, error: unknown): void {
+	#ended({ call, activity, release }: OpenedCall, startMs: number, error: unknown): void {
 		release?.();
 		if (call.command !== undefined) call.command.isAnswered = true;
-		if (error === undefined) target.activity.ended(call.trace, startMs, 'ok');
-		else this.#failed(target, call, startMs, error as DeclaredError | FlotillaError);
+		if (error === undefined) activity.ended(call.trace, startMs, 'ok');
+		else this.#failed(activity, call, startMs, error as DeclaredError | FlotillaError);
 		this.#signalIdle();
 	}
 
 	#failed(
-		target: Registered,
+		activity: Activity,
 		call: CallContext,
 		startMs: number,
 		error: DeclaredError | FlotillaError,
@@ -334,7 +331,7 @@ export class CallPipeline {
 		const fields: Record<string, unknown> = { effect, error: message };
 		if (bug && cause !== undefined) fields.stack = describe(cause);
 		const level = isDeclaredError(error) ? 'info' : bug ? 'error' : 'warn';
-		target.activity.ended(call.trace, startMs, code, fields, level);
+		activity.ended(call.trace, startMs, code, fields, level);
 	}
 
 	/** Counts and traces a refused call. Logs it only at a low level, because an overload causes many. */
@@ -346,7 +343,10 @@ export class CallPipeline {
 		{ code, message, effect }: FlotillaError,
 	): void {
 		const trace = this.#traceOf(parent, options);
-		target?.activity.ended(trace, startMs, code, { effect, error: message }, 'debug');
+		const peer = parent instanceof CallContext ? parent.service : options?.remote?.peer;
+		target?.activities
+			.of(peer, options)
+			.ended(trace, startMs, code, { effect, error: message }, 'debug');
 	}
 
 	#traceOf(parent: Context | undefined, options: InvokeOptions | undefined): TraceContext {
@@ -407,6 +407,7 @@ function branchOf(
 
 interface OpenedCall {
 	readonly call: CallContext;
+	readonly activity: Activity;
 	/** Whether the answer is returned in wire form. */
 	readonly wire: boolean;
 	readonly onReplay: (() => void) | undefined;
@@ -547,7 +548,7 @@ class PendingCall implements Expiring {
 		this.#caller.deadlines.remove(this);
 		this.#tellReplay();
 		this.#resolve(value);
-		this.#caller.finished(this.#target, this.#opened, this.#startMs, undefined);
+		this.#caller.finished(this.#opened, this.#startMs, undefined);
 	}
 
 	#fail(thrown: unknown): void {
@@ -557,7 +558,7 @@ class PendingCall implements Expiring {
 		const error = varyingOf(this.#opened.call, thrown);
 		if (isDeclaredError(error)) this.#tellReplay();
 		this.#reject(error);
-		this.#caller.finished(this.#target, this.#opened, this.#startMs, error);
+		this.#caller.finished(this.#opened, this.#startMs, error);
 	}
 
 	#tellReplay(): void {

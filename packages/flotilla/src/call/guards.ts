@@ -9,6 +9,7 @@ import { limits } from '../limits.ts';
 import { Bulkhead } from '../resilience/bulkhead.ts';
 import { type CallEnd, CircuitBreaker, isImpatience } from '../resilience/circuit-breaker.ts';
 import { RetryBudget } from '../resilience/retry-budget.ts';
+import type { Metrics } from '../telemetry/metrics.ts';
 import type { Guard, GuardOptions } from './guard.ts';
 import type { Logger } from './logger.ts';
 import { pause } from './pause.ts';
@@ -27,10 +28,18 @@ interface GuardParts {
 export class Guards {
 	readonly #parts: GuardParts;
 	/** The one that was used last is the last. */
-	readonly #guards = new Map<string, Guard>();
+	readonly #guards = new Map<string, OutsideGuard>();
 
 	constructor(parts: GuardParts) {
 		this.#parts = parts;
+	}
+
+	/** Sets the gauges of all guards of the service together, because their names are not bounded. */
+	observe(metrics: Metrics, service: string): void {
+		if (this.#guards.size === 0) return;
+		const open = [...this.#guards.values()].filter(({ isPaused }) => isPaused);
+		const help = 'Guards whose circuit breaker is not closed.';
+		metrics.gauge('flotilla.guards.open', help, { service }).value = open.length;
 	}
 
 	/** Returns the guard with that name. Its first options count. */
@@ -66,6 +75,10 @@ class OutsideGuard implements Guard {
 		this.#parts = parts;
 		this.#options = { concurrent, attemptMs, retries };
 		this.#bulkhead = new Bulkhead(concurrent);
+	}
+
+	get isPaused(): boolean {
+		return this.#breaker.state !== 'closed';
 	}
 
 	async run<T>(work: (signal: AbortSignal) => Promise<T> | T): Promise<T> {

@@ -38,6 +38,7 @@ export interface Operation {
 	readonly http: HttpOperation | undefined;
 	readonly auth: string | undefined;
 	readonly timeoutMs: number;
+	readonly objective: OperationDefinition['objective'];
 	readonly deprecated: Deprecation | undefined;
 	/** Whether the answers of the command are not recorded. */
 	readonly idempotent: boolean;
@@ -86,6 +87,7 @@ const statusOfName: ReadonlyMap<string, number> = new Map([
 const knownKeys = [
 	...['description', 'input', 'output', 'errors', 'http', 'auth', 'timeoutMs'],
 	'deprecated',
+	'objective',
 ];
 const commandKeys = ['idempotent', 'concurrent', 'perSecond'];
 
@@ -153,6 +155,7 @@ function compileOperation(
 		errors: compileErrors(address, given.errors ?? {}),
 		http: compileHttp(address, kind, version, given, { input, output }),
 		auth: given.auth,
+		objective: given.objective,
 		timeoutMs,
 		deprecated: given.deprecated && checkedDeprecation(address, given.deprecated),
 		idempotent: given.idempotent ?? false,

@@ -105,6 +105,11 @@ export interface OperationDefinition {
 	readonly auth?: string;
 	/** The default timeout of callers, 1 to 3_600_000 ms; 10_000 when absent, none for streams. */
 	readonly timeoutMs?: number;
+	/**
+	 * The promise that this `share` of the calls (between 0 and 1) is answered `within` so many milliseconds and does
+	 * not fail. A collector raises an alert when it is missed. Not for streaming results.
+	 */
+	readonly objective?: { readonly within: number; readonly share: number };
 	/** Set when callers should move to something else; that of the contract when absent. */
 	readonly deprecated?: Deprecation;
 }

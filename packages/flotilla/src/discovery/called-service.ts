@@ -93,6 +93,11 @@ export class CalledService {
 		}));
 	}
 
+	/** The number of instances whose circuit breaker is not closed. */
+	get openBreakers(): number {
+		return [...this.#targets.values()].filter(({ breaker }) => breaker.state !== 'closed').length;
+	}
+
 	/** Reads the registry again before the next call, because links may have gone. */
 	registryChanged(): void {
 		this.#endpoints = undefined;

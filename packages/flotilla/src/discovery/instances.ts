@@ -28,6 +28,7 @@ export class Instances {
 			registry.onFailure?.((error) => telemetry.log('warn', message, { error })),
 			registry.onChange?.(() => this.#forgetUnknown()),
 		];
+		telemetry.metrics.observe(() => this.#setGauges());
 	}
 
 	/** @param name With the major version, `orders@1`; or alone, for any version. */
@@ -91,6 +92,17 @@ export class Instances {
 	close(): void {
 		for (const end of this.#unregister) end?.();
 		this.#links.close();
+	}
+
+	#setGauges(): void {
+		const { metrics } = this.#parts.telemetry;
+		for (const [name, { openBreakers, bulkhead }] of this.#services) {
+			const labels = { 'rpc.service': name };
+			const open = 'Instances of a called service whose circuit breaker is not closed.';
+			metrics.gauge('flotilla.breakers.open', open, labels).value = openBreakers;
+			const used = 'The used share of the limit of calls to a service.';
+			metrics.gauge('flotilla.bulkhead.utilization[1]', used, labels).value = bulkhead.utilization;
+		}
 	}
 
 	/** Retires the connections to instances that the registry no longer lists. */

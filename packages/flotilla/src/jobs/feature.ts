@@ -122,7 +122,7 @@ export class Jobs implements Feature {
 		const { idempotencyKey, priority } = job;
 		const options = {
 			...{ idempotencyKey, principal, trace },
-			remote: { peer: sender, depth: 0, priority },
+			remote: { peer: sender, depth: 0, priority, isJob: true },
 		};
 		try {
 			const command = this.#commandOf(sender, job);

@@ -26,8 +26,8 @@ export class JobCount {
 		this.#parts = parts;
 		const { database, telemetry } = parts;
 		const gaugeOf = (state: string): Gauge =>
-			telemetry.metrics.gauge('flotilla_jobs', 'Jobs of a service that have not ended.', {
-				messaging_destination_name: database.name,
+			telemetry.metrics.gauge('flotilla.jobs', 'Jobs of a service that have not ended.', {
+				'messaging.destination.name': database.name,
 				state,
 			});
 		this.#gauges = Object.fromEntries(states.map((state) => [state, gaugeOf(state)])) as never;

@@ -93,6 +93,9 @@ export function countLost(
 	count: number,
 ): void {
 	const help = "Events with the reach 'every instance' that an instance did not get.";
-	const labels = { messaging_destination_name: event, messaging_consumer_group_name: subscriber };
-	metrics.counter('flotilla_broadcasts_lost_total', help, labels).value += count;
+	const labels = {
+		'messaging.destination.name': event,
+		'messaging.consumer.group.name': subscriber,
+	};
+	metrics.counter('flotilla.broadcasts.lost', help, labels).value += count;
 }

@@ -105,17 +105,17 @@ export class ReaderQueue {
 	constructor(parts: ReaderQueueParts) {
 		this.#parts = parts;
 		const labels = {
-			messaging_destination_name: parts.database.name,
-			messaging_consumer_group_name: parts.subscriber.service,
+			'messaging.destination.name': parts.database.name,
+			'messaging.consumer.group.name': parts.subscriber.service,
 		};
 		const { metrics } = parts.telemetry;
 		this.#waiting = metrics.gauge(
-			'flotilla_events_waiting',
+			'flotilla.events.waiting',
 			'Events that a subscriber has yet to see.',
 			labels,
 		);
 		this.#age = metrics.gauge(
-			'flotilla_events_oldest_age_seconds',
+			'flotilla.events.oldest_age[s]',
 			'How long the first of them has been waiting.',
 			labels,
 		);

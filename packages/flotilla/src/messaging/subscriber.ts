@@ -51,11 +51,13 @@ export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, S
 			const activity = telemetry.activity({
 				name: `${service.contract.name} on ${type.address}`,
 				kind: 'consumer',
-				metric: 'messaging_process_duration_seconds',
+				service: service.contract.name,
+				peer: type.service,
+				metric: 'messaging.process.duration',
 				help: 'Duration of the delivery of events to a subscriber.',
 				labels: {
-					messaging_destination_name: type.address,
-					messaging_consumer_group_name: service.contract.name,
+					'messaging.destination.name': type.address,
+					'messaging.consumer.group.name': service.contract.name,
 				},
 				message: 'delivery',
 			});

@@ -34,7 +34,7 @@ const HTTP_FIELDS = ['http_request_method', 'http_response_status_code', 'http_r
  */
 export function readableLine(record: LogFields): string {
 	const { level, time, outcome } = record;
-	const service = serviceOf(record);
+	const service = serviceOfRecord(record);
 	const head = [
 		paintError('dim', clockTime(String(time))),
 		paintError(styleOfLevel[String(level)] ?? 'white', String(level).toUpperCase().padEnd(5)),
@@ -100,7 +100,7 @@ function clockTime(time: string): string {
  * Returns the service of a record: `orders` for `orders@1/place` and `orders transaction`, the edge
  * for a request.
  */
-function serviceOf({ service, name, http_request_method: method }: LogFields): string {
+export function serviceOfRecord({ service, name, http_request_method: method }: LogFields): string {
 	if (typeof service === 'string') return service;
 	if (method !== undefined) return 'edge';
 	return typeof name === 'string' ? (/^[a-z0-9-]+(?=[@ ])/.exec(name)?.[0] ?? '') : '';

@@ -176,10 +176,10 @@ export class Projector {
 			const { positions = 0, seconds = 0 } = this.#writers[0]?.lag(source) ?? {};
 			const gauge = (name: string, help: string) => telemetry.metrics.gauge(name, help, labels);
 			gauge(
-				'flotilla_view_lag_positions',
+				'flotilla.view.lag_positions',
 				'Positions of a log that a view has yet to read.',
 			).value = positions;
-			gauge('flotilla_view_lag_seconds', 'The age of the event at its cursor.').value = seconds;
+			gauge('flotilla.view.lag[s]', 'The age of the event at its cursor.').value = seconds;
 		}
 	}
 }

@@ -15,6 +15,11 @@ export class Bulkhead {
 		this.#concurrent = concurrent;
 	}
 
+	/** The share of the bound that is in use, 0 to 1. */
+	get utilization(): number {
+		return this.#underWay / this.#concurrent;
+	}
+
 	/** Whether a call may begin. If so, call `leave` when it has ended. */
 	enter(priority: Priority): boolean {
 		const most = priority === 'background' ? this.#concurrent / 2 : this.#concurrent;

@@ -8,11 +8,13 @@ import type { Database, Databases } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import type { LogLevel } from '../host/logs.ts';
 import type { Address } from '../host/network.ts';
+import { limits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
+import { observeProcess } from '../node/process-gauges.ts';
 import { fabricOfMember } from '../replication/member.ts';
 import { isReplicated, type Replicated } from '../replication/replicated.ts';
 import { type App, addressesServed, contractsOf } from '../service/app.ts';
-import type { Feature } from '../service/feature.ts';
+import type { Feature, FeatureFactory } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
 import { openDataFolder } from './data-folder.ts';
@@ -62,6 +64,8 @@ export interface RunOptions {
 	readonly operations?: Address | false;
 	/** Another host than the real one, for simulations. */
 	readonly host?: Host;
+	/** Sends spans, log lines and metrics to a collector: `openTelemetry({ url })`. When absent they stay in memory. */
+	readonly telemetry?: FeatureFactory;
 	/** The lowest level of log records that are written; `info` when absent. */
 	readonly logLevel?: LogLevel;
 	/**
@@ -94,7 +98,11 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 		app.name,
 	);
 	const { logLevel } = options;
-	const telemetry = new Telemetry({ ...host, ...(logLevel !== undefined && { logLevel }) });
+	const telemetry = new Telemetry({
+		...host,
+		...(logLevel !== undefined && { logLevel }),
+		...(options.telemetry && { spanCapacity: limits.exportedSpans }),
+	});
 	const folder = await openDataFolder(host, options.dataDir, app.name);
 	let close = (): Promise<void> => folder.release();
 	try {
@@ -120,6 +128,7 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 		};
 		const fleet = new RunningFleet({
 			broker: options.broker,
+			observers: observersOf(options),
 			...{
 				app: around ? { ...app, features: [() => ({ around }), ...app.features] } : app,
 				services,
@@ -177,6 +186,19 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	checkPolicies(options.policies ?? {}, names);
 	const settings = await readSettings(app, services, options.settings, host);
 	return { services, settings, rerunShare };
+}
+
+function observersOf({ host, telemetry }: RunOptions): readonly FeatureFactory[] {
+	const gauges: FeatureFactory = (parts) => {
+		let stop: (() => void) | undefined;
+		return {
+			start: async () => {
+				stop = observeProcess(parts.telemetry.metrics);
+			},
+			close: async () => stop?.(),
+		};
+	};
+	return [...(host === undefined ? [gauges] : []), ...(telemetry ? [telemetry] : [])];
 }
 
 function checkedShare({ rerunTransactions = 0 }: Pick<RunOptions, 'rerunTransactions'>): number {

@@ -19,7 +19,7 @@ import { eitherRegistry } from '../host/registry.ts';
 import { limits } from '../limits.ts';
 import type { Member } from '../replication/member.ts';
 import { type App, addressesServed, contractsOf, contractsServed } from '../service/app.ts';
-import type { Feature } from '../service/feature.ts';
+import type { Feature, FeatureFactory } from '../service/feature.ts';
 import { loggerOf, startService } from '../service/running-service.ts';
 import type { Service } from '../service/service.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
@@ -39,6 +39,8 @@ interface RunningFleetParts {
 	readonly settings: ReadonlyMap<string, unknown>;
 	readonly fabric: FabricOptions | undefined;
 	readonly broker: Broker | undefined;
+	/** Features that start first and close last, so that they see all others. */
+	readonly observers: readonly FeatureFactory[];
 	/** The registry on the database server, if there is one. The fleet closes it. */
 	readonly registry: DatabaseRegistry | undefined;
 	/** Present if the databases are replicated. The fleet closes it. */
@@ -102,6 +104,7 @@ export class RunningFleet implements Fleet {
 		const { broker } = parts;
 		const given = { app, services, units, host, telemetry, peers: this.#peers, broker, calls };
 		this.#features = [
+			...parts.observers,
 			...builtInFeatures,
 			...(parts.member ? [parts.member.feature] : []),
 			...app.features,
@@ -128,6 +131,7 @@ export class RunningFleet implements Fleet {
 			...{ host, telemetry, folder: this.#folder.path, health: () => this.health() },
 			routes: new Map(this.#features.flatMap(({ operations = {} }) => Object.entries(operations))),
 		});
+		telemetry.resource['flotilla.operations.url'] = this.#operations.url;
 	}
 
 	/** Starts to deliver events and to accept calls from other processes. */

@@ -37,8 +37,8 @@ export class SagaCount {
 		this.#gauges = new Map(
 			states.map((state) => [
 				state,
-				telemetry.metrics.gauge('flotilla_sagas', 'Sagas of a service that have not ended.', {
-					rpc_service: database.name,
+				telemetry.metrics.gauge('flotilla.sagas', 'Sagas of a service that have not ended.', {
+					'rpc.service': database.name,
 					state,
 				}),
 			]),

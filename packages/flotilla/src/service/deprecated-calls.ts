@@ -11,9 +11,9 @@ export function countedIfDeprecated(
 ): AnyHandler {
 	if (deprecated === undefined) return run;
 	return (input: never, call: CallContext) => {
-		const labels = { rpc_service: `${service}@${version}`, rpc_method: name };
+		const labels = { 'rpc.service': `${service}@${version}`, 'rpc.method': name };
 		const counter = metrics.counter(
-			'flotilla_deprecated_calls_total',
+			'flotilla.deprecated_calls',
 			'Calls of deprecated operations, by calling service; `outside` for callers through the edge.',
 			{ ...labels, caller: call.peer ?? 'outside' },
 		);

@@ -61,7 +61,7 @@ export function startService(parts: StartServiceParts): void {
 }
 
 function environmentOf(
-	{ service, settings, unit, features, host, calls }: StartServiceParts,
+	{ service, settings, unit, features, host, telemetry, calls }: StartServiceParts,
 	commands: CommandRunner | undefined,
 	log: Logger,
 ): object {
@@ -72,6 +72,8 @@ function environmentOf(
 			return [need, Object.freeze(Object.assign({}, ...added, createClient(contract, calls)))];
 		}),
 	);
+	const guards = new Guards({ host, log });
+	telemetry.metrics.observe(() => guards.observe(telemetry.metrics, name));
 	const transact = async (work: never): Promise<unknown> => {
 		requireDatabase(unit, name);
 		return commands?.transaction(callingCommand(name), work);
@@ -82,7 +84,7 @@ function environmentOf(
 		call,
 		settings,
 		crypto: cryptographyOfCalls(host.crypto),
-		guard: new Guards({ host, log }).guard,
+		guard: guards.guard,
 		sessions: (options: SessionOptions) => {
 			const hasTables = service.migrations?.some((one) => one.name === sessionTables.name);
 			if (!hasTables) refuse(`'${name}' has sessions, but its migrations lack \`sessionTables\``);

@@ -164,3 +164,18 @@ test('beyond 2000 label sets a metric counts the rest together, and known ones a
 	metrics.counter('b_total', 'B.', { user: 'fresh' }).value = 1;
 	assert.equal(parse(metrics.prometheusText()).get('b_total')?.samples.length, 1);
 });
+
+test('the Prometheus form derives from dotted names and units', () => {
+	const metrics = new Metrics();
+	metrics.observe(
+		() => metrics.counter('process.cpu.time[s]', 'A.', { 'cpu.mode': 'a.b' }).value++,
+	);
+	assert.match(metrics.prometheusText(), /^process_cpu_time_seconds_total\{cpu_mode="a.b"\} 1$/m);
+	assert.partialDeepStrictEqual(metrics.read(), [
+		{
+			name: 'process.cpu.time',
+			unit: 's',
+			series: [{ labels: { 'cpu.mode': 'a.b' }, value: { value: 2 } }],
+		},
+	]);
+});

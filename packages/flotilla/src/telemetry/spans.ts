@@ -2,16 +2,39 @@ import { TraceContext } from '../context/trace-context.ts';
 
 export type SpanKind = 'server' | 'client' | 'internal' | 'producer' | 'consumer';
 
-/** A finished operation of a trace. */
-export interface Span {
+/** A span without its ids and times. Spans of the same operation share one, so recording allocates nothing. */
+export interface SpanShape {
 	readonly name: string;
 	readonly kind: SpanKind;
+	/** The service that did the work; `edge` for a gateway. Absent for the program around the services. */
+	readonly service?: string | undefined;
+	/** The caller of a server or consumer, else the callee. */
+	readonly peer?: string | undefined;
+	/** `ok`, or the code of the error that ended it. */
+	readonly outcome: string;
+	/** At most 8, with OpenTelemetry's names. Only the platform sets them. */
+	readonly attributes: Readonly<Record<string, string | number | boolean>>;
+}
+
+/** A finished operation of a trace. */
+export interface Span extends SpanShape {
 	readonly trace: TraceContext;
 	/** The end, on the monotonic clock of this process. */
 	readonly endMs: number;
 	readonly durationMs: number;
-	/** `ok`, or the code of the error that ended it. */
-	readonly outcome: string;
+}
+
+/** Copies of spans as columns, oldest first. */
+export interface NewSpans {
+	readonly shapes: readonly SpanShape[];
+	/** For each span the words of `TraceContext.write`: 4 of the trace, 2 of the span, 2 of its parent, 1 of flags. */
+	readonly ids: Int32Array;
+	/** For each span `endMs` and `durationMs`. */
+	readonly times: Float64Array;
+	/** The number of spans after the given cursor that newer ones have replaced. */
+	readonly overwritten: number;
+	/** The cursor for the next call. */
+	readonly cursor: number;
 }
 
 /**
@@ -20,9 +43,7 @@ export interface Span {
  */
 export class SpanRing {
 	readonly #capacity: number;
-	readonly #names: string[] = [];
-	readonly #kinds: SpanKind[] = [];
-	readonly #outcomes: string[] = [];
+	readonly #shapes: SpanShape[] = [];
 	readonly #states: (string | undefined)[] = [];
 	readonly #ids: Int32Array;
 	readonly #times: Float64Array;
@@ -36,11 +57,9 @@ export class SpanRing {
 		this.#times = new Float64Array(capacity * 2);
 	}
 
-	add({ name, kind, trace, endMs, durationMs, outcome }: Span): void {
+	add(shape: SpanShape, trace: TraceContext, endMs: number, durationMs: number): void {
 		const place = this.#added % this.#capacity;
-		this.#names[place] = name;
-		this.#kinds[place] = kind;
-		this.#outcomes[place] = outcome;
+		this.#shapes[place] = shape;
 		this.#states[place] = trace.state;
 		trace.write(this.#ids, place * TraceContext.words);
 		this.#times[place * 2] = endMs;
@@ -48,23 +67,38 @@ export class SpanRing {
 		this.#added++;
 	}
 
-	/** The spans, oldest first. */
-	list(): readonly Span[] {
-		const count = Math.min(this.#added, this.#capacity);
-		const first = this.#added - count;
-		return Array.from({ length: count }, (_, index) =>
-			this.#span((first + index) % this.#capacity),
-		);
+	/** The spans that were added after a cursor; 0 is the first cursor. */
+	since(cursor: number): NewSpans {
+		const count = Math.min(this.#added - cursor, this.#capacity);
+		const from = (this.#added - count) % this.#capacity;
+		const to = Math.min(from + count, this.#capacity);
+		const wrapped = count - (to - from);
+		const copy = <Column extends Int32Array | Float64Array>(all: Column, into: Column): Column => {
+			const width = all.length / this.#capacity;
+			into.set(all.subarray(from * width, to * width));
+			into.set(all.subarray(0, wrapped * width), (to - from) * width);
+			return into;
+		};
+		return {
+			shapes: this.#shapes.slice(from, to).concat(this.#shapes.slice(0, wrapped)),
+			ids: copy(this.#ids, new Int32Array(count * TraceContext.words)),
+			times: copy(this.#times, new Float64Array(count * 2)),
+			overwritten: this.#added - cursor - count,
+			cursor: this.#added,
+		};
 	}
 
-	#span(place: number): Span {
-		return {
-			name: this.#names[place] as string,
-			kind: this.#kinds[place] as SpanKind,
-			trace: TraceContext.read(this.#ids, place * TraceContext.words, this.#states[place]),
-			endMs: this.#times[place * 2] as number,
-			durationMs: this.#times[place * 2 + 1] as number,
-			outcome: this.#outcomes[place] as string,
-		};
+	/** The spans, oldest first. */
+	list(): readonly Span[] {
+		const { shapes, ids, times, overwritten } = this.since(0);
+		return shapes.map((shape, index) => {
+			const state = this.#states[(overwritten + index) % this.#capacity];
+			return {
+				...shape,
+				trace: TraceContext.read(ids, index * TraceContext.words, state),
+				endMs: times[index * 2] as number,
+				durationMs: times[index * 2 + 1] as number,
+			};
+		});
 	}
 }

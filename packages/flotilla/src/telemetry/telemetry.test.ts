@@ -22,11 +22,14 @@ function world(logLevel?: LogLevel) {
 const definition = {
 	name: 'a thing',
 	kind: 'internal',
-	metric: 'thing_duration_seconds',
+	metric: 'thing.duration',
 	help: 'Things.',
 	labels: { where: 'here' },
 	message: 'thing',
 } as const;
+
+const shapeNamed = (name: string) =>
+	({ name, kind: 'server', outcome: 'ok', attributes: {} }) as const;
 
 test('records below the level are dropped', () => {
 	const levels = ['debug', 'info', 'warn', 'error'] as const;
@@ -115,7 +118,7 @@ test('the newest spans are kept, oldest first', () => {
 	] as const) {
 		const ring = new SpanRing(capacity);
 		for (let n = 0; n < added; n++) {
-			ring.add({ name: `${n}`, kind: 'server', trace, endMs: n, durationMs: 0, outcome: 'ok' });
+			ring.add(shapeNamed(`${n}`), trace, n, 0);
 		}
 		const wanted = Array.from({ length: added }, (_, n) => `${n}`).slice(-capacity);
 		assert.deepEqual(
@@ -134,7 +137,7 @@ test('a span keeps its place in the trace', () => {
 	) as TraceContext;
 	const traces = [root, root.child(random), far, far.child(random)];
 	for (const trace of traces) {
-		ring.add({ name: 'x', kind: 'server', trace, endMs: 2, durationMs: 1, outcome: 'ok' });
+		ring.add(shapeNamed('x'), trace, 2, 1);
 	}
 	const told = ({ traceparent, parentSpanId, sampled, state }: TraceContext) => [
 		[traceparent, parentSpanId],
@@ -143,5 +146,47 @@ test('a span keeps its place in the trace', () => {
 	assert.deepEqual(
 		ring.list().map(({ trace }) => told(trace)),
 		traces.map(told),
+	);
+});
+
+test('a cursor gets each span once, or counts it as overwritten', () => {
+	const ring = new SpanRing(5);
+	let cursor = 0;
+	for (const count of [0, 3, 4, 5, 0, 13, 1]) {
+		const numbers = Array.from({ length: count }, (_, index) => cursor + index);
+		const traces = numbers.map(() => TraceContext.root(random));
+		for (const [at, trace] of traces.entries())
+			ring.add(shapeNamed(`${cursor + at}`), trace, cursor + at, 7);
+		const taken = ring.since(cursor);
+		assert.deepEqual(
+			taken.shapes.map(({ name }) => Number(name)),
+			numbers.slice(-5),
+		);
+		assert.deepEqual(
+			[...taken.times],
+			numbers.slice(-5).flatMap((number) => [number, 7]),
+		);
+		assert.deepEqual(
+			taken.shapes.map((_, at) => TraceContext.read(taken.ids, at * 9, undefined).traceparent),
+			traces.slice(-5).map(({ traceparent }) => traceparent),
+		);
+		assert.equal(taken.overwritten, Math.max(0, count - 5));
+		cursor = taken.cursor;
+	}
+});
+
+test('a span has at most 8 attributes, with the beginning of its error', () => {
+	const { telemetry } = world();
+	const attributes = { a: 1, b: 2, c: 3, d: 4, e: 5, f: 6 };
+	const activity = telemetry.activity({ ...definition, attributes });
+	activity.ended(TraceContext.root(random), 100, 'broken', { error: 'x'.repeat(9_000) });
+	assert.deepEqual(telemetry.spans.list()[0]?.attributes, {
+		where: 'here',
+		...attributes,
+		'error.message': 'x'.repeat(512),
+	});
+	assert.throws(
+		() => telemetry.activity({ ...definition, attributes: { ...attributes, g: 7 } }),
+		/more than 8/,
 	);
 });

@@ -1,10 +1,11 @@
 import { currentContext } from '../context/current.ts';
 import type { TraceContext } from '../context/trace-context.ts';
 import type { Clock } from '../host/clock.ts';
-import type { LogLevel, LogSink } from '../host/logs.ts';
+import type { LogLevel, LogRecord, LogSink } from '../host/logs.ts';
+import { limits } from '../limits.ts';
 import type { Histogram } from './histogram.ts';
 import { Metrics } from './metrics.ts';
-import { type SpanKind, SpanRing } from './spans.ts';
+import { SpanRing, type SpanShape } from './spans.ts';
 
 const severity: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, error: 3 };
 
@@ -21,6 +22,9 @@ export interface TelemetryOptions {
 export class Telemetry {
 	readonly metrics: Metrics = new Metrics();
 	readonly spans: SpanRing;
+	/** Describes this process to collectors, with OpenTelemetry's names. */
+	readonly resource: Record<string, string> = {};
+	readonly #followers: ((record: LogRecord) => void)[] = [];
 	readonly #clock: Clock;
 	readonly #logs: LogSink;
 	readonly #minimum: number;
@@ -46,13 +50,20 @@ export class Telemetry {
 	): void {
 		if (severity[level] < this.#minimum) return;
 		const ids = trace === undefined ? {} : { trace_id: trace.traceId, span_id: trace.spanId };
-		this.#logs.write({
+		const record = {
 			timeMs: this.#clock.wallMs(),
 			level,
 			message,
 			// Add the ids last, so that no field can replace them.
 			fields: { ...fields, ...ids },
-		});
+		};
+		this.#logs.write(record);
+		for (const follower of this.#followers) follower(record);
+	}
+
+	/** Hands each further log record to `follower` too, which must not throw. */
+	followLogs(follower: (record: LogRecord) => void): void {
+		this.#followers.push(follower);
 	}
 
 	/** Resolves when all log lines so far have left the process. */
@@ -66,14 +77,16 @@ export class Telemetry {
 	}
 }
 
-export interface ActivityDefinition {
+export interface ActivityDefinition extends Pick<SpanShape, 'kind' | 'service' | 'peer'> {
 	/** The name in spans and log lines: `orders@1/place`. */
 	readonly name: string;
-	readonly kind: SpanKind;
-	/** OpenTelemetry's name of the duration metric, which ends in `_seconds`. */
+	/** OpenTelemetry's name of the duration metric. */
 	readonly metric: string;
 	readonly help: string;
+	/** The labels of the metric, which are attributes of the span too. */
 	readonly labels: Readonly<Record<string, string>>;
+	/** Further attributes of the span. */
+	readonly attributes?: SpanShape['attributes'];
 	/** The log message, and its level after a success. */
 	readonly message: string;
 	readonly level?: LogLevel;
@@ -87,6 +100,7 @@ export class Activity {
 	/** Histograms by outcome, which saves looking up labels. */
 	readonly #durations = new Map<string, Histogram>();
 	readonly #ok: Histogram;
+	readonly #shape: SpanShape;
 	readonly #level: LogLevel;
 
 	constructor(telemetry: Telemetry, clock: Clock, definition: ActivityDefinition) {
@@ -95,6 +109,15 @@ export class Activity {
 		this.#definition = definition;
 		this.#level = definition.level ?? 'info';
 		this.#ok = this.#histogram('ok');
+		const { name, kind, service, peer, labels } = definition;
+		const attributes = { ...labels, ...definition.attributes };
+		// A failure adds one.
+		if (Object.keys(attributes).length >= limits.spanAttributes) {
+			throw new TypeError(
+				`The spans of ${name} would have more than ${limits.spanAttributes} attributes.`,
+			);
+		}
+		this.#shape = { name, kind, service, peer, outcome: 'ok', attributes };
 	}
 
 	/**
@@ -111,14 +134,21 @@ export class Activity {
 		fields?: Readonly<Record<string, unknown>>,
 		level: LogLevel = outcome === 'ok' ? this.#level : 'warn',
 	): void {
-		const { name, kind, message } = this.#definition;
+		const { name, message } = this.#definition;
 		const durationMs = this.#clock.monotonicMs() - startMs;
 		(outcome === 'ok' ? this.#ok : this.#histogram(outcome)).record(durationMs);
-		const endMs = startMs + durationMs;
-		this.#telemetry.spans.add({ name, kind, trace, endMs, durationMs, outcome });
+		const shape = outcome === 'ok' ? this.#shape : this.#shapeAfter(outcome, fields?.error);
+		this.#telemetry.spans.add(shape, trace, startMs + durationMs, durationMs);
 		if (!this.#telemetry.logs(level)) return;
 		const timing = { name, outcome, duration_ms: Math.round(durationMs * 1_000) / 1_000 };
 		this.#telemetry.log(level, message, { ...timing, ...fields }, trace);
+	}
+
+	#shapeAfter(outcome: string, error: unknown): SpanShape {
+		const told = typeof error === 'string' && {
+			'error.message': error.slice(0, limits.spanErrorLength),
+		};
+		return { ...this.#shape, outcome, attributes: { ...this.#shape.attributes, ...told } };
 	}
 
 	#histogram(outcome: string): Histogram {

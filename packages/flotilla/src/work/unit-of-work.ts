@@ -218,12 +218,13 @@ export class UnitOfWork {
 		return telemetry.activity({
 			name: `${contract.name} ${kind}`,
 			kind: 'internal',
-			metric: 'db_client_operation_duration_seconds',
+			service: contract.name,
+			metric: 'db.client.operation.duration',
 			help: 'Duration of transactions, from their start to their durable end.',
 			labels: {
-				db_system_name: database.dialect === 'sqlite' ? 'sqlite' : 'postgresql',
-				db_namespace: contract.name,
-				db_operation_name: kind,
+				'db.system.name': database.dialect === 'sqlite' ? 'sqlite' : 'postgresql',
+				'db.namespace': contract.name,
+				'db.operation.name': kind,
 			},
 			message: kind,
 			level,

@@ -61,8 +61,8 @@ export class Mirror {
 
 	#count(outcome: 'sent' | 'dropped' | 'failed'): void {
 		const { fleet, route } = this.#parts;
-		const labels = { http_route: route, outcome };
+		const labels = { 'http.route': route, outcome };
 		const help = 'Copies of requests for a mirror.';
-		fleet.telemetry.metrics.counter('http_mirrored_requests_total', help, labels).value++;
+		fleet.telemetry.metrics.counter('http.mirrored_requests', help, labels).value++;
 	}
 }

@@ -1,0 +1,98 @@
+import type { Operation } from '../contract/compile-operations.ts';
+import { refuseContract } from '../contract/refusal.ts';
+import { limits } from '../limits.ts';
+import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
+import type { InvokeOptions } from './call-context.ts';
+
+/** How a call has reached this process. */
+type Way = 'local' | 'fabric' | 'job';
+
+/** The recorders of an operation: one for each caller and way, because spans name both. */
+export class CallActivities {
+	readonly #telemetry: Telemetry;
+	readonly #operation: Operation;
+	readonly #isRemote: boolean;
+	readonly #known: Record<Way, Map<string | undefined, Activity>> = {
+		local: new Map(),
+		fabric: new Map(),
+		job: new Map(),
+	};
+	#lastCaller: string | undefined = undefined;
+	#lastWay: Way = 'local';
+	#last: Activity;
+
+	/** @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID` for an impossible objective. */
+	constructor(telemetry: Telemetry, operation: Operation, isRemote: boolean) {
+		if (!isRemote) checkObjective(operation);
+		this.#telemetry = telemetry;
+		this.#operation = operation;
+		this.#isRemote = isRemote;
+		this.#last = this.#find(undefined, 'local');
+	}
+
+	/** @param peer The calling service. */
+	of(peer: string | undefined, options: InvokeOptions | undefined): Activity {
+		const caller = peer ?? (options?.isOutside ? 'edge' : undefined);
+		const remote = options?.remote;
+		const way = remote === undefined ? 'local' : remote.isJob ? 'job' : 'fabric';
+		if (caller !== this.#lastCaller || way !== this.#lastWay) {
+			this.#last = this.#find(caller, way);
+			this.#lastCaller = caller;
+			this.#lastWay = way;
+		}
+		return this.#last;
+	}
+
+	#find(given: string | undefined, way: Way): Activity {
+		const known = this.#known[way];
+		const caller = known.size < limits.seriesPerMetric || known.has(given) ? given : 'other';
+		const found = known.get(caller) ?? this.#create(caller, way);
+		known.set(caller, found);
+		return found;
+	}
+
+	#create(caller: string | undefined, way: Way): Activity {
+		const { address, service, version, name, objective } = this.#operation;
+		const side = this.#isRemote
+			? ({
+					kind: way === 'job' ? 'producer' : 'client',
+					service: caller,
+					peer: service,
+					metric: 'rpc.client.call.duration',
+					help: 'Duration of calls to operations that run elsewhere.',
+				} as const)
+			: ({
+					kind: way === 'job' ? 'consumer' : 'server',
+					service,
+					peer: caller,
+					metric: 'rpc.server.call.duration',
+					help: 'Duration of calls to operations.',
+				} as const);
+		// The caller's span carries the objective: it exists also when no instance answers.
+		const promised = objective && {
+			'flotilla.objective.within_ms': objective.within,
+			'flotilla.objective.share': objective.share,
+		};
+		return this.#telemetry.activity({
+			...side,
+			name: address,
+			labels: { 'rpc.service': `${service}@${version}`, 'rpc.method': name },
+			attributes: {
+				...(way === 'fabric' ? { 'flotilla.remote': true } : promised),
+				...(way === 'job' && { 'flotilla.job': true }),
+			},
+			message: 'call',
+		});
+	}
+}
+
+/** `contract()` does not check it, because browsers would load the check. */
+function checkObjective({ address, objective, streaming }: Operation): void {
+	if (objective === undefined) return;
+	if (streaming) refuseContract(`${address} is invalid: a streaming result has no objective.`);
+	const { within, share } = objective;
+	if (Number.isFinite(within) && within > 0 && share > 0 && share < 1) return;
+	refuseContract(
+		`${address} is invalid: its objective is ${JSON.stringify(objective)}, but needs 'within' above 0 ms and 'share' between 0 and 1.`,
+	);
+}

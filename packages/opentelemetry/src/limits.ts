@@ -49,14 +49,18 @@ export const limits = {
 	traceBytes: 8 * mebibyte,
 	/** Kept traces in a second that neither failed nor were slow. A burst may have 100 times as many. */
 	ordinaryTracesPerSecond: 10,
-	/** How long spans wait in memory for a reason to keep their trace. */
-	heldMs: 30_000,
+	/** Foreign spans that wait for their parent, which names their caller; beyond it the oldest make no edge. */
+	orphanSpans: 20_000,
+	/** The latest spans, which wait in memory for a reason to keep their trace. */
+	heldSpans: 262_144,
 	/** The size of these spans; beyond it the oldest go. */
-	heldBytes: 16 * mebibyte,
+	heldBytes: 32 * mebibyte,
 	/** The latest kept traces, which late spans always join. */
 	knownTraces: 200_000,
 	/** Sets of labels of a metric, operations, and edges; further ones are counted as `other`. */
 	seriesPerMetric: 2_000,
+	/** Characters of a set of labels; a longer one is counted as `other`. */
+	labelsLength: 1_024,
 	/** Series of all metrics; further ones are dropped, with a warning. */
 	series: 100_000,
 	/** Processes that have sent something in the last hour; further ones are counted as `other`. */
@@ -65,4 +69,8 @@ export const limits = {
 	answerRows: 200,
 	/** The time of a search; then it answers with the rows so far, and with `next`. */
 	searchMs: 2_000,
+	/** Searches in progress; further ones fail with `FLOTILLA_OVERLOADED`. */
+	searches: 256,
+	/** The time between two reviews of objectives and old rows. */
+	tendMs: 5_000,
 };

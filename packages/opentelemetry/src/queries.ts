@@ -247,7 +247,14 @@ export const queries = {
 			z.object({
 				instance: z.string(),
 				labels: attributes,
-				points: z.array(z.object({ timeMs: z.number(), value: z.number() })),
+				points: z.array(
+					z.object({
+						timeMs: z.number(),
+						value: z.number(),
+						sum: z.number(),
+						count: z.number().describe('Samples of a gauge or a histogram, seconds of a counter.'),
+					}),
+				),
 			}),
 		).extend({ stepMs: z.number() }),
 	},

@@ -1,0 +1,94 @@
+import type { Clock } from 'flotilla/engine';
+import { limits } from '../limits.ts';
+
+/** Telemetry that is sent at once. */
+export interface Parcel {
+	readonly sizeBytes: number;
+	/** The number of its spans, lines and metrics. */
+	readonly count: number;
+	/** Resolves with the reason if the collector refuses it for good. Rejects if another attempt may succeed. */
+	send(waitedMs: number, signal: AbortSignal): Promise<string | undefined>;
+}
+
+interface QueueParts {
+	readonly clock: Pick<Clock, 'monotonicMs'>;
+	readonly dropped: (reason: string, count: number) => void;
+	/** Called at most once a minute, and once for each outage. */
+	readonly warn: (error: string) => void;
+}
+
+const pauseMaxMs = 5_000;
+const warnEveryMs = 60_000;
+
+/** Sends parcels in order, and keeps the newest ones while the collector is away. */
+export class ExportQueue {
+	readonly #parts: QueueParts;
+	readonly #waiting = new Map<Parcel, number>();
+	readonly #closed = new AbortController();
+	#sizeBytes = 0;
+	#sending: Promise<void> | undefined;
+	#failures = 0;
+	#pausedUntilMs = 0;
+	#warnedAtMs = Number.NEGATIVE_INFINITY;
+
+	constructor(parts: QueueParts) {
+		this.#parts = parts;
+	}
+
+	add(parcel: Parcel): void {
+		this.#waiting.set(parcel, this.#parts.clock.monotonicMs());
+		this.#sizeBytes += parcel.sizeBytes;
+		for (const oldest of this.#waiting.keys()) {
+			if (this.#sizeBytes <= limits.exportQueueBytes) break;
+			this.#remove(oldest);
+			this.#parts.dropped('collector away', oldest.count);
+		}
+	}
+
+	/** Sends until nothing waits or an attempt fails, unless a failure has paused it. Never rejects. */
+	async send(): Promise<void> {
+		if (this.#parts.clock.monotonicMs() < this.#pausedUntilMs) return;
+		this.#sending ??= this.#sendAll().finally(() => {
+			this.#sending = undefined;
+		});
+		await this.#sending;
+	}
+
+	/** Makes a last attempt of limited length. */
+	async close(): Promise<void> {
+		this.#pausedUntilMs = 0;
+		const timer = setTimeout(() => this.#closed.abort(), limits.exportCloseMs);
+		await this.send();
+		clearTimeout(timer);
+	}
+
+	async #sendAll(): Promise<void> {
+		const { clock, dropped } = this.#parts;
+		try {
+			for (const [parcel, sinceMs] of this.#waiting) {
+				const refusal = await parcel.send(clock.monotonicMs() - sinceMs, this.#closed.signal);
+				this.#remove(parcel);
+				if (refusal === undefined) this.#failures = 0;
+				else {
+					dropped('refused', parcel.count);
+					this.#failed(refusal);
+				}
+			}
+		} catch (error) {
+			this.#failed(String((error as Error).cause ?? error));
+			const pauseMs = Math.min(pauseMaxMs, limits.exportMs * 2 ** this.#failures);
+			this.#pausedUntilMs = clock.monotonicMs() + pauseMs * Math.random();
+		}
+	}
+
+	#failed(error: string): void {
+		const nowMs = this.#parts.clock.monotonicMs();
+		if (this.#failures++ > 0 || nowMs - this.#warnedAtMs < warnEveryMs) return;
+		this.#warnedAtMs = nowMs;
+		this.#parts.warn(error);
+	}
+
+	#remove(parcel: Parcel): void {
+		if (this.#waiting.delete(parcel)) this.#sizeBytes -= parcel.sizeBytes;
+	}
+}

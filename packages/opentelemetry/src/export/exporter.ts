@@ -1,0 +1,41 @@
+import type { Feature, FeatureParts } from 'flotilla/run';
+import type { Batch } from '../batch.ts';
+import { limits } from '../limits.ts';
+import { ExportQueue, type Parcel } from './export-queue.ts';
+import { Recording, type RunIdentity } from './recording.ts';
+
+/** A feature that sends the telemetry of its process in the background. No call waits for it. */
+export function exporter(
+	parts: FeatureParts,
+	identity: RunIdentity,
+	pack: (batch: Batch) => readonly Parcel[],
+): Required<Pick<Feature, 'start' | 'close'>> {
+	const { clock } = parts.host;
+	const recording = new Recording(parts, identity);
+	const queue = new ExportQueue({
+		clock,
+		dropped: (reason, count) => recording.dropped(reason, count),
+		warn: (error) =>
+			parts.telemetry.log('warn', 'telemetry does not reach its collector', { error }),
+	});
+	let timer: NodeJS.Timeout | undefined;
+	let metricsDueMs = 0;
+	const take = (withMetrics: boolean): void => {
+		if (withMetrics) metricsDueMs = clock.monotonicMs() + limits.exportMetricsMs;
+		for (const parcel of pack(recording.take(withMetrics))) if (parcel.count > 0) queue.add(parcel);
+	};
+	return {
+		start: async () => {
+			timer = setInterval(() => {
+				take(clock.monotonicMs() >= metricsDueMs);
+				void queue.send();
+			}, limits.exportMs).unref();
+		},
+		close: async () => {
+			if (timer === undefined) return;
+			clearInterval(timer);
+			take(true);
+			await queue.close();
+		},
+	};
+}

@@ -1,0 +1,47 @@
+import { boundedName, type Shape } from '../batch.ts';
+import type { Objective, Output } from '../queries.ts';
+
+export type Edge = Pick<Output<'map'>['edges'][number], 'from' | 'to' | 'kind'>;
+
+/** Whether the span is the callee's side of a call or a message. */
+export function isIncoming({ kind }: Shape): boolean {
+	return kind === 'server' || kind === 'consumer';
+}
+
+/** The edge of the map that a span stands for. A call with a span on both sides counts on that of the caller. */
+export function edgeOf(shape: Shape): Edge | undefined {
+	const { service, peer, attributes } = shape;
+	const system = attributes['db.system.name'] ?? attributes['db.system'];
+	if (system !== undefined) {
+		const name = attributes['db.namespace'] ?? attributes['db.name'] ?? service;
+		return { from: service, to: boundedName(`${name} (${system})`), kind: 'database' };
+	}
+	if (peer === undefined || attributes['flotilla.remote'] === true) return undefined;
+	const kind = kindOf(shape);
+	return isIncoming(shape) ? { from: peer, to: service, kind } : { from: service, to: peer, kind };
+}
+
+/** Whether only its parent can tell the caller of a span, as for most foreign ones. */
+export function needsParent(shape: Shape): boolean {
+	return isIncoming(shape) && shape.peer === undefined;
+}
+
+/** The edge between two spans of which neither names the other side. */
+export function edgeBetween(parent: Shape, child: Shape): Edge | undefined {
+	const isCounted = !isIncoming(parent) && parent.peer !== undefined;
+	if (isCounted || !needsParent(child) || parent.service === child.service) return undefined;
+	return { from: parent.service, to: child.service, kind: kindOf(child) };
+}
+
+/** The objective that a span carries in its attributes. */
+export function objectiveOf(shape: Shape): Objective | undefined {
+	const withinMs = Number(shape.attributes['flotilla.objective.within_ms']);
+	const share = Number(shape.attributes['flotilla.objective.share']);
+	if (!(Number.isFinite(withinMs) && share > 0 && share < 1)) return undefined;
+	const service = isIncoming(shape) ? shape.service : (shape.peer ?? shape.service);
+	return { service, operation: shape.name, withinMs, share };
+}
+
+function kindOf({ kind }: Shape): Edge['kind'] {
+	return kind === 'consumer' || kind === 'producer' ? 'message' : 'call';
+}

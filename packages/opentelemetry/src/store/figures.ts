@@ -1,0 +1,177 @@
+import type { Attributes } from '../batch.ts';
+import { limits } from '../limits.ts';
+import type { Figures, Input, Output } from '../queries.ts';
+import type { Edge } from './edges.ts';
+import { Period } from './period.ts';
+import { pageOf, type Search } from './search.ts';
+import { hourMs } from './series.ts';
+import { perSecond, Tallies } from './tally.ts';
+
+type Operation = Pick<Output<'operations'>['rows'][number], 'service' | 'operation' | 'kind'>;
+type NodeKind = Output<'map'>['nodes'][number]['kind'];
+
+const otherOperation: Operation = { service: 'other', operation: 'other', kind: 'server' };
+const otherEdge: Edge = { from: 'other', to: 'other', kind: 'call' };
+
+const busiestFirst = (a: Figures, b: Figures): number => b.calls - a.calls;
+
+export async function map(search: Search, input: Input<'map'>): Promise<Output<'map'>> {
+	const period = new Period(search, input);
+	const nodes = new Tallies<string>();
+	const edges = new Tallies<Edge>();
+	const kinds = new Map<string, NodeKind>();
+	const instances = new Map<string, Set<string>>();
+	const runsIn = (name: string, process: number): void => {
+		const { instance = '', run } = period.processes.get(process) ?? {};
+		instances.set(name, (instances.get(name) ?? new Set<string>()).add(instance));
+		kinds.set(name, run === null ? 'foreign' : name === 'edge' ? 'gateway' : 'service');
+	};
+	for (const { id, services } of period.processes.values()) {
+		for (const name of JSON.parse(services)) runsIn(name, id);
+	}
+	await period.readDerived('operations', otherOperation, (point, { service }) => {
+		nodes.of(service).add(point);
+		runsIn(service, point.process);
+	});
+	await period.readDerived('edges', otherEdge, (point, edge) => {
+		edges.of(edge).add(point);
+		if (edge.kind === 'database') {
+			nodes.of(edge.to).add(point);
+			kinds.set(edge.to, 'database');
+		}
+		for (const name of [edge.from, edge.to]) kinds.set(name, kinds.get(name) ?? 'service');
+	});
+	const shown = [...kinds]
+		.map(([name, kind]) => ({
+			name,
+			kind,
+			instances: instances.get(name)?.size ?? 0,
+			...nodes.of(name).figures(period.lengthMs),
+		}))
+		.sort(busiestFirst)
+		.slice(0, limits.answerRows);
+	const names = new Set(shown.map(({ name }) => name));
+	return {
+		nodes: shown,
+		edges: [...edges.all]
+			.filter(([{ from, to }]) => names.has(from) && names.has(to))
+			.map(([edge, tally]) => ({ ...edge, ...tally.figures(period.lengthMs) }))
+			.sort(busiestFirst),
+	};
+}
+
+export async function operations(
+	search: Search,
+	input: Input<'operations'>,
+): Promise<Output<'operations'>> {
+	const period = new Period(search, input);
+	const found = new Tallies<Operation>();
+	/** For each process, the time that each operation took there. */
+	const durations = new Map(
+		[...period.processes.keys()].map((id) => [id, new Map<Operation, number>()]),
+	);
+	await period.readDerived('operations', otherOperation, (point, operation) => {
+		if (isAskedFor(operation, input)) found.of(operation).add(point);
+		const own = durations.get(point.process);
+		own?.set(operation, (own.get(operation) ?? 0) + point.sum);
+	});
+	const cpuSeconds = new Tallies<number>();
+	await period.read({ name: 'process.cpu.time', kind: 'counter' }, (point) =>
+		cpuSeconds.of(point.process).add(point),
+	);
+	const cpuMs = new Tallies<Operation>();
+	for (const [process, own] of durations) {
+		const allMs = own.values().reduce((sum, one) => sum + one, 0) || 1;
+		for (const [operation, ownMs] of own)
+			cpuMs.of(operation).sum += (cpuSeconds.of(process).sum * 1_000 * ownMs) / allMs;
+	}
+	const rows = [...found.all].map(([operation, tally]) => ({
+		...operation,
+		...tally.figures(period.lengthMs),
+		cpuMs: cpuMs.of(operation).sum,
+	}));
+	return pageOf(input, rows.sort(busiestFirst));
+}
+
+export async function history(search: Search, input: Input<'history'>): Promise<Output<'history'>> {
+	const period = new Period(search, input);
+	const steps = new Tallies<number>();
+	await period.readDerived('operations', otherOperation, (point, operation) => {
+		if (isAskedFor(operation, input)) steps.of(period.chartTimeOf(point)).add(point);
+	});
+	const points = [...steps.all].map(([timeMs, tally]) => ({
+		timeMs,
+		...tally.figures(period.coveredMs(timeMs)),
+	}));
+	return { stepMs: period.chartStepMs, points };
+}
+
+export function metrics(search: Search, input: Input<'metrics'>): Output<'metrics'> {
+	const page = search.page<Output<'metrics'>['rows'][number]>(
+		input,
+		"select name, kind, unit, help, floodedMs > ? as flooded from metrics where kind <> 'derived' order by name",
+		search.nowMs - hourMs,
+	);
+	return { ...page, rows: page.rows.map((row) => ({ ...row, flooded: Boolean(row.flooded) })) };
+}
+
+export async function metric(search: Search, input: Input<'metric'>): Promise<Output<'metric'>> {
+	const { name } = input;
+	const period = new Period(search, input);
+	const { kind = 'gauge' } =
+		search.tables.first<{ kind: string }>(
+			"select kind from metrics where name = ? and kind <> 'derived' order by id desc",
+			name,
+		) ?? {};
+	const lines = new Map<string, { instance: string; labels: Attributes; steps: Tallies<number> }>();
+	await period.read({ name, kind }, (point, labels) => {
+		const { instance = '' } = period.processes.get(point.process) ?? {};
+		if (instance !== (input.instance ?? instance)) return;
+		const key = `${point.series} ${instance}`;
+		const line = lines.get(key) ?? { instance, labels, steps: new Tallies() };
+		lines.set(key, line);
+		line.steps.of(period.chartTimeOf(point)).add(point);
+	});
+	const page = pageOf(input, [...lines.values()]);
+	const rows = page.rows.map(({ steps, ...line }) => ({
+		...line,
+		points: [...steps.all].map(([timeMs, { sum, count }]) => ({
+			...{ timeMs, sum, count },
+			value:
+				kind === 'counter'
+					? perSecond(sum, count * 1_000 || period.chartStepMs)
+					: sum / (count || 1),
+		})),
+	}));
+	return { ...page, rows, stepMs: period.chartStepMs };
+}
+
+/** Tells where the figures of the last hour are incomplete. */
+export async function gaps(search: Search): Promise<string[]> {
+	const { tables } = search;
+	const fromMs = search.nowMs - hourMs;
+	const warnings = tables
+		.all<{ name: string }>('select name from metrics where floodedMs > ? limit 20', fromMs)
+		.map(
+			({ name }) =>
+				`The metric ${name} has more than ${limits.seriesPerMetric} sets of labels. Further ones count as 'other'.`,
+		);
+	if (tables.number('select fullMs from totals') > fromMs) {
+		warnings.push(`All metrics together have ${limits.series} series. Further ones are dropped.`);
+	}
+	const lost = new Tallies<unknown>();
+	await new Period(search, { fromMs }).read(
+		{ name: 'flotilla.telemetry.dropped', kind: 'counter' },
+		(point, { reason }) => {
+			if (point.sum > 0) lost.of(reason).add(point);
+		},
+	);
+	for (const [reason, { sum }] of lost.all) {
+		warnings.push(`Processes dropped ${sum} spans, lines or metrics in the last hour: ${reason}.`);
+	}
+	return warnings;
+}
+
+function isAskedFor({ service, operation }: Operation, input: Input<'history'>): boolean {
+	return service === (input.service ?? service) && operation === (input.operation ?? operation);
+}

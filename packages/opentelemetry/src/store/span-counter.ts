@@ -1,0 +1,96 @@
+import { durationAt, hasParent, idOf, type Shape, shapeAt } from '../batch.ts';
+import { limits } from '../limits.ts';
+import { edgeOf, isIncoming, objectiveOf } from './edges.ts';
+import { type Arrival, HeldSpans, type SpanPlace } from './held-spans.ts';
+import { ParentEdges } from './parent-edges.ts';
+import { Route, Sampler } from './sampler.ts';
+import type { SeriesWriter } from './series.ts';
+import type { Tally } from './tally.ts';
+
+/** Where the spans of one shape count. */
+interface Role {
+	readonly operation: { readonly tally: Tally; readonly route: Route } | undefined;
+	readonly edge: Tally | undefined;
+	readonly objective:
+		| { readonly tally: Tally; readonly series: number; readonly withinMs: number }
+		| undefined;
+}
+
+/** Counts every span for its operation, edge and objective, and chooses those to keep. */
+export class SpanCounter {
+	/** By series of an objective, the id of the last trace that missed it. */
+	readonly misses = new Map<number, string>();
+	readonly #series: SeriesWriter;
+	readonly #held = new HeldSpans();
+	readonly #parents = new ParentEdges(this.#held);
+	readonly #sampler: Sampler;
+	readonly #routes = new Map<number, Route>();
+
+	/** @param kept The keys of the traces in the store, oldest first. */
+	constructor(series: SeriesWriter, kept: readonly number[]) {
+		this.#series = series;
+		this.#sampler = new Sampler(this.#held, kept);
+	}
+
+	/** Returns the spans to write. */
+	add(spans: Arrival, nowMs: number): SpanPlace[] {
+		if (spans.shapeOf.length === 0) return [];
+		// Series expire, and new ones take their place.
+		for (const map of [this.#routes, this.misses])
+			if (map.size > 2 * limits.seriesPerMetric) map.clear();
+		const roles: Role[] = [];
+		const missed = new Map<number, number>();
+		for (let index = 0; index < spans.shapeOf.length; index++) {
+			const shape = shapeAt(spans, index);
+			const place = spans.shapeOf[index] as number;
+			roles[place] ??= this.#roleOf(shape, !hasParent(spans, index), nowMs);
+			const { operation, edge, objective } = roles[place];
+			const durationMs = durationAt(spans, index);
+			operation?.tally.record(durationMs, shape.failed);
+			edge?.record(durationMs, shape.failed);
+			if (objective === undefined) continue;
+			objective.tally.count++;
+			if (!shape.failed && durationMs <= objective.withinMs) continue;
+			objective.tally.failed++;
+			missed.set(objective.series, index);
+		}
+		for (const [series, index] of missed) this.misses.set(series, idOf(spans, index, 'trace'));
+		const arrived = new Map(
+			roles.flatMap(({ operation }) => (operation ? [[operation.route, operation.tally]] : [])),
+		);
+		for (const [route, tally] of arrived) route.learn(tally);
+		const routes = roles.map(({ operation }) => operation?.route);
+		const chosen = this.#sampler.choose(spans, routes, new Set(missed.values()));
+		this.#held.add(spans);
+		this.#parents.add(spans, (edge, { durationMs, shape }) =>
+			this.#series
+				.tallyOf(this.#series.derived('edges', edge, nowMs))
+				.record(durationMs, shape.failed),
+		);
+		return chosen;
+	}
+
+	#roleOf(shape: Shape, isRoot: boolean, nowMs: number): Role {
+		const all = this.#series;
+		const edge = edgeOf(shape);
+		const objective = objectiveOf(shape);
+		const promised = objective && all.derived('objectives', objective, nowMs);
+		const isOperation = isIncoming(shape) || (isRoot && edge === undefined);
+		return {
+			operation: isOperation ? this.#operationOf(shape, nowMs) : undefined,
+			edge: edge && all.tallyOf(all.derived('edges', edge, nowMs)),
+			objective: promised && {
+				tally: all.tallyOf(promised),
+				series: promised.id,
+				withinMs: objective.withinMs,
+			},
+		};
+	}
+
+	#operationOf({ service, name, kind }: Shape, nowMs: number): Role['operation'] {
+		const series = this.#series.derived('operations', { service, operation: name, kind }, nowMs);
+		const route = this.#routes.get(series.id) ?? new Route();
+		this.#routes.set(series.id, route);
+		return { tally: this.#series.tallyOf(series), route };
+	}
+}

@@ -1,0 +1,39 @@
+import type { Batch } from '../batch.ts';
+import { limits } from '../limits.ts';
+import { writeLines } from './logs.ts';
+import { MetricCounter } from './metric-counter.ts';
+import { seeProcess } from './processes.ts';
+import { SeriesWriter } from './series.ts';
+import { SpanCounter } from './span-counter.ts';
+import type { Tables } from './tables.ts';
+import { writeTraces } from './traces.ts';
+
+/** Writes batches to the tables. Its memory mirrors them, so a failed transaction needs a new writer. */
+export class Writer {
+	readonly spans: SpanCounter;
+	readonly #tables: Tables;
+	readonly #series: SeriesWriter;
+	readonly #metrics: MetricCounter;
+
+	constructor(tables: Tables) {
+		const kept = tables.all<{ key: number }>(
+			'select key from traces order by id desc limit ?',
+			limits.knownTraces,
+		);
+		this.#tables = tables;
+		this.#series = new SeriesWriter(tables);
+		this.#metrics = new MetricCounter(this.#series, tables.number('select max(id) from processes'));
+		this.spans = new SpanCounter(this.#series, kept.map(({ key }) => key).reverse());
+	}
+
+	/** @param atMs When the batch left its recorder. All figures count there, so no sender's clock matters. */
+	write({ resource, spans, lines, metrics }: Batch, atMs: number, nowMs: number): void {
+		const tables = this.#tables;
+		const instance = String(resource['service.instance.id']);
+		const process = seeProcess(tables, resource, atMs);
+		writeTraces(tables, this.spans.add({ ...spans, instance, atMs }, nowMs), atMs);
+		for (const metric of metrics) this.#metrics.add(metric, process, nowMs);
+		this.#series.write(process, atMs);
+		writeLines(tables, lines, { instance, atMs, nowMs });
+	}
+}

@@ -65,6 +65,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/conformance',
 		'@flotilla/gateway',
 		'@flotilla/nats',
+		'@flotilla/opentelemetry',
 		'@flotilla/postgres',
 		'@flotilla/protocols',
 		'@flotilla/redis',

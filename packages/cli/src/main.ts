@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';
 import { Command, CommanderError } from 'commander';
 import { addCall } from './call/command.ts';
+import { addCollect } from './collect/command.ts';
 import { addCompletion } from './completion/command.ts';
 import { addContract } from './contract/command.ts';
 import { addDev } from './dev/command.ts';
@@ -92,6 +93,7 @@ export function commands(programArguments: readonly string[] = []): Command {
 	addDev(program, programArguments);
 	addRun(program, programArguments);
 	addUp(program);
+	addCollect(program);
 	addStatus(program);
 	addDrill(program);
 	addCall(program);

@@ -1,14 +1,14 @@
 import type { OpenShop } from './start.ts';
 
 /** Formats the text that the shop prints on standard output when it is ready. */
-export function greeting({ url, operationsUrl, mailsUrl, operator }: OpenShop): string {
+export function greeting({ url, operationsUrl, consoleUrl, mailsUrl, operator }: OpenShop): string {
 	const secret = operator.fresh
 		? `Its operator's token, generated now and kept in ${operator.path}:\n  ${operator.token}`
 		: `Its operator's token is kept in ${operator.path}`;
 	return `
 The shop is open: ${url}
 
-  API      ${url}/docs
+  API      ${url}/docs${consoleUrl === undefined ? '' : `\n  Console  ${consoleUrl}`}
   OpenAPI  ${url}/openapi.json
   Health   ${url}/health/ready
   Metrics  ${operationsUrl}/metrics${mailsUrl === undefined ? '' : `\n  Mails    ${mailsUrl}`}

@@ -49,6 +49,11 @@ export const Settings = z.object({
 		.enum(['debug', 'info', 'warn', 'error'])
 		.default('info')
 		.describe('The least important log lines that are written.'),
+	telemetry: z
+		.string()
+		.regex(/^off$|^https?:\/\//)
+		.optional()
+		.describe('A collector that gets the telemetry, http://..., or off, instead of its own.'),
 	declineAboveMinor: z
 		.int()
 		.min(0)

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { bearerToken, credentials, type EdgeListener, gateway, listen } from '@flotilla/gateway';
+import { type EmbeddedCollector, embeddedCollector } from '@flotilla/opentelemetry/collector';
 import { fallback, folder as storefront } from '@shop/storefront';
 import { tokenIssuer } from '@shop/users';
 import { FlotillaError, isFlotillaError } from 'flotilla';
@@ -22,6 +23,8 @@ export interface OpenShop extends AsyncDisposable {
 	readonly url: string;
 	/** The address of the metrics: `http://127.0.0.1:9090`. */
 	readonly operationsUrl: string | undefined;
+	/** The address of its own collector, if it has one. */
+	readonly consoleUrl: string | undefined;
 	/** Where the mails are shown; `undefined` when a mail server sends them. */
 	readonly mailsUrl: string | undefined;
 	readonly operator: OperatorToken;
@@ -38,10 +41,12 @@ export async function openShop(settings: Settings, processId: number): Promise<O
 	const catcher = settings.mailUrl === undefined ? opened.use(await openMailCatcher()) : undefined;
 	const mailUrl = settings.mailUrl ?? catcher?.url;
 	const { checkout, declineAboveMinor } = settings;
+	const telemetry = await telemetryOf(settings, folder);
 	const fleet = opened.use(
 		await run(configuredShop({ checkout, declineAboveMinor, ...(mailUrl && { mailUrl }) }), {
 			dataDir: folder,
 			logLevel: settings.logLevel,
+			...(telemetry && { telemetry: telemetry.feature }),
 			...(await databasesOf(settings)),
 		}),
 	);
@@ -76,10 +81,21 @@ export async function openShop(settings: Settings, processId: number): Promise<O
 	return {
 		url: edge.url,
 		operationsUrl: fleet.operationsUrl,
+		consoleUrl: telemetry?.collector?.url,
 		mailsUrl: catcher?.url,
 		operator,
 		[Symbol.asyncDispose]: () => close.disposeAsync(),
 	};
+}
+
+async function telemetryOf(
+	{ telemetry: url }: Settings,
+	data: string,
+): Promise<EmbeddedCollector | undefined> {
+	if (url === 'off') return undefined;
+	if (url === undefined) return embeddedCollector({ folder: join(data, 'telemetry') });
+	const { openTelemetry } = await import('@flotilla/opentelemetry');
+	return { feature: openTelemetry({ url }), collector: undefined };
 }
 
 /** Adds to an error how to choose another port if this one is in use. */

@@ -54,6 +54,7 @@ async function run(request: DevRequest, tell: (message: DevMessage) => void): Pr
 			tell({
 				kind: 'running',
 				...edgeAddresses(edge.url, fleet.contracts, settings),
+				consoleUrl: running.consoleUrl,
 				app: app.name,
 				processId: id,
 				data,

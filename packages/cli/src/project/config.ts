@@ -120,6 +120,13 @@ export interface Config {
 	 * port of `127.0.0.1` when absent.
 	 */
 	readonly operations?: string;
+	/**
+	 * The URL of a receiver of OTLP over HTTP, or `off`. When absent, a whole app keeps its telemetry in its data
+	 * folder, and a process with `serve` keeps none.
+	 */
+	readonly telemetry?: string;
+	/** A URL that gets each alert of the app's own collector as JSON. */
+	readonly alertWebhook?: string;
 }
 
 /** One kind of process of a fleet. */

@@ -20,6 +20,7 @@ import type { Project } from './project.ts';
 import { DEVELOPER_TOKEN_FILE, describeRunning, RUNNING_FILE } from './running-description.ts';
 import { addressOf, type Settings } from './settings.ts';
 import type { TypedSettings } from './settings-options.ts';
+import { telemetryOf } from './telemetry.ts';
 
 /** A running app and its edge. */
 export interface RunningApp extends AsyncDisposable {
@@ -28,6 +29,8 @@ export interface RunningApp extends AsyncDisposable {
 	readonly edge: Gateway | undefined;
 	/** Its data folder, absolute. */
 	readonly data: string;
+	/** The address of its own collector, if it has one. */
+	readonly consoleUrl?: string | undefined;
 }
 
 export interface StartOptions {
@@ -73,6 +76,7 @@ export async function startApp(
 		: undefined;
 	const databases = await databasesOf(app, settings, options.project);
 	const operations = addressOf(settings.operations ?? '127.0.0.1:0');
+	const telemetry = await telemetryOf(settings, data);
 	const fleet = opened.use(
 		await run(app, {
 			...{ dataDir: data, logLevel, ...part.options },
@@ -82,6 +86,7 @@ export async function startApp(
 			...(settings.policies && { policies: settings.policies }),
 			...(settings.around && { around: settings.around }),
 			...(operations && { operations }),
+			...(telemetry && { telemetry: telemetry.feature }),
 		}),
 	);
 	if (listener === undefined) {
@@ -104,7 +109,8 @@ export async function startApp(
 	await writeWhole(disk, data, RUNNING_FILE, description, 0o600);
 	opened.defer(() => disk.remove(join(data, RUNNING_FILE)));
 	const close = opened.move();
-	return { fleet, edge, data, [Symbol.asyncDispose]: () => close.disposeAsync() };
+	const consoleUrl = telemetry?.collector?.url;
+	return { fleet, edge, data, consoleUrl, [Symbol.asyncDispose]: () => close.disposeAsync() };
 }
 
 interface EdgeParts {

@@ -249,6 +249,20 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		wanted: 'an address and a port, such as 0.0.0.0:9090',
 		accepts: (value) => typeof value === 'string' && addressOf(value) !== undefined,
 	},
+	telemetry: {
+		description:
+			'the collector that gets the telemetry, or off; a whole app has its own when absent',
+		placeholder: 'URL',
+		json: { type: 'string' },
+		wanted: "a URL without a password, such as http://10.0.0.2:4318, or 'off'",
+		accepts: (value) => value === 'off' || isWebUrl(value),
+	},
+	alertWebhook: {
+		description: 'the URL that gets the alerts, from FLOTILLA_ALERT_WEBHOOK or the file',
+		json: { type: 'string' },
+		wanted: 'a URL without a password that begins with http:// or https://',
+		accepts: isWebUrl,
+	},
 };
 
 /** Returns the option for a setting: `log-level` for `logLevel`. */
@@ -315,6 +329,12 @@ function isTable(value: unknown): boolean {
 
 function isText(value: unknown): boolean {
 	return typeof value === 'string' && value !== '';
+}
+
+function isWebUrl(value: unknown): boolean {
+	return (
+		typeof value === 'string' && /^https?:\/\/[^/@]+(?:\/|$)/.test(value) && URL.canParse(value)
+	);
 }
 
 function hasVerifier(value: unknown): boolean {

@@ -46,6 +46,7 @@ export async function startInstances(
 		const typed = {
 			...options.typed,
 			data: join(first.data, `worker-${index + 2}`),
+			telemetry: settings.telemetry ?? first.consoleUrl ?? 'off',
 			listen: shifted(listen, index + 1),
 			...(operations && { operations: shifted(operations, index + 1) }),
 			...(first.edge && settings.port === 0 && { port: new URL(first.edge.url).port }),

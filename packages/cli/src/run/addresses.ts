@@ -8,6 +8,7 @@ export interface EdgeAddresses {
 	readonly apiPaths: readonly string[];
 	/** Whether the edge serves the API page. */
 	readonly hasDocs: boolean;
+	readonly consoleUrl?: string | undefined;
 }
 
 /** Returns the addresses of an app. */
@@ -31,11 +32,12 @@ function apiPaths(contracts: readonly Contract[]): readonly string[] {
 }
 
 /** Formats the addresses of an edge, one per line. */
-export function addressLines({ url, apiPaths, hasDocs }: EdgeAddresses): string {
+export function addressLines({ url, apiPaths, hasDocs, consoleUrl }: EdgeAddresses): string {
 	return [
 		...apiPaths.map((path) => `  API      ${url}${path}`),
 		...(hasDocs ? [`  Docs     ${url}/docs`] : []),
 		`  OpenAPI  ${url}/openapi.json`,
 		`  Health   ${url}/health/ready`,
+		...(consoleUrl === undefined ? [] : [`  Console  ${consoleUrl}`]),
 	].join('\n');
 }

@@ -37,9 +37,14 @@ function jsonOf({ edge, fleet, data }: RunningApp, processId: number): string {
 	});
 }
 
-function textOf({ edge, fleet, data }: RunningApp, settings: Settings, processId: number): string {
+function textOf(
+	{ edge, fleet, data, consoleUrl }: RunningApp,
+	settings: Settings,
+	processId: number,
+): string {
 	const { name, address, operationsUrl } = fleet;
-	const lines = edge && addressLines(edgeAddresses(edge.url, fleet.contracts, settings));
+	const lines =
+		edge && addressLines({ ...edgeAddresses(edge.url, fleet.contracts, settings), consoleUrl });
 	const what = edge === undefined ? `${String(settings.serve)} of ${name}` : name;
 	return [
 		`${what} runs in process ${processId}, data in ${data}\n`,

@@ -5,6 +5,7 @@ import { openProject } from '../project/open-project.ts';
 import { serveOf } from '../project/process-groups.ts';
 import { databasesOf } from '../project/running-app.ts';
 import type { TypedSettings } from '../project/settings-options.ts';
+import { fleetCollector } from '../project/telemetry.ts';
 import { addressLines, type EdgeAddresses } from '../run/addresses.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
@@ -51,6 +52,11 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 			});
 	const dataOf = ({ name }: Planned): string =>
 		settings.data === undefined ? join(root, `${app.name}-${name}`) : join(settings.data, name);
+	await using collector = await fleetCollector(
+		settings,
+		settings.data ?? join(root, `${app.name}.fleet`),
+	);
+	const telemetry = settings.telemetry ?? collector?.url ?? 'off';
 	const always = plan.filter(({ isSpare }) => !isSpare);
 	const edges = always.filter(({ group }) => group.hasEdge);
 	const [firstEdge, ...otherEdges] = edges as [Planned, ...Planned[]];
@@ -78,7 +84,7 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 			return {
 				path,
 				sharesPort: group.max > 1,
-				typed: { ...typed, ...own, port, registry: registry?.path ?? typed.registry },
+				typed: { ...typed, ...own, port, telemetry, registry: registry?.path ?? typed.registry },
 			};
 		},
 		onRunning: (planned, message) => {
@@ -91,7 +97,8 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 			if (planned === firstEdge) for (const other of otherEdges) void processes.start(other);
 			if (planned.isSpare || !edges.every((one) => started.has(one))) return;
 			const running = always.filter((one) => started.has(one));
-			greet(app, { running, missing: always.length - running.length, edge: message.edge }, json);
+			const addresses = { ...message.edge, consoleUrl: collector?.url };
+			greet(app, { running, missing: always.length - running.length, edge: addresses }, json);
 			scaling.use(new Autoscaling({ plan, processes, dataOf }));
 		},
 		onEnded: (planned) => {

@@ -1,0 +1,33 @@
+import { resolve } from 'node:path';
+import { openCollector } from '@flotilla/opentelemetry/collector';
+import { main } from 'flotilla/run';
+import { isLoopback } from '../dev/developer.ts';
+import { telemetryFolder, warn } from '../project/telemetry.ts';
+
+export interface CollectRequest {
+	readonly data: string;
+	readonly host: string;
+	readonly port: number;
+	readonly alertWebhook?: string;
+	readonly json?: boolean;
+}
+
+/** Runs a collector until the process is asked to stop. */
+export async function collect(request: CollectRequest): Promise<void> {
+	const { host, port, alertWebhook: webhook, json } = request;
+	const data = resolve(request.data);
+	await main(async ({ environment, id: processId, print }) => {
+		const token = environment.FLOTILLA_TELEMETRY_TOKEN || undefined;
+		const folder = telemetryFolder(data);
+		const collector = await openCollector({ folder, host, port, token, webhook, warn });
+		const { url, listener } = collector;
+		if (token === undefined && !isLoopback(listener.address.host)) {
+			warn(
+				`Every machine that reaches ${host} can add telemetry. To require a token, set FLOTILLA_TELEMETRY_TOKEN.`,
+			);
+		}
+		const text = `The collector runs in process ${processId}, data in ${data}\n\n  OTLP     ${url}\n  Console  ${url}\n`;
+		print(json ? JSON.stringify({ url, processId, data }) : text);
+		return collector;
+	});
+}

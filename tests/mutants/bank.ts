@@ -1,4 +1,5 @@
 import { coreBugs } from './core-bugs.ts';
+import { lockBugs } from './lock-bugs.ts';
 import type { Mutant } from './mutant.ts';
 
 const fleet = 'customers order, pay and cancel';
@@ -32,6 +33,7 @@ const crowd = 'a crowd changes one row in two databases';
 /** The bugs that the simulator must find. */
 export const bank: readonly Mutant[] = [
 	...coreBugs,
+	...lockBugs,
 	{
 		name: 'handler outside of the transaction',
 		story: 'The event is recorded as seen first, and handled in a transaction of its own.',
@@ -179,7 +181,7 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/database/lease.ts',
 		changes: [
 			[
-				'		return nowMs - this.#seen.sinceMs >= limits.deliveryLeaseMs ? this.#take(this.#seen) : false;',
+				'		return this.#seen.stillMs >= limits.deliveryLeaseMs ? this.#take(this.#seen) : false;',
 				'		return false;',
 			],
 		],
@@ -771,8 +773,8 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/database/membership.ts',
 		changes: [
 			[
-				'			const isAlive = this.#watchedMs - seen.sinceMs < limits.deliveryLeaseMs;\n',
-				'			const isAlive = renewal > 0;\n',
+				'			const isAlive = seen.stillMs < limits.deliveryLeaseMs;\n',
+				'			const isAlive = seen.renewal > 0;\n',
 			],
 		],
 		simulations: [registry],

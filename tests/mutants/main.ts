@@ -17,6 +17,7 @@ const files = [
 	'../../examples/shop/app/src/shop.sim.ts',
 	'../simulation/bank.sim.ts',
 	'../simulation/charging.sim.ts',
+	'../simulation/ledger.sim.ts',
 	'../simulation/members.sim.ts',
 	'../simulation/policies.sim.ts',
 	'../simulation/parcels.sim.ts',

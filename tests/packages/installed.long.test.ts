@@ -63,6 +63,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/checkers',
 		'@flotilla/cli',
 		'@flotilla/conformance',
+		'@flotilla/etcd',
 		'@flotilla/gateway',
 		'@flotilla/nats',
 		'@flotilla/opentelemetry',
@@ -70,6 +71,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/protocols',
 		'@flotilla/redis',
 		'@flotilla/simulator',
+		'@flotilla/zookeeper',
 		'flotilla',
 	]);
 });

@@ -5,6 +5,8 @@
  * @module
  */
 
+// Locks in the database of a service.
+export { SqlLocks } from './coordination/sql-locks.ts';
 // Databases.
 export { refuseReservedVerb } from './database/portable-statement.ts';
 // The client of every database server.
@@ -61,6 +63,14 @@ export type {
 } from './host/database.ts';
 export type { Disk, DiskFile, DiskLock, OpenOptions } from './host/disk.ts';
 export type { Host } from './host/host.ts';
+export type {
+	LockClaim,
+	LockPlace,
+	LockQueues,
+	LockStore,
+	LockTicket,
+	QueuedClaim,
+} from './host/lock-store.ts';
 export type { LogRecord, LogSink } from './host/logs.ts';
 export type {
 	Address,

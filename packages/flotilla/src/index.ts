@@ -52,6 +52,7 @@ export {
 export type { Cryptography, KeyPair, PrivateKey, PublicKey } from './host/cryptography.ts';
 export { type App, app } from './service/app.ts';
 export type { Call, Delivery, Environment, Implementation } from './service/environment.ts';
+export type { HeldLock, Leadership, LockOptions } from './service/lock.ts';
 export { type OlderVersion, olderVersion } from './service/older-version.ts';
 export type { Saga, SagaTimeline } from './service/saga.ts';
 export { type Service, type ServiceOptions, service } from './service/service.ts';

@@ -289,6 +289,30 @@ export const limits = {
 	deliveryAnswerMs: 30_000,
 	/** Lifetime of the lease to deliver a service's events when its holder does not renew it. */
 	deliveryLeaseMs: 5_000,
+	/** Locks that one instance of a service holds or awaits; further ones fail with `FLOTILLA_OVERLOADED`. */
+	locks: 10_000,
+	/** Locks that one call holds or awaits; further ones fail with `FLOTILLA_OVERLOADED`. */
+	locksOfCall: 100,
+	/** Waiters for one lock, over all instances; further ones fail with `FLOTILLA_OVERLOADED`. */
+	lockWaiters: 1_000,
+	/** Characters of the name of a lock or an election. */
+	lockNameLength: 255,
+	/** The usual `lastsMs` of a lock. */
+	lockLastsMs: 15_000,
+	/** The shortest `lastsMs` of a lock. */
+	lockLastsMinMs: 1_000,
+	/** The longest `lastsMs` and `waitMs` of a lock. */
+	lockLastsMaxMs: 3_600_000,
+	/** The usual `waitMs` of a lock. */
+	lockWaitMs: 5_000,
+	/** Time that a lock store has for its first answer, however short `waitMs` is; and the longest wait for a release. */
+	lockAnswerMs: 1_000,
+	/** Interval at which an instance with waiters looks for dead holders and deadlocks. */
+	locksPolledEveryMs: 500,
+	/** Interval at which an instance that uses locks deletes the rows of dead holders for which nobody waits. */
+	locksSweptEveryMs: 60_000,
+	/** Time after which a leader that died or stands still has a successor. */
+	electionLastsMs: 10_000,
 	/** Prepared statements cached for one connection. */
 	statementsKept: 500,
 	/** Queued transactions, and queued snapshots, of one SQLite database; further ones fail with `FLOTILLA_OVERLOADED`. */

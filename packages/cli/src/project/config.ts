@@ -44,6 +44,8 @@ export interface Config {
 	readonly protocol?: 'raft' | 'paxos';
 	/** The broker of the relays and feeds of the app: `nats({ servers })` of `@flotilla/nats`. */
 	readonly broker?: NonNullable<RunOptions['broker']>;
+	/** A server for locks and elections, such as `etcd({ endpoints })` of `@flotilla/etcd`. */
+	readonly lockStore?: NonNullable<RunOptions['lockStore']>;
 	/**
 	 * The services of this process: `orders,payments` or a list; all when absent. Their process has no edge.
 	 * `none` or an empty list: only the edge runs here.

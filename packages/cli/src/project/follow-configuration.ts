@@ -72,7 +72,7 @@ function differs(name: keyof Settings, before: Settings, after: Settings): boole
 	if (typeof before[name] === 'function') return String(before[name]) !== String(after[name]);
 	// Each run of the file makes new clients, such as `postgres({ url })`, which do not show their options.
 	const isClient =
-		['broker', 'database', 'registry', 'rateStore'].includes(name) &&
+		['broker', 'database', 'registry', 'rateStore', 'lockStore'].includes(name) &&
 		typeof before[name] === 'object';
 	return isClient ? typeof after[name] !== 'object' : !isDeepStrictEqual(before[name], after[name]);
 }

@@ -82,6 +82,7 @@ export async function startApp(
 			...{ dataDir: data, logLevel, ...part.options },
 			...(databases && { databases }),
 			...(settings.broker && { broker: settings.broker }),
+			...(settings.lockStore && { lockStore: settings.lockStore }),
 			...(settings.settings && { settings: settings.settings }),
 			...(settings.policies && { policies: settings.policies }),
 			...(settings.around && { around: settings.around }),

@@ -164,6 +164,11 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		wanted: 'nats({ servers }), which only the file can hold',
 		accepts: (value) => isObject(value) && 'open' in (value as object),
 	},
+	lockStore: {
+		description: 'the server of locks and elections, in place of the databases of the services',
+		wanted: 'etcd(…), zookeeper(…) or redis(…), which only the file can hold',
+		accepts: (value) => isObject(value) && 'openLocks' in (value as object),
+	},
 	policies: {
 		description: 'bounds for the calls to other processes, by name of the called service',
 		wanted: '{ SERVICE: { concurrent, attemptMs } }, which only the file can hold',

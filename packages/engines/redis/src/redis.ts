@@ -1,6 +1,7 @@
 import { FlotillaError } from 'flotilla';
-import type { RateStore } from 'flotilla/engine';
+import type { LockStore, RateStore } from 'flotilla/engine';
 import { RedisConnection } from './connection.ts';
+import { RedisLocks } from './locks.ts';
 import { redisRates } from './rates.ts';
 
 /** The server, and the place of an app on it. */
@@ -12,16 +13,21 @@ export interface RedisOptions {
 }
 
 /**
- * Names a Redis server. Connects at its first use.
+ * Names a Redis server, as a `rateStore` or a `lockStore`. Connects at its first use.
+ *
+ * A server that restarts or fails over may forget its locks and grant them again at once. `t.fence` holds even then.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL is not one of Redis.
  * @example
  * await using edge = await gateway(fleet, { rates, rateStore: redis({ url: 'redis://localhost' }) });
  */
-export function redis({ url, prefix = 'flotilla:' }: RedisOptions): RateStore {
+export function redis({ url, prefix = 'flotilla:' }: RedisOptions): RateStore & LockStore {
 	if (!/^rediss?:\/\/[^/]/.test(url) || !URL.canParse(url)) {
 		const message = 'The url of redis() must look like redis://host:6379, or rediss:// for TLS.';
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
-	return { openRates: () => redisRates(new RedisConnection(url), `${prefix}rate:`) };
+	return {
+		openRates: () => redisRates(new RedisConnection(url), `${prefix}rate:`),
+		openLocks: (service) => new RedisLocks(url, `${prefix}lock:${service}:`),
+	};
 }

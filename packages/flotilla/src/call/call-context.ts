@@ -221,6 +221,8 @@ export class CommandProgress {
 	 * commit; `committed`: it has committed.
 	 */
 	transaction: 'none' | 'open' | 'committed' = 'none';
+	/** Settles with its latest transaction. */
+	committing: Promise<unknown> | undefined = undefined;
 	/** Set while `atomic` runs. */
 	atomic: AtomicCalls | undefined = undefined;
 	/** Whether the caller has an answer or an error. Later failures reach nobody. */

@@ -17,3 +17,19 @@ export function pause(
 		caller?.subscribe(go);
 	});
 }
+
+/** Resolves when `work` has succeeded or failed, or after a time. */
+export function within(
+	clock: Clock,
+	limitMs: number,
+	work: Promise<unknown> | undefined,
+): Promise<void> {
+	return new Promise((resolve) => {
+		const go = (): void => {
+			timer.cancel();
+			resolve();
+		};
+		const timer = clock.setTimer(limitMs, go);
+		Promise.resolve(work).then(go, go);
+	});
+}

@@ -95,3 +95,11 @@ export class Cancellation {
 		return { cancellation, release: () => signal.removeEventListener('abort', abort) };
 	}
 }
+
+/** Settles like `work`, or rejects as soon as the caller cancels. */
+export function unlessCancelled<T>(cancellation: Cancellation, work: Promise<T>): Promise<T> {
+	return new Promise((resolve, reject) => {
+		cancellation.subscribe(reject);
+		work.then(resolve, reject).finally(() => cancellation.unsubscribe(reject));
+	});
+}

@@ -1,7 +1,14 @@
 import type { Clock, Timer } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
 import { limits } from '../limits.ts';
-import { singleStatement } from './single-statement.ts';
+import {
+	changeGrant,
+	readGrants,
+	releaseOf,
+	renewalOf,
+	type Sighting,
+	sight,
+} from './lease-table.ts';
 import { type Sql, sql } from './sql.ts';
 
 export interface LeaseParts {
@@ -20,16 +27,13 @@ export interface LeaseParts {
  * only saves work and is not a lock: a holder that was paused may continue for a while beside its
  * successor, so the task must tolerate that.
  *
- * It compares no clocks. The holder increments a renewal counter. Another instance takes over when it has
- * seen the same count for long enough on its own clock, and the count has still not changed.
+ * It shares its table and its rule of expiry with locks, but has no queue: a waiter in a queue must write to keep its
+ * place, and the other instances here only read.
  */
 export class Lease {
 	readonly #parts: LeaseParts;
 	#held = false;
-	/** The last observed state, and the time of its first observation on the monotonic clock. */
-	#seen:
-		| { readonly renewal: number; readonly holder: string; readonly sinceMs: number }
-		| undefined;
+	#seen: Sighting | undefined;
 	#timer: Timer | undefined;
 	#turning: Promise<void> | undefined;
 	#closed = false;
@@ -54,10 +58,8 @@ export class Lease {
 		await this.#turning;
 		if (!this.#held) return;
 		this.#held = false;
-		const { name, holder } = this.#parts;
-		const free = sql`delete from flotilla_leases where name = ${name} and holder = ${holder}`;
 		// If the release fails, the lease simply expires.
-		await this.#write(free).catch(() => {});
+		await this.#write(releaseOf(this.#parts)).catch(() => {});
 	}
 
 	#schedule(): void {
@@ -82,30 +84,20 @@ export class Lease {
 		}
 	}
 
-	async #renew(): Promise<boolean> {
-		const { name, holder } = this.#parts;
-		return this.#write(sql`
-			update flotilla_leases set renewal = renewal + 1
-			where name = ${name} and holder = ${holder}`);
+	#renew(): Promise<boolean> {
+		return this.#write(renewalOf(this.#parts));
 	}
 
 	async #tryFor(): Promise<boolean> {
 		const { database, clock, name } = this.#parts;
-		const { rows } = await singleStatement(database, 'snapshot', (session) =>
-			session.query(sql`select holder, renewal from flotilla_leases where name = ${name}`),
-		);
-		const [row] = rows;
+		const query = sql`select name, holder, renewal from flotilla_leases where name = ${name}`;
+		const [row] = await readGrants(database, query);
 		if (row === undefined) return this.#take(undefined);
-		const nowMs = clock.monotonicMs();
-		const seen = { holder: String(row.holder), renewal: Number(row.renewal), sinceMs: nowMs };
-		const isSame = this.#seen?.holder === seen.holder && this.#seen.renewal === seen.renewal;
-		if (!isSame || this.#seen === undefined) this.#seen = seen;
-		return nowMs - this.#seen.sinceMs >= limits.deliveryLeaseMs ? this.#take(this.#seen) : false;
+		this.#seen = sight(row, this.#seen, clock);
+		return this.#seen.stillMs >= limits.deliveryLeaseMs ? this.#take(this.#seen) : false;
 	}
 
-	async #take(
-		from: { readonly holder: string; readonly renewal: number } | undefined,
-	): Promise<boolean> {
+	async #take(from: Sighting | undefined): Promise<boolean> {
 		const { name, holder } = this.#parts;
 		return this.#write(
 			from === undefined
@@ -119,10 +111,7 @@ export class Lease {
 	}
 
 	/** Says whether the statement changed the lease. */
-	async #write(statement: Sql): Promise<boolean> {
-		const { changes } = await singleStatement(this.#parts.database, 'transaction', (session) =>
-			session.query(statement),
-		);
-		return changes > 0;
+	#write(statement: Sql): Promise<boolean> {
+		return changeGrant(this.#parts.database, statement);
 	}
 }

@@ -2,7 +2,7 @@ import type { Clock } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
 import { limits } from '../limits.ts';
 import { Lease } from './lease.ts';
-import { singleStatement } from './single-statement.ts';
+import { changeGrant, expiryOf, readGrants, type Sighting, sight } from './lease-table.ts';
 import { sql } from './sql.ts';
 
 export interface MembershipParts {
@@ -12,12 +12,6 @@ export interface MembershipParts {
 	readonly group: string;
 	/** The unique name of this member. */
 	readonly name: string;
-}
-
-interface Seen {
-	readonly renewal: number;
-	/** When it was first seen, in time spent watching. */
-	readonly sinceMs: number;
 }
 
 /**
@@ -32,7 +26,7 @@ export class Membership {
 	readonly #entered = Promise.withResolvers<void>();
 	#lease: Lease | undefined;
 	/** The last renewal of each lease. */
-	#seen = new Map<string, Seen>();
+	#seen = new Map<string, Sighting>();
 	#watchedMs = 0;
 	#lookedAtMs = 0;
 
@@ -66,10 +60,11 @@ export class Membership {
 	/** Returns the descriptions of the living members, ordered by their names. Deletes the leases of the others. */
 	async find(): Promise<readonly string[]> {
 		const { database, clock } = this.#parts;
-		const { rows } = await singleStatement(database, 'snapshot', (session) =>
-			session.query(sql`
+		const rows = await readGrants(
+			database,
+			sql`
 				select name, holder, renewal from flotilla_leases
-				where name like ${`${this.#prefix}%`} order by name`),
+				where name like ${`${this.#prefix}%`} order by name`,
 		);
 		const nowMs = clock.monotonicMs();
 		this.#watchedMs += Math.min(nowMs - this.#lookedAtMs, limits.pollEveryMs);
@@ -77,22 +72,14 @@ export class Membership {
 		const before = this.#seen;
 		this.#seen = new Map();
 		const living: string[] = [];
+		const watched = { monotonicMs: () => this.#watchedMs };
 		for (const row of rows) {
-			const name = String(row.name);
-			const renewal = Number(row.renewal);
-			const known = before.get(name);
-			const seen = known?.renewal === renewal ? known : { renewal, sinceMs: this.#watchedMs };
-			this.#seen.set(name, seen);
-			const isAlive = this.#watchedMs - seen.sinceMs < limits.deliveryLeaseMs;
-			if (isAlive) living.push(String(row.holder));
-			else await this.#forget(name, renewal);
+			const seen = sight(row, before.get(String(row.name)), watched);
+			this.#seen.set(seen.name, seen);
+			const isAlive = seen.stillMs < limits.deliveryLeaseMs;
+			if (isAlive) living.push(seen.holder);
+			else await changeGrant(database, expiryOf(seen));
 		}
 		return living;
-	}
-
-	async #forget(name: string, renewal: number): Promise<void> {
-		await singleStatement(this.#parts.database, 'transaction', (session) =>
-			session.query(sql`delete from flotilla_leases where name = ${name} and renewal = ${renewal}`),
-		);
 	}
 }

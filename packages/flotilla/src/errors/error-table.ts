@@ -85,6 +85,25 @@ export const errorTable = {
 		status: 500,
 		remedy: 'Make the call before the transaction, or emit an event in it.',
 	},
+	// Locks.
+	FLOTILLA_LOCK_BUSY: {
+		when: 'Others held a lock for the whole of `waitMs`.',
+		effect: 'none',
+		status: 503,
+		remedy: 'Try again later.',
+	},
+	FLOTILLA_LOCK_LOST: {
+		when: 'A holder, waiter or leader stood still or could not reach the store, so its lock may have passed on.',
+		effect: 'none',
+		status: 503,
+		remedy: 'Take the lock again, and read again what it protects.',
+	},
+	FLOTILLA_DEADLOCK: {
+		when: 'Calls wait for the locks of each other in a cycle, and this one is the youngest.',
+		effect: 'none',
+		status: 503,
+		remedy: 'Try again. Take locks in the same order everywhere, and each only once.',
+	},
 	// Authentication.
 	FLOTILLA_UNAUTHENTICATED: {
 		when: 'The token of a request is not valid, or the operation requires one and there is none. Or an instance did not prove the fleet token.',

@@ -1,4 +1,5 @@
 import { Brokers } from '../brokers/feature.ts';
+import { Coordination } from '../coordination/feature.ts';
 import { EventSourcing } from '../eventsourcing/feature.ts';
 import { Jobs } from '../jobs/feature.ts';
 import { Messaging } from '../messaging/feature.ts';
@@ -25,5 +26,6 @@ export const builtInFeatures: readonly FeatureFactory[] = [
 	(parts) => new EventSourcing(parts),
 	(parts) => new Jobs(parts),
 	(parts) => new SagasFeature(parts),
+	(parts) => new Coordination(parts),
 	processStatus,
 ];

@@ -6,6 +6,7 @@ import { nearest } from '../errors/nearest.ts';
 import type { Broker } from '../host/broker.ts';
 import type { Database, Databases } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
+import type { LockStore } from '../host/lock-store.ts';
 import type { LogLevel } from '../host/logs.ts';
 import type { Address } from '../host/network.ts';
 import { limits } from '../limits.ts';
@@ -56,6 +57,8 @@ export interface RunOptions {
 	readonly databases?: Databases | Replicated;
 	/** The broker of the relays and feeds of the app, such as `nats({ servers })`. Without one they wait, and warn. */
 	readonly broker?: Broker;
+	/** A server for locks and elections, such as `etcd({ endpoints })`. When absent, each service keeps them in its database. */
+	readonly lockStore?: LockStore;
 	/**
 	 * Where this process serves health, metrics and the requests of operators; a free port of the loopback
 	 * interface when absent, `false` for none. The file `operations.json` of the data folder has the address.
@@ -129,6 +132,7 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 		const fleet = new RunningFleet({
 			broker: options.broker,
 			observers: observersOf(options),
+			lockStore: options.lockStore,
 			...{
 				app: around ? { ...app, features: [() => ({ around }), ...app.features] } : app,
 				services,

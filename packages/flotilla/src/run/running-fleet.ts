@@ -14,6 +14,7 @@ import type { Policy } from '../discovery/policy.ts';
 import type { Broker } from '../host/broker.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
+import type { LockStore } from '../host/lock-store.ts';
 import type { Address } from '../host/network.ts';
 import { eitherRegistry } from '../host/registry.ts';
 import { limits } from '../limits.ts';
@@ -41,6 +42,7 @@ interface RunningFleetParts {
 	readonly broker: Broker | undefined;
 	/** Features that start first and close last, so that they see all others. */
 	readonly observers: readonly FeatureFactory[];
+	readonly lockStore: LockStore | undefined;
 	/** The registry on the database server, if there is one. The fleet closes it. */
 	readonly registry: DatabaseRegistry | undefined;
 	/** Present if the databases are replicated. The fleet closes it. */
@@ -101,14 +103,14 @@ export class RunningFleet implements Fleet {
 		this.#serveCalls();
 		const units = new Map(services.flatMap((service) => this.#unitOf(service)));
 		const calls = this.#calls;
-		const { broker } = parts;
+		const { broker, lockStore } = parts;
 		const given = { app, services, units, host, telemetry, peers: this.#peers, broker, calls };
 		this.#features = [
 			...parts.observers,
 			...builtInFeatures,
 			...(parts.member ? [parts.member.feature] : []),
 			...app.features,
-		].map((make): Feature => make({ ...given, folder: folder.path } as never));
+		].map((make): Feature => make({ ...given, lockStore, folder: folder.path } as never));
 		for (const { handlers = {} } of this.#features) {
 			for (const [name, handler] of Object.entries(handlers)) this.#peers.handle(name, handler);
 		}

@@ -16,6 +16,7 @@ import type { InputOf, OutputOf, Schema } from '../contract/schema.ts';
 import type { Reader } from '../database/session.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import type { EventSource } from './event-stream.ts';
+import type { HeldLock, Leadership, LockOptions } from './lock.ts';
 import type { Saga, SagaTimeline } from './saga.ts';
 import type { Needs, Transaction } from './transaction.ts';
 
@@ -101,6 +102,20 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 	 */
 	shared<Handle>(name: string, type: Crdt<Handle>): Handle;
 
+	/**
+	 * Takes a lock among all instances of this service; waiters get it in order. **A holder that stood still can overlap
+	 * with its successor**: only `t.fence(held)`, or a check of `held.token`, keeps its writes out. The lock is not
+	 * reentrant, and cannot be taken inside a transaction.
+	 *
+	 * @param name 1 to 255 characters.
+	 * @throws {FlotillaError} `FLOTILLA_LOCK_BUSY`, `FLOTILLA_DEADLOCK`, `FLOTILLA_LOCK_LOST`, `FLOTILLA_OVERLOADED`,
+	 *   `FLOTILLA_DEADLINE_EXCEEDED`, `FLOTILLA_UNAVAILABLE` or an error of the database: all with `effect: 'none'`.
+	 * @example
+	 * await using held = await lock(`report ${month}`);
+	 * return tx(async (t) => { await t.fence(held); … });
+	 */
+	lock(name: string, options?: LockOptions): Promise<HeldLock>;
+
 	/** Keys, signatures and password hashes. */
 	readonly crypto: Cryptography;
 
@@ -171,6 +186,11 @@ export type Implementation<C, N extends Needs> =
 					 * command runs in one of all instances. If none was there at the time, it runs once afterwards.
 					 */
 					readonly every?: Timings<NonNullable<D['commands']>>;
+					/**
+					 * Functions that run in one of all instances, until their `signal` aborts; then another instance runs them.
+					 * One that returns stays the leader. One that throws resigns, and stands again a second later.
+					 */
+					readonly elect?: Readonly<Record<string, (leadership: Leadership<C, N>) => unknown>>;
 					/**
 					 * Called in each process that runs this service, before its first call. It may `read` and call
 					 * services of other processes. If it fails, the process does not start.

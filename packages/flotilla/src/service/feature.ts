@@ -5,6 +5,7 @@ import type { Peers } from '../discovery/peers.ts';
 import type { PeerHandler } from '../fabric/handlers.ts';
 import type { Broker } from '../host/broker.ts';
 import type { Host } from '../host/host.ts';
+import type { LockStore } from '../host/lock-store.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { CommandRunner } from '../work/command.ts';
 import type { UnitOfWork } from '../work/unit-of-work.ts';
@@ -104,6 +105,8 @@ export interface FeatureParts {
 	readonly peers: Peers;
 	/** The broker of relays and feeds, if one is configured. */
 	readonly broker?: Broker | undefined;
+	/** The server that keeps locks, if one is configured. */
+	readonly lockStore?: LockStore | undefined;
 	/** Runs calls, of services here and elsewhere. */
 	readonly calls: Pick<CallPipeline, 'invoke'>;
 }

@@ -2,6 +2,7 @@ import type { CallArguments } from '../contract/client.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { InputOf, Schema } from '../contract/schema.ts';
 import type { Writer } from '../database/session.ts';
+import type { HeldLock } from './lock.ts';
 
 /** The contracts of the services that a service calls or subscribes to, by names of its choice. */
 export type Needs = Readonly<Record<string, Contract>>;
@@ -29,6 +30,14 @@ export interface Transaction<C, N extends Needs = Readonly<Record<never, never>>
 	 * @param data JSON, at most 256 KiB.
 	 */
 	signal(id: string, name: string, data?: unknown): void;
+	/**
+	 * Lets this transaction commit only if no successor has got the lock, and keeps successors out until the commit. A
+	 * failure rolls the transaction back, even if it is caught.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_LOCK_LOST`
+	 * @throws {TypeError} The lock was released or belongs to another service, or the command takes part in `atomic`.
+	 */
+	fence(held: HeldLock): Promise<void>;
 }
 
 export type Emitters<Events> = {

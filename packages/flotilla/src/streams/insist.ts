@@ -1,16 +1,8 @@
 import { pause } from '../call/pause.ts';
-import type { Cancellation } from '../context/cancellation.ts';
+import { type Cancellation, unlessCancelled } from '../context/cancellation.ts';
 import type { Clock } from '../host/clock.ts';
 import { limits } from '../limits.ts';
 import { isTransient } from './followed-log.ts';
-
-/** Settles like `work`, or rejects as soon as the caller cancels. */
-function unlessCancelled<T>(cancellation: Cancellation, work: Promise<T>): Promise<T> {
-	return new Promise((resolve, reject) => {
-		cancellation.subscribe(reject);
-		work.then(resolve, reject).finally(() => cancellation.unsubscribe(reject));
-	});
-}
 
 /** Repeats a request while its service is away, until the caller cancels. */
 export async function insist<T>(

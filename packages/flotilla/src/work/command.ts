@@ -75,7 +75,9 @@ export class CommandRunner {
 		const command = this.begin(call);
 		command.transaction = 'open';
 		try {
-			return await this.#commit(call, work, ending);
+			const committing = this.#commit(call, work, ending);
+			command.committing = committing;
+			return await committing;
 		} catch (error) {
 			// A connection lost during COMMIT leaves the outcome unknown, so the transaction counts as open.
 			const lost = isFlotillaError(error) && error.effect === 'unknown';

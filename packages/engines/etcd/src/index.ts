@@ -1,0 +1,7 @@
+/**
+ * Locks and elections of Flotilla on etcd.
+ *
+ * @module
+ */
+
+export { type EtcdOptions, etcd } from './etcd.ts';

@@ -1,0 +1,7 @@
+/**
+ * Locks and elections of Flotilla on ZooKeeper.
+ *
+ * @module
+ */
+
+export { type ZooKeeperOptions, zookeeper } from './zookeeper.ts';

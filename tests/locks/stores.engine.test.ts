@@ -1,0 +1,179 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { after, before, describe, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { lockSuite } from '@flotilla/conformance';
+import { nodeHost, SqlLocks } from 'flotilla/engine';
+import { freePort } from '../crash/shop-process.ts';
+import { optionsOf, type Site, startInstance } from './testing-instance.ts';
+import { engines, insist, LockServer, linkTo } from './testing-servers.ts';
+
+const postgresUrl = process.env.FLOTILLA_POSTGRES_URL;
+const missing = 'needs its server and PostgreSQL: npm run test:all';
+const patient = { lastsMs: 120_000, waitMs: 60_000 };
+
+const siteOf = (engine: string, port: number): Site => ({
+	engine,
+	port,
+	prefix: `locks_${randomUUID().slice(0, 8)}_`,
+});
+
+const openDatabase = (site: Site) => optionsOf(site).databases.open('notes', { folder: '' });
+
+async function stoppedHolder(site: Site): Promise<void> {
+	await using instance = await startInstance(optionsOf(site));
+	const program = fileURLToPath(import.meta.resolve('./late-holder.ts'));
+	const args = ['--conditions=flotilla-src', program, JSON.stringify(site)];
+	const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+	using _killed = { [Symbol.dispose]: () => child.kill('SIGKILL') };
+	const exited = once(child, 'exit');
+	const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+	const lateToken = Number((await lines.next()).value);
+	await instance.act(async ({ lock }) => {
+		await using held = await lock('stopped', patient);
+		assert.ok(held.token > lateToken);
+		// The successor has written nothing yet, so a fence that only remembered the highest token would be open.
+		child.kill('SIGCONT');
+		assert.equal((await lines.next()).value, 'effect none, aborted true');
+		assert.deepEqual(await exited, [0, null]);
+		await instance.write('successor', held);
+	});
+	assert.deepEqual(await instance.notes(), ['late, not fenced', 'successor']);
+}
+
+async function partition(site: Site): Promise<void> {
+	using link = await linkTo(site.port);
+	await using near = await startInstance(optionsOf(site));
+	await using far = await startInstance(optionsOf({ ...site, port: link.port }));
+	await far.act(async ({ lock }) => {
+		await using late = await insist(() => lock('cut', { lastsMs: 3_000 }));
+		link.cut(true);
+		await assert.rejects(lock('other', { waitMs: 1_000 }), {
+			code: 'FLOTILLA_UNAVAILABLE',
+			effect: 'none',
+		});
+		await near.act(async (tools) => {
+			await using _held = await tools.lock('cut', patient);
+			assert.equal(late.signal.reason?.code, 'FLOTILLA_LOCK_LOST');
+		});
+		link.cut(false);
+		await insist(() => assert.rejects(far.write('late', late), { code: 'FLOTILLA_LOCK_LOST' }));
+		await using _again = await insist(() => lock('other', patient));
+	});
+	assert.deepEqual(await near.notes(), []);
+}
+
+async function deadlock(site: Site): Promise<void> {
+	await using one = await startInstance(optionsOf(site));
+	await using other = await startInstance(optionsOf(site));
+	const taken = Promise.withResolvers<void>();
+	await one.act(async ({ lock }) => {
+		await using _a = await lock('a', patient);
+		const younger = other.act(async (tools) => {
+			await using _b = await tools.lock('b', patient);
+			taken.resolve();
+			await assert.rejects(tools.lock('a', patient), /DEADLOCK.*'a', whose holder waits for 'b'/);
+		});
+		await taken.promise;
+		await using _b = await lock('b', patient);
+		await younger;
+	});
+}
+
+/** The holder passes its fence, and then runs a slow statement while its lock runs out. */
+async function slowCommit(site: Site): Promise<void> {
+	await using instance = await startInstance(optionsOf(site));
+	const caller = new AbortController();
+	const fenced = Promise.withResolvers<void>();
+	const slow = instance.act(async ({ lock, tx }) => {
+		await using held = await insist(() => lock('slow', { lastsMs: 2_000 }));
+		return tx(async (t) => {
+			await t.fence(held);
+			fenced.resolve();
+			await t.run`insert into notes (note) select 'slow' from pg_sleep(4)`;
+		});
+	}, caller.signal);
+	await Promise.race([fenced.promise, slow]);
+	caller.abort();
+	await instance.act(async ({ lock }) => {
+		await using _held = await lock('slow', patient);
+		assert.deepEqual(await instance.notes(), ['slow']);
+	});
+	await slow;
+}
+
+function underFaults(site: () => Site): void {
+	describe('under faults', { concurrency: true, timeout: 180_000 }, () => {
+		test('a holder that got SIGSTOP writes nothing behind its fence, and overlaps without one', () =>
+			stoppedHolder(site()));
+		test('a holder behind a partition learns of its loss before its successor begins', () =>
+			partition(site()));
+		test('the younger call of a deadlock between two instances fails', () => deadlock(site()));
+		test('a successor waits for the commit of a transaction that has passed its fence', () =>
+			slowCommit(site()));
+	});
+}
+
+describe('PostgreSQL', { skip: postgresUrl === undefined && missing }, () => {
+	const site = () => siteOf('PostgreSQL', Number(new URL(`${postgresUrl}`).port || 5432));
+	const opened = new AsyncDisposableStack();
+	after(() => opened.disposeAsync());
+	const shared = site();
+	lockSuite('PostgreSQL', async () => {
+		await using _migrated = await startInstance(optionsOf(shared));
+		const database = opened.adopt(await openDatabase(shared), (one) => one.close());
+		return new SqlLocks(database, nodeHost().clock);
+	});
+	underFaults(site);
+});
+
+for (const [name, { isInstalled, keepsLocks, command, store }] of Object.entries(engines)) {
+	describe(name, { skip: !(isInstalled && postgresUrl) && missing }, () => {
+		const server = new LockServer();
+		let port = 0;
+		const restart = () => server.start(command(port), store(port));
+		before(async () => {
+			port = await freePort();
+			await restart();
+		});
+		after(() => server[Symbol.asyncDispose]());
+
+		lockSuite(name, () => store(port).openLocks('suite'));
+		underFaults(() => siteOf(name, port));
+
+		test('a service without a database takes locks and leads', async () => {
+			const led = Promise.withResolvers();
+			await using instance = await startInstance(
+				{ lockStore: store(port) },
+				{ hasDatabase: false, elect: { chief: led.resolve } },
+			);
+			await led.promise;
+			await instance.act(async ({ lock }) => (await lock('chief', patient)).release());
+		});
+
+		test(`a killed server ${keepsLocks ? 'keeps' : 'forgets'} its locks; tokens grow, and fences hold`, async () => {
+			await using instance = await startInstance({ lockStore: store(port) });
+			await instance.act(async ({ lock }) => {
+				await using old = await lock('killed', patient);
+				await restart();
+				await instance.act(async (tools) => {
+					if (keepsLocks) {
+						const busy = { code: 'FLOTILLA_LOCK_BUSY' };
+						await insist(() =>
+							assert.rejects(tools.lock('killed', { ...patient, waitMs: 0 }), busy),
+						);
+						await instance.write('old', old);
+						await old.release();
+					}
+					await using next = await insist(() => tools.lock('killed', patient));
+					assert.ok(next.token > old.token);
+					if (!keepsLocks)
+						await assert.rejects(instance.write('old', old), { code: 'FLOTILLA_LOCK_LOST' });
+				});
+			});
+		});
+	});
+}

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { type Simulation, simulation } from '@flotilla/simulator';
-import { Orders, Users } from '@shop/contracts';
+import { Mailer, Orders, Users } from '@shop/contracts';
 import { principalOf } from './testing-customers.ts';
 import { confirmedOrders } from './testing-replay.ts';
 
-/** Every confirmed order has one receipt, sent to the customer who placed it, and no other one has any. */
+/** Every confirmed order has one receipt, sent to the customer who placed it, and no other one has any. Cash reports never go back. */
 export const receipts: Simulation = simulation(
 	'customers get their receipts',
 	import.meta.resolve('./app-with-mail.ts'),
@@ -12,9 +12,14 @@ export const receipts: Simulation = simulation(
 	async (world) => {
 		/** The addresses by the idempotency keys of the mails. */
 		const mails = new Map<string, string>();
+		const reports = new Set<string>();
 		world.double('https://mail.example', async (request) => {
 			const key = request.headers.get('idempotency-key') ?? '';
 			const { to } = (await request.json()) as { readonly to: string };
+			if (key.startsWith('cash-report')) {
+				reports.add(key);
+				return new Response(null, { status: 202 });
+			}
 			assert.equal(mails.get(key) ?? to, to);
 			mails.set(key, to);
 			return new Response(null, { status: 202 });
@@ -28,6 +33,17 @@ export const receipts: Simulation = simulation(
 			);
 			world.sometimes('there is a receipt', mails.size > 0);
 		});
+		// Nobody cancels an order here.
+		world.always('no cash report shows a loss', 'mailer', (rows) =>
+			assert.deepEqual(
+				rows`select * from cash_reports a join cash_reports b on a.number < b.number and a.cash_minor > b.cash_minor`,
+				[],
+			),
+		);
+		world.eventually(
+			'every cash report is mailed',
+			() => reports.size === world.rows('mailer')`select 1 from cash_reports`.length,
+		);
 		await world.times(4, async (number) => {
 			const email = `customer-${number}@example.com`;
 			const account = { email, name: 'Ada', password: 'a long password' };
@@ -44,6 +60,8 @@ export const receipts: Simulation = simulation(
 					orders.place({ lines: [{ sku, quantity: 1 }] }, options),
 				);
 				expected.set(id, email);
+				if (count !== 1)
+					await world.insist(() => world.client(Mailer).reportCash(undefined, options));
 			}
 		});
 	},

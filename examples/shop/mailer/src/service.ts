@@ -1,5 +1,6 @@
-import { Mailer, type Order, Orders, Users } from '@shop/contracts';
+import { Mailer, type Order, Orders, Payments, Users } from '@shop/contracts';
 import { FlotillaError, type Service, service } from 'flotilla';
+import { migrations, reportCash } from './cash-report.ts';
 
 export interface MailerOptions {
 	/** The address of the mail server, which takes mails as JSON. */
@@ -11,28 +12,50 @@ export interface MailerOptions {
  * sends a job; its command may work outside, and is called until the mail server has the mail.
  */
 export function mailer({ mailUrl }: MailerOptions): Service {
-	const needs = { mailer: Mailer, orders: Orders, users: Users };
+	const needs = { mailer: Mailer, orders: Orders, payments: Payments, users: Users };
 
-	return service(Mailer, { needs, migrations: [] }, ({ call }) => ({
+	const post = async (idempotencyKey: string, mail: object, signal: AbortSignal): Promise<void> => {
+		const headers = { 'content-type': 'application/json', 'idempotency-key': idempotencyKey };
+		const response = await fetch(mailUrl, {
+			method: 'POST',
+			headers,
+			body: JSON.stringify(mail),
+			signal,
+		});
+		if (!response.ok) throw new Error(`the mail server answered ${response.status}`);
+	};
+
+	return service(Mailer, { needs, migrations }, (environment) => ({
 		commands: {
 			receipt: async ({ orderId }, { principal, signal }) => {
 				if (principal === undefined) {
 					throw new FlotillaError('FLOTILLA_UNAUTHENTICATED', 'A receipt is for a customer.');
 				}
-				const order = await call.orders.get({ id: orderId });
-				const customer = await call.users.try.get({ id: principal.subject });
+				const order = await environment.call.orders.get({ id: orderId });
+				const customer = await environment.call.users.try.get({ id: principal.subject });
 				// Nobody is there any more to get it.
 				if (!customer.ok) return;
 				const { email, name } = customer.value;
-				const response = await fetch(mailUrl, {
-					method: 'POST',
-					headers: { 'content-type': 'application/json', 'idempotency-key': `receipt-${order.id}` },
-					body: JSON.stringify({ to: email, subject: 'Your order', text: receiptOf(order, name) }),
+				await post(
+					`receipt-${order.id}`,
+					{ to: email, subject: 'Your order', text: receiptOf(order, name) },
 					signal,
-				});
-				if (!response.ok) throw new Error(`the mail server answered ${response.status}`);
+				);
+			},
+
+			reportCash: () => reportCash(environment),
+
+			sendCashReport: ({ number, cashMinor, changeMinor }, { signal }) => {
+				const text = `Cash: ${euros(cashMinor)}\nSince the last report: ${euros(changeMinor)}`;
+				return post(
+					`cash-report-${number}`,
+					{ to: 'operator@shop.example', subject: `Cash report ${number}`, text },
+					signal,
+				);
 			},
 		},
+
+		every: { reportCash: { cron: '0 6 * * *', zone: 'UTC' } },
 
 		on: {
 			orders: { confirmed: ({ orderId }, { t }) => t.send.mailer.receipt({ orderId }) },

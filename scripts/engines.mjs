@@ -95,6 +95,7 @@ const ENGINES = {
 	'emmett-peers': packagesOf('benchmarks/src/peers/emmett'),
 	'graphql-peers': packagesOf('benchmarks/src/peers/graphql'),
 	'grpc-peers': packagesOf('benchmarks/src/peers/grpc'),
+	'lock-peers': packagesOf('benchmarks/src/peers/lock'),
 	'node-24': {
 		find: () => globSync(join(root, '.flotilla/node-24/node_modules/node-*/bin/node'))[0],
 		install: installNode24,

@@ -15,6 +15,7 @@ import { type BenchResult, runBench } from './harness/run-bench.ts';
 import { figuresTable, observationsTable, plainText, ratiosTable } from './harness/table.ts';
 import { runWithEngines } from './harness/with-engines.ts';
 import { bench as localCall } from './local-call.ts';
+import { bench as locks } from './locks.ts';
 import { bench as policies } from './policies.ts';
 import { bench as projection } from './projection.ts';
 import { bench as proxy } from './proxy.ts';
@@ -38,6 +39,7 @@ const benches: readonly Bench[] = [
 	saga,
 	twoPhase,
 	queue,
+	locks,
 	append,
 	projection,
 	subscribe,

@@ -14,6 +14,6 @@ await instance.act(async ({ lock }) => {
 			return error.effect;
 		}),
 	);
-	await instance.write('late, not fenced');
+	await insist(() => instance.write('late, not fenced'));
 	writeSync(1, `effect ${refusal}, aborted ${held.signal.aborted}\n`);
 });

@@ -6,8 +6,9 @@ import { after, test } from 'node:test';
 import { lockSuite } from '@flotilla/conformance';
 import { etcd } from '@flotilla/etcd';
 import { zookeeper } from '@flotilla/zookeeper';
-import type { HeldLock } from 'flotilla';
+import { app, contract, type HeldLock, service } from 'flotilla';
 import { limits, nodeHost, SqlLocks } from 'flotilla/engine';
+import { run } from 'flotilla/run';
 import { startInstance } from './testing-instance.ts';
 import { insist } from './testing-servers.ts';
 
@@ -77,6 +78,30 @@ test('a fence refuses a copy, a foreign lock and a released one, even if its err
 		await assert.rejects(careless, /'a' after its release/);
 	});
 	assert.deepEqual(await instance.notes(), []);
+});
+
+test("a fence refuses a part of 'atomic', which would commit after the release", async () => {
+	const Part = contract('part', { version: 1, commands: { act: {} } });
+	const Whole = contract('whole', { version: 1, commands: { act: {} } });
+	const part = service(Part, { migrations: [] }, ({ lock, tx }) => ({
+		commands: {
+			act: async () => {
+				await using held = await lock('a');
+				await assert.rejects(
+					tx((t) => t.fence(held)),
+					/cannot take part in 'atomic'/,
+				);
+			},
+		},
+	}));
+	const whole = service(Whole, { needs: { part: Part }, migrations: [] }, ({ atomic, call }) => ({
+		commands: { act: () => atomic(() => call.part.act()) },
+	}));
+	await using fleet = await run(app('both', [part, whole]), {
+		dataDir: join(migrated.dataDir, 'both'),
+		logLevel: 'error',
+	});
+	await fleet.client(Whole).act();
 });
 
 test('a call that asks for its own lock is in a deadlock', async () => {

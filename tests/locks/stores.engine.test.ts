@@ -2,14 +2,19 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { lockSuite } from '@flotilla/conformance';
+import { etcd } from '@flotilla/etcd';
 import { nodeHost, SqlLocks } from 'flotilla/engine';
+import type { ReplicatedOptions } from 'flotilla/run';
+import { freeAddresses } from '../../packages/flotilla/src/consensus/testing-group.ts';
+import { testAuthority } from '../../packages/flotilla/src/node/testing-certificates.ts';
 import { freePort } from '../crash/shop-process.ts';
-import { optionsOf, type Site, startInstance } from './testing-instance.ts';
-import { engines, insist, LockServer, linkTo } from './testing-servers.ts';
+import { optionsOf, type Site, serversOf, startInstance } from './testing-instance.ts';
+import { engines, etcdCommand, insist, LockServer, linkTo } from './testing-servers.ts';
 
 const postgresUrl = process.env.FLOTILLA_POSTGRES_URL;
 const missing = 'needs its server and PostgreSQL: npm run test:all';
@@ -21,25 +26,25 @@ const siteOf = (engine: string, port: number): Site => ({
 	prefix: `locks_${randomUUID().slice(0, 8)}_`,
 });
 
-const openDatabase = (site: Site) => optionsOf(site).databases.open('notes', { folder: '' });
+const openDatabase = (site: Site) => serversOf(site).databases.open('notes', { folder: '' });
 
-async function stoppedHolder(site: Site): Promise<void> {
-	await using instance = await startInstance(optionsOf(site));
+async function stoppedHolder(site: Site | ReplicatedOptions, ofHolder = site): Promise<void> {
 	const program = fileURLToPath(import.meta.resolve('./late-holder.ts'));
-	const args = ['--conditions=flotilla-src', program, JSON.stringify(site)];
+	const args = ['--conditions=flotilla-src', program, JSON.stringify(ofHolder)];
 	const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
 	using _killed = { [Symbol.dispose]: () => child.kill('SIGKILL') };
 	const exited = once(child, 'exit');
 	const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+	await using instance = await startInstance(optionsOf(site));
 	const lateToken = Number((await lines.next()).value);
 	await instance.act(async ({ lock }) => {
-		await using held = await lock('stopped', patient);
+		await using held = await insist(() => lock('stopped', patient));
 		assert.ok(held.token > lateToken);
 		// The successor has written nothing yet, so a fence that only remembered the highest token would be open.
 		child.kill('SIGCONT');
 		assert.equal((await lines.next()).value, 'effect none, aborted true');
 		assert.deepEqual(await exited, [0, null]);
-		await instance.write('successor', held);
+		await insist(() => instance.write('successor', held));
 	});
 	assert.deepEqual(await instance.notes(), ['late, not fenced', 'successor']);
 }
@@ -130,6 +135,40 @@ describe('PostgreSQL', { skip: postgresUrl === undefined && missing }, () => {
 	underFaults(site);
 });
 
+test('a member of replicated SQLite that got SIGSTOP writes nothing behind its fence', {
+	timeout: 180_000,
+}, async () => {
+	const members = await freeAddresses(['a', 'b', 'c']);
+	const third = startInstance(optionsOf({ member: 'c', members }));
+	await using _closed = { [Symbol.asyncDispose]: async () => (await third)[Symbol.asyncDispose]() };
+	await stoppedHolder({ member: 'a', members }, { member: 'b', members });
+});
+
+test('etcd and its client check the certificates of each other', {
+	skip: !engines.etcd?.isInstalled && missing,
+}, async () => {
+	await using server = new LockServer();
+	const { authority: ca, issue } = testAuthority();
+	const { certificate: cert, privateKey: key } = issue('IP:127.0.0.1');
+	const tls = { ca, cert, key };
+	for (const [file, text] of Object.entries(tls)) writeFileSync(`${server.folder}/${file}`, text);
+	const url = `https://127.0.0.1:${await freePort()}`;
+	const flags = [
+		'--client-cert-auth',
+		'--trusted-ca-file=ca',
+		'--cert-file=cert',
+		'--key-file=key',
+	];
+	await server.start([...etcdCommand(url), ...flags], etcd({ endpoints: [url], tls }));
+	for (const half of [{ ca }, { cert, key }]) {
+		await assert.rejects(
+			etcd({ endpoints: [url], tls: half })
+				.openLocks('notes')
+				.list(),
+		);
+	}
+});
+
 for (const [name, { isInstalled, keepsLocks, command, store }] of Object.entries(engines)) {
 	describe(name, { skip: !(isInstalled && postgresUrl) && missing }, () => {
 		const server = new LockServer();
@@ -152,6 +191,20 @@ for (const [name, { isInstalled, keepsLocks, command, store }] of Object.entries
 			);
 			await led.promise;
 			await instance.act(async ({ lock }) => (await lock('chief', patient)).release());
+		});
+
+		test('a process that stops withdraws its candidacy', async () => {
+			const queues = store(port).openLocks('notes');
+			await using _closed = { [Symbol.asyncDispose]: () => queues.close() };
+			const count = async () =>
+				(await queues.list()).filter((claim) => claim.name === 'election/heir').length;
+			const start = () =>
+				startInstance({ lockStore: store(port) }, { hasDatabase: false, elect: { heir() {} } });
+			await using _leader = await start();
+			await using candidate = await start();
+			await insist(async () => assert.equal(await count(), 2));
+			await candidate.fleet.close();
+			assert.equal(await count(), 1);
 		});
 
 		test(`a killed server ${keepsLocks ? 'keeps' : 'forgets'} its locks; tokens grow, and fences hold`, async () => {

@@ -11,7 +11,7 @@ import {
 	type Implementation,
 	service,
 } from 'flotilla';
-import { type RunOptions, run } from 'flotilla/run';
+import { type ReplicatedOptions, type RunOptions, replicated, run } from 'flotilla/run';
 import { z } from 'zod';
 import { engines } from './testing-servers.ts';
 
@@ -33,7 +33,12 @@ export interface Site {
 	readonly prefix: string;
 }
 
-export function optionsOf({ engine, port, prefix }: Site) {
+export function optionsOf(site: Site | ReplicatedOptions): Partial<RunOptions> {
+	if (!('members' in site)) return serversOf(site);
+	return { databases: replicated(site), fabric: { token: 'the token of this test' } };
+}
+
+export function serversOf({ engine, port, prefix }: Site) {
 	const lockStore = engines[engine]?.store(port);
 	const url = new URL(`${process.env.FLOTILLA_POSTGRES_URL}`);
 	if (lockStore === undefined) url.port = `${port}`;
@@ -85,7 +90,7 @@ export async function startInstance(
 			act(({ tx }) =>
 				tx(async (t) => {
 					if (held !== undefined) await t.fence(held);
-					await t.run`insert into notes (note) values (${note})`;
+					await t.run`insert into notes (note) values (${note}) on conflict do nothing`;
 				}),
 			),
 		async notes() {

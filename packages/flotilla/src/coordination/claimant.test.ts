@@ -44,6 +44,7 @@ async function open() {
 			ticket: queues.ticket(claim),
 			clock,
 			isAbandoned: () => false,
+			releases: new Set(),
 		});
 	};
 	const close = () => database.close().then(() => rm(folder, { recursive: true }));

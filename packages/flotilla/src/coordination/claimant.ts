@@ -14,6 +14,8 @@ export interface ClaimantParts {
 	readonly clock: Clock;
 	/** Whether its call has ended. A lock that a handler forgot must not be renewed for ever. */
 	readonly isAbandoned: () => boolean;
+	/** Gets its release while that is under way, so that the store closes only afterwards. */
+	readonly releases: Set<Promise<void>>;
 }
 
 /** The life of one claim in the process that made it: waits for its turn, renews it, and tells of its loss. */
@@ -85,9 +87,12 @@ export class Claimant {
 	/** Never rejects, and waits only briefly: if the release fails, the claim expires. */
 	release(): Promise<void> {
 		if (this.#released !== undefined) return this.#released;
-		const { clock, ticket } = this.#parts;
+		const { clock, ticket, releases } = this.#parts;
 		const send = (): Promise<void> => ticket.release();
-		this.#released = within(clock, limits.lockAnswerMs, this.#taking?.then(send, send));
+		const released = within(clock, limits.lockAnswerMs, this.#taking?.then(send, send));
+		this.#released = released;
+		releases.add(released);
+		void released.then(() => releases.delete(released));
 		this.end('FLOTILLA_CANCELLED', 'was released');
 		return this.#released;
 	}

@@ -27,6 +27,7 @@ export class ServiceLocks {
 	readonly #living = new Map<string, Claimant>();
 	readonly #ofCall = new WeakMap<Context, Set<Claimant>>();
 	readonly #ofHeld = new WeakMap<HeldLock, Claimant>();
+	readonly #releases = new Set<Promise<void>>();
 	readonly #deadlocks: Poller;
 	#waits: Activity | undefined;
 
@@ -99,7 +100,8 @@ export class ServiceLocks {
 
 	async close(): Promise<void> {
 		this.#deadlocks.close();
-		await Promise.all([...this.#living.values()].map((claimant) => claimant.release()));
+		for (const claimant of this.#living.values()) void claimant.release();
+		await Promise.all(this.#releases);
 		await this.#parts.queues.close();
 	}
 
@@ -120,6 +122,7 @@ export class ServiceLocks {
 			ticket: queues.ticket(claim),
 			clock,
 			isAbandoned,
+			releases: this.#releases,
 		});
 		this.#living.set(claim.id, claimant);
 		this.#ofCall.set(context, ofCall.add(claimant));

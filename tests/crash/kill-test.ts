@@ -14,6 +14,8 @@ export interface KillTestOptions {
 	readonly connections: number;
 	/** The number of kills at each moment. Each kill during the start follows one more `anywhere`. */
 	readonly kills: Readonly<Record<Moment, number>>;
+	/** The addresses of a, b and c, if the shop is replicated. Customers use a; b or c dies with it. */
+	readonly members?: Readonly<Record<string, string>>;
 }
 
 /** At any time, in the middle of a COMMIT, or before the shop is ready after the last kill. */
@@ -64,6 +66,7 @@ class KillTest {
 		'inside COMMIT': 0,
 		'while starting': 0,
 	};
+	readonly #others = new Map<string, ShopProcess>();
 	#shop: ShopProcess;
 	#acknowledged = 0;
 	#placed = 0;
@@ -73,7 +76,7 @@ class KillTest {
 
 	constructor(options: KillTestOptions, folder: string, port: number) {
 		this.#options = options;
-		this.#folder = folder;
+		this.#folder = join(folder, 'a');
 		this.#port = port;
 		this.#random = new SeededRandom(options.seed);
 		this.#client = new PersistentClient(`http://127.0.0.1:${port}`);
@@ -82,6 +85,8 @@ class KillTest {
 
 	async run(): Promise<void> {
 		try {
+			await this.#restartOther('b');
+			await this.#restartOther('c');
 			await this.#shop.ready();
 			this.#operator = (await readFile(join(this.#folder, 'operator-token'), 'utf8')).trim();
 			await this.#makeScarce();
@@ -97,7 +102,7 @@ class KillTest {
 		} finally {
 			this.#done = true;
 			this.#client.stopped = true;
-			await this.#shop.kill().catch(() => {});
+			for (const shop of [this.#shop, ...this.#others.values()]) await shop.kill().catch(() => {});
 		}
 	}
 
@@ -117,7 +122,21 @@ class KillTest {
 	}
 
 	#start(): ShopProcess {
-		return new ShopProcess(this.#port, this.#folder);
+		return new ShopProcess(this.#port, this.#folder, this.#argumentsOf('a'));
+	}
+
+	async #restartOther(member: string): Promise<void> {
+		if (this.#options.members === undefined) return;
+		await this.#others.get(member)?.kill();
+		this.#others.set(
+			member,
+			new ShopProcess(0, join(this.#folder, '..', member), this.#argumentsOf(member)),
+		);
+	}
+
+	#argumentsOf(member: string): readonly string[] {
+		const list = Object.entries(this.#options.members ?? {}).map((pair) => pair.join('='));
+		return list.length === 0 ? [] : ['--member', member, '--members', list.join()];
 	}
 
 	/** Kills at random times during the whole run, after a number of further orders each. */
@@ -139,6 +158,7 @@ class KillTest {
 			await wait(this.#random.between(0, 20));
 			if (moment === 'inside COMMIT') await this.#shop.killInsideCommit();
 			else await this.#shop.kill();
+			await this.#restartOther(index % 2 === 0 ? 'b' : 'c');
 			this.#shop = this.#start();
 			this.#kills[moment === 'while starting' ? 'anywhere' : moment]++;
 			if (moment === 'while starting') {

@@ -14,7 +14,7 @@ export class ShopProcess {
 	readonly #ended: Promise<void>;
 	#output = '';
 
-	constructor(port: number, folder: string) {
+	constructor(port: number, folder: string, more: readonly string[] = []) {
 		this.url = `http://127.0.0.1:${port}`;
 		this.#child = spawn(
 			process.execPath,
@@ -24,7 +24,7 @@ export class ShopProcess {
 				killer,
 				program,
 				...['--port', String(port), '--data', folder, '--log-level', 'error'],
-				...['--requests-per-minute', '1000000'],
+				...['--requests-per-minute', '1000000', ...more],
 			],
 			{ stdio: ['ignore', 'pipe', 'pipe'] },
 		);

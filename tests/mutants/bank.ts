@@ -1,6 +1,7 @@
 import { coreBugs } from './core-bugs.ts';
 import { lockBugs } from './lock-bugs.ts';
 import type { Mutant } from './mutant.ts';
+import { replicationBugs } from './replication-bugs.ts';
 
 const fleet = 'customers order, pay and cancel';
 const choreography = 'the checkout is a choreography';
@@ -34,6 +35,7 @@ const crowd = 'a crowd changes one row in two databases';
 export const bank: readonly Mutant[] = [
 	...coreBugs,
 	...lockBugs,
+	...replicationBugs,
 	{
 		name: 'handler outside of the transaction',
 		story: 'The event is recorded as seen first, and handled in a transaction of its own.',

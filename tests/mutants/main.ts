@@ -25,6 +25,7 @@ const files = [
 	'../simulation/registry.sim.ts',
 	'../simulation/reminders.sim.ts',
 	'../simulation/scores.sim.ts',
+	'../simulation/replicated.sim.ts',
 	'../simulation/trips.sim.ts',
 	'../simulation/wallets.sim.ts',
 ].map((path) => new URL(path, import.meta.url).href);

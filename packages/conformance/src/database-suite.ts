@@ -279,7 +279,8 @@ function prepared(scenario: Register): void {
 
 	scenario('values of every type survive until a prepared transaction commits', async (world) => {
 		const { database } = world;
-		const script = 'create table samples (a text, b bytea, c boolean, d double precision, e jsonb)';
+		const script =
+			'create table samples (a text primary key, b bytea, c boolean, d double precision, e jsonb)';
 		await database.exclusive((t) => t.script(script));
 		const bytes = Uint8Array.from([0, 1, 255]);
 		await database.prepare('wallets/1', (t) =>
@@ -462,10 +463,12 @@ function values(scenario: Register): void {
 		});
 
 		scenario(`a parameter finds values of type ${type}`, async ({ database }) => {
-			await database.exclusive((t) => t.script(`create table samples (value ${type})`));
+			await database.exclusive((t) =>
+				t.script(`create table samples (position bigint primary key, value ${type})`),
+			);
 			await database.transaction(async (t) => {
 				for (const value of samples) {
-					await t.query(sql`insert into samples values (${value})`);
+					await t.query(sql`insert into samples values ((select count(*) from samples), ${value})`);
 					const found = await t.query(sql`select 1 as one from samples where value = ${value}`);
 					assert.equal(found.rows.length, 1);
 				}
@@ -474,7 +477,7 @@ function values(scenario: Register): void {
 	}
 
 	scenario('a whole number in a text column has no decimal point', async ({ database }) => {
-		await database.exclusive((t) => t.script('create table samples (value text)'));
+		await database.exclusive((t) => t.script('create table samples (value text primary key)'));
 		await database.transaction((t) => t.query(sql`insert into samples values (${5})`));
 		const { rows } = await database.snapshot((t) => t.query(sql`select value from samples`));
 		assert.equal(rows[0]?.value, '5');
@@ -565,7 +568,7 @@ function values(scenario: Register): void {
 	});
 
 	scenario('an integer column refuses a number beyond 2^53 - 1', async ({ database }) => {
-		await database.exclusive((t) => t.script('create table samples (value bigint)'));
+		await database.exclusive((t) => t.script('create table samples (value bigint primary key)'));
 		for (const value of [2 ** 53, -(2 ** 53), 2 ** 62]) {
 			const written = database.transaction((t) =>
 				t.query(sql`insert into samples values (${value})`),

@@ -49,8 +49,8 @@ function applied(scenario: Register): void {
 				name: '0001-books',
 				sql: { sqlite: `-- sqlite\n${text}`, postgres: `-- postgres\n${text}` },
 			});
-			await start(engine, [both('create table books\n(title text)')]);
-			await start(engine, [both('create table books\r\n(title text)')]);
+			await start(engine, [both('create table books\n(title text primary key)')]);
+			await start(engine, [both('create table books\r\n(title text primary key)')]);
 			assert.deepEqual(await titles(engine), []);
 		},
 	);
@@ -124,7 +124,11 @@ function older(scenario: Register): void {
 			await refusal(engine, [books], 'FLOTILLA_MIGRATION_CHANGED');
 			const bold = { name: '0003-bold', sql: 'drop table books', compatible: true };
 			await refusal(engine, [books, pages, bold], 'FLOTILLA_MIGRATION_FAILED');
-			const shy = { name: '0003-shy', sql: 'create table shy (id text)', compatible: true };
+			const shy = {
+				name: '0003-shy',
+				sql: 'create table shy (id text primary key)',
+				compatible: true,
+			};
 			await start(engine, [books, pages, shy]);
 			await start(engine, [books, pages]);
 		},
@@ -156,7 +160,7 @@ function older(scenario: Register): void {
 	});
 }
 
-const stamp = 'create table books (title text, printed_at timestamp)';
+const stamp = 'create table books (title text primary key, printed_at timestamp)';
 
 function refused(scenario: Register): void {
 	scenario('a failed migration changes nothing', async (engine) => {

@@ -378,6 +378,8 @@ export const limits = {
 	replicatedChangesBytes: 4_194_304,
 	/** How long a member waits for a majority. Then a read or a transaction fails with `FLOTILLA_UNAVAILABLE`, or with `FLOTILLA_COMMIT_UNKNOWN` if it was proposed. */
 	majorityAwaitedMs: 3_000,
+	/** The same while its process starts. Before the first majority there is no limit. */
+	majorityAtStartMs: 60_000,
 	/** How long other members wait for one whose turn it is to write. */
 	writeTurnMs: 500,
 	/** The same for a transaction that has outlasted a turn, at most. */

@@ -34,7 +34,10 @@ const appointments = service(
 		needs: { mailer: Mailer },
 		migrations: [
 			{ name: '0001-appointments', sql: 'create table appointments (id text primary key);' },
-			{ name: '0002-openings', sql: 'create table openings (period bigint not null);' },
+			{
+				name: '0002-openings',
+				sql: 'create table openings (number bigint primary key, period bigint not null);',
+			},
 		],
 	},
 	({ tx }) => ({
@@ -47,8 +50,8 @@ const appointments = service(
 			open: () =>
 				tx(async (t) => {
 					await t.run`
-						insert into openings (period)
-						values (cast(unixepoch('now', 'subsec') * 1000 / ${openEveryMs} as integer))`;
+						insert into openings (number, period)
+						values (abs(random() % 1000000000000), cast(unixepoch('now', 'subsec') * 1000 / ${openEveryMs} as integer))`;
 				}),
 		},
 		every: { open: { everyMs: openEveryMs } },

@@ -94,9 +94,9 @@ const trips = service(
 		migrations: [
 			{
 				name: '0001-trips',
-				// Without a unique key, which would hide a trip that is recorded twice.
+				// A unique `id` would hide a trip that is recorded twice.
 				sql: `
-					create table trips (id text not null);
+					create table trips (number bigint primary key, id text not null);
 					create table requests (id text primary key, saga text not null);
 				`,
 			},
@@ -119,7 +119,7 @@ const trips = service(
 					const paid = await s.step('charge', () => call.purses.try.charge(payment));
 					if (!paid.ok) throw errors.declined(paid.error.data);
 					return s.tx('record', async (t) => {
-						await t.run`insert into trips (id) values (${id})`;
+						await t.run`insert into trips values (abs(random() % 1000000000000), ${id})`;
 						return { id, seats: [out.seat, back.seat] };
 					});
 				}),
@@ -141,7 +141,10 @@ const trips = service(
 					);
 					const guide = await Promise.race([s.wait('guide', z.string()), s.sleep(guideWithinMs)]);
 					if (typeof guide !== 'string') throw errors.noGuide({ id });
-					await s.tx('record', (t) => t.run`insert into trips (id) values (${id})`);
+					await s.tx(
+						'record',
+						(t) => t.run`insert into trips values (abs(random() % 1000000000000), ${id})`,
+					);
 					// Meanwhile the first sleep ends too, which must not change what has happened.
 					await s.sleep(guideWithinMs);
 					return { id, guide };

@@ -22,7 +22,7 @@ export class Group {
 	readonly clock: GroupClock;
 	readonly stores: Stores;
 	readonly notices: Notices;
-	readonly #wait: MajorityWait;
+	readonly wait: MajorityWait;
 	readonly #idPrefix: string;
 	#idCount = 0;
 	#replica: Replica | undefined;
@@ -38,7 +38,7 @@ export class Group {
 		this.network = network;
 		this.clock = new GroupClock(clock);
 		this.notices = new Notices(network, () => this.#others());
-		this.#wait = new MajorityWait(clock, network.member);
+		this.wait = new MajorityWait(clock, network.member);
 		this.#idPrefix = hex(crypto.randomBytes(8));
 		this.stores = new Stores({
 			openFile,
@@ -73,13 +73,11 @@ export class Group {
 				tuning: { keptBytes: entries * 64 },
 			}),
 		});
-		for (let isTold = false; ; isTold = true) {
-			try {
-				return await this.current();
-			} catch {
-				if (!isTold) this.network.log('warn', 'this member waits for a majority', {});
-			}
-		}
+		const warning = this.network.host.clock.setTimer(limits.majorityAwaitedMs, () =>
+			this.network.log('warn', 'this member waits for a majority', {}),
+		);
+		await this.#untilAnswered(() => this.current());
+		warning.cancel();
 	}
 
 	/**
@@ -90,7 +88,7 @@ export class Group {
 	current(): Promise<void> {
 		this.#nextRead ??= Promise.resolve().then(() => {
 			this.#nextRead = undefined;
-			return this.#wait.insist(
+			return this.wait.insist(
 				() => this.#replica?.read() ?? Promise.reject(new Error('The log is not open yet.')),
 			);
 		});
@@ -100,7 +98,7 @@ export class Group {
 	/** Resolves when this member has applied the entry. Throws like `current`. */
 	async reached(index: number): Promise<void> {
 		if (this.stores.appliedIndex() >= index) return;
-		await this.#wait.insist(async () => {
+		await this.wait.insist(async () => {
 			while (this.stores.appliedIndex() < index) await this.#advanced.promise;
 		});
 	}
@@ -109,7 +107,7 @@ export class Group {
 	async takeTurn(database: string, lastsMs: number): Promise<string> {
 		const id = this.#idPrefix + (this.#idCount++).toString(36);
 		const request = encodeLine({ database, member: this.network.member, id, lastsMs });
-		const grant = decodeLine<Grant>(await this.#wait.insist(() => this.#ask('turn', request)));
+		const grant = decodeLine<Grant>(await this.wait.insist(() => this.#ask('turn', request)));
 		this.clock.follow(grant.atMs);
 		await this.reached(grant.index);
 		return id;
@@ -122,15 +120,19 @@ export class Group {
 
 	/** Sends an entry to each leader until `outcome` resolves. Throws like `current`; the entry may still count. */
 	propose<T>(entry: Uint8Array, outcome: Promise<T>): Promise<T> {
-		return this.#wait.insist(() => this.#ask('propose', entry).then(() => outcome), outcome);
+		return this.wait.insist(() => this.#ask('propose', entry).then(() => outcome), outcome);
 	}
 
 	/** Makes all members purge a database, as soon as a majority answers. */
 	async purge(database: string): Promise<void> {
 		const entry = encodeEntry({ kind: 'purge', database });
+		await this.#untilAnswered(() => this.wait.insist(() => this.#ask('propose', entry)));
+	}
+
+	async #untilAnswered(ask: () => Promise<unknown>): Promise<void> {
 		while (!this.#isClosed) {
 			try {
-				await this.#wait.insist(() => this.#ask('propose', entry));
+				await ask();
 				return;
 			} catch {
 				// Each try has waited.
@@ -140,7 +142,7 @@ export class Group {
 
 	async close(): Promise<void> {
 		this.#isClosed = true;
-		this.#wait.close();
+		this.wait.close();
 		await this.#replica?.close();
 		this.#compaction?.cancel();
 		this.#leader?.close();
@@ -180,7 +182,7 @@ export class Group {
 		};
 		this.#leader?.close();
 		this.#leader = isWriter ? new Leader(parts) : undefined;
-		this.#wait.leaderChanged(leader !== undefined);
+		this.wait.leaderChanged(leader !== undefined);
 	}
 
 	#planCompaction(): void {

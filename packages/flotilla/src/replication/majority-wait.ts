@@ -6,6 +6,8 @@ const RETRY_MS = 50;
 
 /** Repeats requests that need a majority across elections, for a limited time. */
 export class MajorityWait {
+	/** A failure would end the start of a process, and another member may be migrating. So it waits longer. */
+	isStarting = false;
 	readonly #clock: Clock;
 	readonly #member: string;
 	readonly #waiting = new Set<{ readonly ask: () => void; readonly fail: () => void }>();
@@ -62,6 +64,7 @@ export class MajorityWait {
 	}
 
 	#patienceMs(): number {
+		if (this.isStarting) return limits.majorityAtStartMs;
 		const nowMs = this.#clock.monotonicMs();
 		const untilMs = (this.#leaderlessSinceMs ?? nowMs) + limits.majorityAwaitedMs;
 		return Math.max(RETRY_MS, untilMs - nowMs);

@@ -93,15 +93,20 @@ export class Member implements Databases {
 			...(release && { release }),
 			...(weight && { weight }),
 		};
+		this.#group.wait.isStarting = true;
 		return {
 			operations: {
 				'GET /members': async () => ({ member, protocol, ...(await this.roster.describe()) }),
 			},
 			ready: async () => {
+				this.#group.wait.isStarting = false;
 				const port = peers.address?.port;
 				if (port) this.roster.enter({ ...traits, port, serves: addressesServed(services) });
 			},
-			drain: async () => this.roster.leave(),
+			drain: async () => {
+				this.#group.wait.isStarting = false;
+				this.roster.leave();
+			},
 		};
 	};
 

@@ -84,6 +84,19 @@ describe('a replicated database', () => {
 		});
 	}
 
+	test('carries a null over the default of an added column', async () => {
+		const [a, b] = await copies(
+			'create table t (id real primary key); insert into t values (1); alter table t add n int default 5',
+		);
+		await write(
+			a,
+			'update t set n = null',
+			'insert into t values (2, 2)',
+			'update t set n = 3 where id = 2',
+		);
+		assert.deepEqual(await read(b, 'select n from t order by id'), [null, 3]);
+	});
+
 	test('refuses a null in a key at every member, and a change of the schema in a transaction', async () => {
 		const schema = `create table t (x text, y text, primary key (x, y)); insert into t values ('x', 'y')`;
 		for (const one of await copies(schema)) {

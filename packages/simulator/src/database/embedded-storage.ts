@@ -26,6 +26,8 @@ export class EmbeddedStorage {
 	readonly #kernel: Kernel;
 	readonly #files = new Map<string, SimulatedSqlite>();
 	readonly #random: RandomSource;
+	/** The last process that opened a database. */
+	#user: SimulatedProcess | undefined;
 	#wallMs: () => number = () => 0;
 
 	constructor(kernel: Kernel, machine: string) {
@@ -41,6 +43,7 @@ export class EmbeddedStorage {
 		this.#wallMs = () => process.wallMs();
 		const clock = clockOf(this.#kernel, process);
 		const connect = (name: string, { rerunShare = 0 }: OpenDatabaseOptions): SqliteFile => {
+			this.#user = process;
 			const writer = traced(this.#kernel, process, this.#file(name).connect());
 			engine.makeDurable(writer);
 			const rerun = (): boolean => process.random.next() < rerunShare;
@@ -68,7 +71,9 @@ export class EmbeddedStorage {
 	 * Rolls back everything that a dead process had open. After a power loss, unsynced data may be
 	 * lost.
 	 */
-	died(how: 'crash' | 'power-loss'): void {
+	died(process: SimulatedProcess | undefined, how: 'crash' | 'power-loss'): void {
+		// The lock of the data folder may have kept this process out, while its twin goes on.
+		if (how === 'crash' && process !== this.#user) return;
 		for (const file of this.#files.values()) {
 			if (how === 'crash') file.disconnect();
 			else file.losePower(this.#random);

@@ -88,7 +88,7 @@ export class SimulatedHardware {
 
 	died(machine: string, process: SimulatedProcess | undefined, how: Death): void {
 		this.#disk(machine).processDied(process, how);
-		this.#storages.get(machine)?.died(how);
+		this.#storages.get(machine)?.died(process, how);
 	}
 
 	/**

@@ -464,10 +464,16 @@ export class SimulatedWorld implements World {
 	}
 
 	/**
-	 * Fails the run if a version refuses the changes of another one to its database, because waiting
-	 * would not help.
+	 * Fails the run if a migration is refused, or a version refuses the changes of another one to its
+	 * database, because waiting would not help.
 	 */
 	#checkStart(machine: string, error: unknown): void {
+		if (
+			isFlotillaError(error, 'FLOTILLA_MIGRATION_FAILED') &&
+			isFlotillaError(error.cause, 'FLOTILLA_DATABASE_STATEMENT')
+		) {
+			this.fail('no progress', 'the start', `${machine} (${error.message}) did not start`);
+		}
 		if (!isFlotillaError(error) || !outdated.has(error.code)) return;
 		this.fail('always', 'both versions can start', `${machine}: ${error.message}`);
 	}

@@ -1,0 +1,59 @@
+import type { Mutant } from './mutant.ts';
+
+const folder = 'packages/flotilla/src/replication';
+const simulations = ['every member reads every answered write'];
+
+/** Bugs between the log and SQLite. */
+export const replicationBugs: readonly Mutant[] = [
+	{
+		name: 'COMMIT before the majority',
+		story: 'It is the turn of this member, so its entry will count.',
+		file: `${folder}/proposer.ts`,
+		changes: [
+			[
+				'return this.#counted(await this.#propose(id, entry));',
+				`this.#store.file.writer.exec('commit');
+				const apply = this.#store.apply.bind(this.#store);
+				const without = (one) => one.changes.id === id ? { ...one, changes: { ...one.changes, id: '', steps: [] } } : one;
+				this.#store.apply = (entries) => apply(entries.map(without));
+				await this.#propose(id, entry).catch(() => {});
+				return true;`,
+			],
+		],
+		simulations,
+	},
+	{
+		name: 'base of a database ignored',
+		story: 'The leader grants one turn at a time, so every entry was made on the one before.',
+		file: `${folder}/store.ts`,
+		changes: [[' || entry.changes.base !== index', '']],
+		simulations,
+	},
+	{
+		name: 'snapshot without its entry number',
+		story: 'The number of the last entry belongs to the member, not to the data.',
+		file: `${folder}/store.ts`,
+		changes: [
+			[
+				'for await (const sql of statements) this.#writer.exec(sql);',
+				`for await (const sql of statements) this.#writer.exec(sql);
+				this.#writer.exec('update flotilla_applied set entry = ' + this.#index);`,
+			],
+		],
+		simulations,
+	},
+	{
+		name: 'entry of another member taken for the own one',
+		story: 'The database has changed after the proposal, so the proposal was decided.',
+		file: `${folder}/proposer.ts`,
+		changes: [['return following.id === id;', 'return true;']],
+		simulations,
+	},
+	{
+		name: 'strong read without the majority',
+		story: 'Every member applies every entry, so every copy is current.',
+		file: `${folder}/replicated-database.ts`,
+		changes: [['this.#group.current().then(read)', 'read()']],
+		simulations,
+	},
+];

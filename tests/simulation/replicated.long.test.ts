@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runSeed, simulate } from '@flotilla/simulator';
+import * as simulations from './replicated.sim.ts';
+
+// `npm run soak` tries more seeds.
+for (const simulation of Object.values(simulations)) {
+	test(simulation.name, async () => {
+		assert.deepEqual((await runSeed(simulation, { seed: 4 })).failures, []);
+	});
+}
+
+test('a seed repeats a run on replicated databases', async () => {
+	const hash = async () => (await runSeed(simulations.answered, { seed: 1 })).hash;
+	assert.equal(await hash(), await hash());
+});
+
+test('a member goes on when a second process fails to start on its folder', async () => {
+	await simulate(
+		simulations.answered.app,
+		{ seed: 1, replicated: true, faults: [] },
+		async (world) => {
+			world.faults.twin('banking-1');
+			await world.sleep(5_000);
+		},
+	);
+});
+
+test('an even number of members is refused', async () => {
+	const options = { seed: 1, replicated: true, instances: 2 };
+	await assert.rejects(
+		simulate(simulations.answered.app, options, async () => {}),
+		/3, 5 or 7/,
+	);
+});

@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import {
+	type Simulation,
+	type SimulationOptions,
+	simulation,
+	type World,
+} from '@flotilla/simulator';
+import { type FaultName, faults } from 'flotilla/engine';
+import { Bank } from './bank/contracts.ts';
+import { bank } from './bank.sim.ts';
+import { parking } from './parking.sim.ts';
+import { reminders } from './reminders.sim.ts';
+import { trips } from './trips.sim.ts';
+import { wallets } from './wallets.sim.ts';
+
+function on(
+	group: string,
+	{ name, app, options, scenario }: Simulation,
+	own: SimulationOptions = {},
+): Simulation {
+	return simulation(
+		`on ${group}, ${name}`,
+		app,
+		{ ...options, instances: 3, replicated: true, ...own },
+		scenario,
+	);
+}
+
+export const bankOnThree: Simulation = on('three members', bank);
+export const bankOnFive: Simulation = on('five members of Paxos', bank, {
+	instances: 5,
+	replicated: 'paxos',
+});
+export const parkingOnThree: Simulation = on('three members of Paxos', parking, {
+	replicated: 'paxos',
+});
+export const parkingOnFive: Simulation = on('five members', parking, { instances: 5 });
+/** Its checks read the time in SQL, so all members need the same. */
+export const jobs: Simulation = on('three members', reminders, {
+	faults: (Object.keys(faults) as FaultName[]).filter((name) => !name.startsWith('clock.')),
+});
+export const sagas: Simulation = on('three members', trips);
+export const twoPhaseCommit: Simulation = on('a group for each service', wallets, {
+	instances: {},
+});
+
+const coin = { from: 'ada', to: 'bob', amount: 1 };
+
+async function balanceOfBob(world: World): Promise<number> {
+	return (await world.insist(() => world.client(Bank).balance({ name: 'bob' }))).balance;
+}
+
+/** Members stand still in the middle of their turns, and all lose their power at once. */
+export const answered: Simulation = simulation(
+	'every member reads every answered write',
+	bank.app,
+	{ replicated: true, forMs: 10_000 },
+	async (world) => {
+		const members = world.instances('bank');
+		let least = 100;
+		await world.times(6, async (caller) => {
+			for (let count = 0; count < 15; count++) {
+				const idempotencyKey = `${caller}-${count}`;
+				await world.insist(() => world.client(Bank).transfer(coin, { idempotencyKey }));
+				const known = ++least;
+				if (known % 10 === 0) world.faults.pause(members[known % 3] as string, 900);
+				for (const member of known === 165 ? members : []) {
+					world.faults.powerLoss(member);
+					world.faults.restart(member);
+				}
+				assert.ok((await balanceOfBob(world)) >= known, 'an answered transfer is missing');
+			}
+		});
+		assert.equal(await balanceOfBob(world), least);
+	},
+);
+
+export const failover: Simulation = simulation(
+	'a group writes within two seconds of a loss, and refuses without a majority',
+	bank.app,
+	{ replicated: true, faults: [], forMs: 100_000 },
+	async (world) => {
+		const members = world.instances('bank');
+		const client = world.client(Bank);
+		for (const member of members) {
+			world.faults.jumpClock(member, (world.random.next() - 0.5) * 7_200_000);
+			world.faults.crash(member);
+			await client.transfer(coin, { timeoutMs: 2_000 });
+			world.faults.restart(member);
+			await world.sleep(3_000);
+		}
+		const cuts = members.map((one, at) => world.faults.partition([one], members.slice(at + 1)));
+		await world.sleep(1_500);
+		const refusal = { code: 'FLOTILLA_UNAVAILABLE', effect: 'none' };
+		await Promise.all([
+			assert.rejects(client.transfer(coin), refusal),
+			assert.rejects(client.total(), refusal),
+		]);
+		for (const cut of cuts) cut.rejoin();
+		assert.equal(await balanceOfBob(world), 103);
+	},
+);

@@ -36,13 +36,17 @@ export function addSim(program: Command): void {
 			'the maximum number of runs to shrink a finding (default: 150)',
 			wholeNumber(0, TRIES_MAX),
 		)
+		.option(
+			'--rollout <VERSIONS...>',
+			'OLD NEW, two folders or modules: roll out and back meanwhile',
+		)
 		.option('--no-save', 'write no findings into files')
 		.option('--trace', 'print all events of one run')
 		.option('--json', 'JSON: an object for each run, then a summary')
 		.addOption(
 			new Option('--cores <PROTOCOL>', 'simulate a consensus protocol alone, without services')
 				.choices(['raft', 'paxos', 'pbft'])
-				.conflicts(['simulation', 'faults', 'for', 'jobs', 'shrinkTries']),
+				.conflicts(['simulation', 'faults', 'for', 'jobs', 'shrinkTries', 'rollout']),
 		)
 		.addOption(
 			new Option(
@@ -63,6 +67,7 @@ Examples:
   flotilla sim shop.sim.ts --random --seeds 1000 --faults network.*,process.crash --for 2m
   flotilla sim shop.sim.ts --seed 42 --trace
   flotilla sim regressions/stock-is-never-negative-42-1c9f0e.json --trace
+  flotilla sim --rollout .flotilla/old .
   flotilla sim --cores raft --random --seeds 1000
   flotilla sim --cores paxos --seed 1 --svg > paxos.svg
 

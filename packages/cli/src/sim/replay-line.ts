@@ -5,7 +5,7 @@ import type { SimArguments } from './request.ts';
 /** Returns the command that repeats the run of a finding, with all relevant options. */
 export function replayLine(
 	{ simulation, seed, regression }: BatchFinding,
-	{ faults, for: forMs }: SimArguments,
+	{ faults, for: forMs, rollout }: SimArguments,
 ): string {
 	if (regression !== undefined) {
 		return `npx flotilla sim ${shellWord(shownPath(regression))} --trace`;
@@ -14,5 +14,6 @@ export function replayLine(
 	words.push('--simulation', simulation.name);
 	if (faults !== undefined) words.push('--faults', faults.join(','));
 	if (forMs !== undefined) words.push('--for', `${forMs}ms`);
+	if (rollout !== undefined) words.push('--rollout', ...rollout);
 	return [...words, '--trace'].map(shellWord).join(' ');
 }

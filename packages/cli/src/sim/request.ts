@@ -1,4 +1,6 @@
 import { randomInt } from 'node:crypto';
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
 import {
 	type BatchOptions,
 	type Regression,
@@ -17,6 +19,8 @@ export interface SimArguments {
 	readonly faults?: readonly string[];
 	/** Virtual milliseconds. */
 	readonly for?: number;
+	/** The paths of the old and the new version. */
+	readonly rollout?: readonly string[];
 	readonly jobs?: number;
 	readonly shrinkTries?: number;
 	readonly save: boolean;
@@ -54,7 +58,8 @@ export function requestOf(path: string, typed: SimArguments): SimRequest {
 	const simulations = regression === undefined ? simulation : [regression.simulation];
 	return {
 		shows: trace ? 'trace' : json ? 'json' : 'text',
-		saves: typed.save && regression === undefined,
+		// The old version will be gone when later runs replay their regressions.
+		saves: typed.save && regression === undefined && typed.rollout === undefined,
 		batch: {
 			files,
 			seeds,
@@ -89,9 +94,19 @@ function runOptionsOf(
 	return {
 		...(typed.faults !== undefined && { faults: faultsOf(typed.faults) }),
 		...(forMs !== undefined && { forMs }),
+		...(typed.rollout && { rollout: rolloutOf(typed.rollout) }),
 		...(trace && { entries: TRACE_ENTRIES }),
 		...(regression !== undefined && replayOptionsOf(regression)),
 	};
+}
+
+function rolloutOf(paths: readonly string[]): { readonly old: string; readonly new: string } {
+	const [old, now, third] = paths.map((path) => {
+		if (!existsSync(path)) throw new UsageError(`There is no file or folder ${path}.`);
+		return pathToFileURL(realpathSync(path)).href + (statSync(path).isDirectory() ? '/' : '');
+	});
+	if (old && now && !third && old.endsWith('/') === now.endsWith('/')) return { old, new: now };
+	throw new UsageError('--rollout takes OLD and NEW: two modules or two folders.');
 }
 
 function faultsOf(names: readonly string[]): 'all' | 'none' | readonly string[] {
@@ -106,8 +121,8 @@ function faultsOf(names: readonly string[]): 'all' | 'none' | readonly string[] 
 
 /** Refuses options beside a saved finding, which already fixes the seed and its faults. */
 function refuseBesideRegression(typed: SimArguments): void {
-	const { seed, seeds, random, simulation, faults, for: forMs } = typed;
-	const given = { seed, seeds, random, simulation, faults, for: forMs };
+	const { seed, seeds, random, simulation, faults, for: forMs, rollout } = typed;
+	const given = { seed, seeds, random, simulation, faults, for: forMs, rollout };
 	const name = Object.entries(given).find(([, value]) => value !== undefined)?.[0];
 	if (name === undefined) return;
 	throw new UsageError(`A saved finding defines its own run: leave out --${name}.`);

@@ -1,5 +1,6 @@
 import type { SimulateOptions } from '../simulation/options.ts';
 import type { Report } from '../simulation/report.ts';
+import { bearsRestarts, versionsOf } from '../simulation/rollout.ts';
 import { simulate } from '../simulation/simulate.ts';
 import type { Simulation } from '../simulation/simulation.ts';
 import { type Finding, investigate } from './investigate.ts';
@@ -9,13 +10,17 @@ export type SeedOptions = Pick<SimulateOptions, 'seed'> &
 	Partial<
 		Pick<
 			SimulateOptions,
-			'only' | 'entries' | 'replacements' | 'ownPlatform' | 'drain' | 'faults' | 'forMs'
+			'only' | 'entries' | 'replacements' | 'ownPlatform' | 'drain' | 'faults' | 'forMs' | 'rollout'
 		>
 	>;
 
-/** Runs one seed of a simulation. */
+/** Runs one seed of a simulation. One whose faults end no process gets only the new version of a `rollout`. */
 export function runSeed(simulation: Simulation, options: SeedOptions): Promise<Report> {
 	const { app, options: own, scenario } = simulation;
+	const { rollout, ...others } = options;
+	if (rollout !== undefined && !bearsRestarts(own)) {
+		return simulate(versionsOf(app, options).new, { ...own, ...others }, scenario);
+	}
 	return simulate(app, { ...own, ...options }, scenario);
 }
 

@@ -34,6 +34,11 @@ export interface SimulateOptions {
 	readonly forMs?: number;
 	/** How long everything may take to complete after the end of the faults; 120_000 when absent. */
 	readonly settleMs?: number;
+	/**
+	 * Rolls a new version out, back and out again during the scenario. The URLs are those of two modules, which
+	 * replace the app, or of two folders (with a last `/`) that have the app at the same path.
+	 */
+	readonly rollout?: { readonly old: string; readonly new: string };
 	/** The ids of the only faults that may strike. Replays a part of an earlier run. */
 	readonly only?: readonly string[];
 	/** How many of the last events to describe; 0 when absent. */
@@ -77,6 +82,7 @@ const NAMES: Readonly<Record<keyof SimulateOptions, true>> = {
 	faults: true,
 	forMs: true,
 	settleMs: true,
+	rollout: true,
 	only: true,
 	entries: true,
 	replacements: true,

@@ -6,8 +6,9 @@ import { Kernel } from '../kernel/kernel.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { drawSwarm, selectFaults } from '../scenario/swarm.ts';
 import { inspect } from './inspect.ts';
-import { type AppUrl, checkInstances, defaults, type SimulateOptions, urlsOf } from './options.ts';
+import { type AppUrl, checkInstances, defaults, type SimulateOptions } from './options.ts';
 import type { Report } from './report.ts';
+import { versionsOf } from './rollout.ts';
 import { SimulatedWorld } from './simulated-world.ts';
 
 /** Runs a seed: prepares a world, drives it to its end, and returns the report. */
@@ -23,7 +24,7 @@ export async function runOnce(
 		...(ownPlatform !== undefined && { ownPlatform }),
 		ownPackages,
 	};
-	const urls = urlsOf(app);
+	const urls = versionsOf(app, options);
 	selectFaults(faults);
 	const inspected: App = await inspect(urls.old, load);
 	checkInstances(inspected, options);

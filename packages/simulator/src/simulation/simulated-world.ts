@@ -37,6 +37,7 @@ import type { ClientOptions, Effort, FaultsByHand, Scenario, World } from '../sc
 import { faultsByHand } from './faults-by-hand.ts';
 import { defaults, type SimulateOptions } from './options.ts';
 import { readRows } from './read-rows.ts';
+import { rollOut } from './rollout.ts';
 import { RunPhases } from './run-phases.ts';
 import { SimulatedHardware } from './simulated-hardware.ts';
 
@@ -100,6 +101,7 @@ export class SimulatedWorld implements World {
 	readonly #process: MachineProcess;
 	readonly #livenessChecks = new Map<string, () => unknown>();
 	readonly #sometimes = new Map<string, number>();
+	#isRolledOut = (): boolean => true;
 	readonly #newVersion = new Set<string>();
 	readonly #clients: string[] = [];
 	#nextClient = 0;
@@ -412,7 +414,7 @@ export class SimulatedWorld implements World {
 	#target(): ConstructorParameters<typeof RunPhases>[0] {
 		return {
 			kernel: this.#kernel,
-			ready: () => this.#machines.ready,
+			ready: () => this.#machines.ready && this.#isRolledOut(),
 			notReady: () => this.#machines.notReady,
 			breakThings: () => {
 				this.#nemesis.start();
@@ -438,8 +440,18 @@ export class SimulatedWorld implements World {
 	 */
 	#planUpgrade(): void {
 		const { urls, options } = this.#parts;
-		if (urls.old === urls.new) return;
 		const { forMs = defaults.forMs } = options;
+		if (options.rollout !== undefined) {
+			const install = this.#install.bind(this);
+			this.#isRolledOut = rollOut({
+				kernel: this.#kernel,
+				machines: this.#machines,
+				forMs,
+				install,
+			});
+			return;
+		}
+		if (urls.old === urls.new) return;
 		for (const [name] of this.#places()) {
 			const random = this.#kernel.chance.stream(`upgrade of ${name}`);
 			const changeMs = forMs * random.next();
@@ -452,12 +464,16 @@ export class SimulatedWorld implements World {
 		}
 	}
 
-	#planChange(name: string, version: 'new' | 'old', afterMs: number): void {
+	#install(name: string, version: 'new' | 'old'): void {
 		const text = `${name} changes to the ${version} version`;
+		if (version === 'new') this.#newVersion.add(name);
+		else this.#newVersion.delete(name);
+		this.#kernel.note(name, version === 'new' ? 'upgrade' : 'rollback', name, () => text);
+	}
+
+	#planChange(name: string, version: 'new' | 'old', afterMs: number): void {
 		this.#kernel.after(afterMs, undefined, 'upgrade', name, () => {
-			if (version === 'new') this.#newVersion.add(name);
-			else this.#newVersion.delete(name);
-			this.#kernel.note(name, version === 'new' ? 'upgrade' : 'rollback', name, () => text);
+			this.#install(name, version);
 			this.#machines.crash(name, 'crash');
 			this.#machines.restart(name);
 		});

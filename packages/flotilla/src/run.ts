@@ -1,5 +1,6 @@
 // Runs apps, and the programs around them.
 
+export type { PendingMigration } from './database/migrate.ts';
 export type { FabricOptions, PeerAddress, Peers } from './discovery/peers.ts';
 export type { Address, TlsOptions } from './host/network.ts';
 export { type Endpoint, type Registry, staticRegistry } from './host/registry.ts';
@@ -17,6 +18,7 @@ export {
 } from './run/configuration.ts';
 export type { CallOrigin, Fleet, Health } from './run/fleet.ts';
 export { main } from './run/main.ts';
+export { type MigrateOptions, migrateApp } from './run/migrate-app.ts';
 export { checkOptions, type RunOptions, run } from './run/run.ts';
 export type {
 	Feature,

@@ -25,13 +25,21 @@ interface Step {
 	readonly compatible: boolean | undefined;
 }
 
+/** A migration that a database lacks. */
+export interface PendingMigration {
+	readonly database: string;
+	readonly name: string;
+	/** Whether versions without it still start after it. */
+	readonly isCompatible: boolean;
+}
+
 export interface MigrationPlan {
 	readonly platform: readonly Migration[];
 	readonly service: readonly Migration[];
 }
 
 /**
- * Compares a database with its migrations without changing anything.
+ * Compares a database with its migrations without changing anything. Returns the pending ones.
  *
  * @throws {FlotillaError} `FLOTILLA_MIGRATION_CHANGED`, `FLOTILLA_MIGRATION_NOT_PORTABLE`, or
  *   `FLOTILLA_DATA_NEWER` when the database has tables of a newer platform; `FLOTILLA_MIGRATION_FAILED`
@@ -41,12 +49,17 @@ export async function checkMigrations(
 	database: Database,
 	plan: MigrationPlan,
 	crypto: Cryptography,
-): Promise<void> {
+): Promise<readonly PendingMigration[]> {
 	const pending = await pendingSteps(database, stepsOfPlan(database, plan, crypto));
 	const isOnServer = database.shared && database.nowMs === undefined;
-	if (isOnServer || !pending.some(({ owner }) => owner === 'service')) return;
+	const told = pending.map((step) => ({
+		database: database.name,
+		name: step.name,
+		isCompatible: isCompatibleStep(step),
+	}));
+	if (isOnServer || !pending.some(({ owner }) => owner === 'service')) return told;
 	const [inDoubt] = await database.prepared();
-	if (inDoubt === undefined) return;
+	if (inDoubt === undefined) return told;
 	const message = `The migrations of '${database.name}' did not run: the transaction ${inDoubt.id} is in doubt. Start the previous version until its coordinator has ended it.`;
 	throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
 }
@@ -54,6 +67,7 @@ export async function checkMigrations(
 /**
  * Runs the pending migrations of a database in order, in one transaction.
  *
+ * @param beforeCommit Further work, whose failure undoes these migrations.
  * @throws {FlotillaError} The errors of `checkMigrations`, `FLOTILLA_MIGRATION_FAILED`, or a
  *   failure of the database. The database is unchanged.
  */
@@ -61,10 +75,11 @@ export async function migrate(
 	database: Database,
 	plan: MigrationPlan,
 	{ crypto, clock }: { readonly crypto: Cryptography; readonly clock: Clock },
+	beforeCommit?: () => Promise<void>,
 ): Promise<void> {
 	const steps = stepsOfPlan(database, plan, crypto);
 	// Usually there are no pending migrations. Then nothing should be written or locked.
-	if ((await pendingSteps(database, steps)).length === 0) return;
+	if ((await pendingSteps(database, steps)).length === 0) return beforeCommit?.();
 	await database.exclusive(async (session) => {
 		await session.script(`create table if not exists flotilla_migrations (
 			owner text not null, name text not null, ordinal bigint not null, checksum text not null,
@@ -75,6 +90,7 @@ export async function migrate(
 		}
 		const pending = (await missing(session, database, steps)) ?? steps;
 		for (const step of pending) await apply(session, database, step, steps, clock.wallMs());
+		if (beforeCommit !== undefined) await beforeCommit();
 	});
 }
 
@@ -216,11 +232,14 @@ async function apply(
 		const message = `The migration '${step.name}' of '${database.name}' was refused: ${cause.message}`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause });
 	}
-	const isCompatible = step.compatible ?? incompatibleStatement(step.sql) === undefined;
 	await session.query(sql`
 		insert into flotilla_migrations (owner, name, ordinal, checksum, applied_at_ms, compatible)
 		values (${step.owner}, ${step.name}, ${steps.indexOf(step)}, ${step.checksum}, ${nowMs},
-			${isCompatible ? 1 : 0})`);
+			${isCompatibleStep(step) ? 1 : 0})`);
+}
+
+function isCompatibleStep(step: Step): boolean {
+	return step.compatible ?? incompatibleStatement(step.sql) === undefined;
 }
 
 /** Whether the SQL is wrong. A full disk or a lost connection is not the fault of the migration. */

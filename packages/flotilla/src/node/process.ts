@@ -40,6 +40,12 @@ export function announceProgram(): void {
 	channel(programChannel).publish({});
 }
 
+/** Returns the CPU time of all threads of this process since its start, and its memory. */
+export function processUsage(): { readonly cpuMs: number; readonly residentBytes: number } {
+	const { user, system } = process.cpuUsage();
+	return { cpuMs: Math.round((user + system) / 1_000), residentBytes: process.memoryUsage.rss() };
+}
+
 /** Returns the current process. */
 export function thisProcess(): ProcessControl {
 	return {

@@ -1,4 +1,4 @@
-import { thisProcess } from '../node/process.ts';
+import { processUsage, thisProcess } from '../node/process.ts';
 import { addressesServed } from '../service/app.ts';
 import type { Feature, FeatureParts } from '../service/feature.ts';
 
@@ -14,6 +14,7 @@ export function processStatus({ app, services, peers, host }: FeatureParts): Fea
 			startedAtMs,
 			endpoint: peers.address ? `${peers.address.host}:${peers.address.port}` : null,
 			busyMs: Math.round(thisProcess().busyMs),
+			...processUsage(),
 			links: peers.instances?.links ?? [],
 		},
 	];

@@ -213,7 +213,7 @@ function checkedShare({ rerunTransactions = 0 }: Pick<RunOptions, 'rerunTransact
 	);
 }
 
-function servedServices(app: App, { serve }: Pick<RunOptions, 'serve'>): readonly Service[] {
+export function servedServices(app: App, { serve }: Pick<RunOptions, 'serve'>): readonly Service[] {
 	if (serve === undefined) return app.services;
 	const unknown = serve.find(
 		(name) => !app.services.some(({ contract }) => contract.name === name),
@@ -240,7 +240,7 @@ function checkNeeds(app: string, services: readonly Service[]): void {
 	}
 }
 
-function planOf(
+export function planOf(
 	{ contract, migrations = [] }: Service,
 	databases: ReadonlyMap<string, Database>,
 	platform: MigrationPlan['platform'],

@@ -1,0 +1,61 @@
+import { checkMigrations, migrate, type PendingMigration } from '../database/migrate.ts';
+import type { Databases } from '../host/database.ts';
+import { nodeHost } from '../node/node-host.ts';
+import type { App } from '../service/app.ts';
+import { Telemetry } from '../telemetry/telemetry.ts';
+import { openDataFolder } from './data-folder.ts';
+import { closeDatabases, openDatabases } from './open-databases.ts';
+import { planOf, type RunOptions, servedServices } from './run.ts';
+import { RunningFleet } from './running-fleet.ts';
+
+/** The databases to migrate. */
+export interface MigrateOptions extends Pick<RunOptions, 'dataDir' | 'serve'> {
+	/** A database server; embedded SQLite when absent. */
+	readonly databases?: Databases;
+	/** Whether the migrations are only examined and listed. Missing databases are still created, empty. */
+	readonly check?: boolean;
+}
+
+/**
+ * Runs the pending migrations of an app, and no code of its services. No database commits before the
+ * migrations of all have succeeded.
+ *
+ * @returns The migrations that were pending.
+ * @throws {FlotillaError} `FLOTILLA_MIGRATION_*`: no migration took effect. After an error of a database, some
+ *   databases may be migrated completely; run it again.
+ */
+export async function migrateApp(
+	app: App,
+	options: MigrateOptions,
+): Promise<readonly PendingMigration[]> {
+	const host = nodeHost();
+	// In one order for all versions, or two runs could wait for each other.
+	const services = servedServices(app, options).toSorted((a, b) =>
+		a.contract.name < b.contract.name ? -1 : 1,
+	);
+	await using opened = new AsyncDisposableStack();
+	const folder = await openDataFolder(host, options.dataDir, app.name);
+	opened.defer(() => folder.release());
+	// Features know their tables. Those of a fleet without services, which never starts, do nothing else.
+	const { migrations } = new RunningFleet({
+		...{ app, host, folder, telemetry: new Telemetry(host) },
+		...{ services: [], settings: new Map(), databases: new Map(), policies: {}, observers: [] },
+		...{ fabric: undefined, broker: undefined, registry: undefined, member: undefined },
+	});
+	const isEmbedded = options.databases === undefined;
+	const databases = await openDatabases(services, {
+		...{ folder, isEmbedded, rerunShare: 0 },
+		databases: options.databases ?? host.databases,
+	});
+	opened.defer(() => closeDatabases(databases));
+	const plans = services.flatMap((service) => planOf(service, databases, migrations));
+	const pending: PendingMigration[] = [];
+	for (const { database, plan } of plans)
+		pending.push(...(await checkMigrations(database, plan, host.crypto)));
+	if (options.check) return pending;
+	const migrateAll = async ([first, ...rest]: typeof plans): Promise<void> =>
+		first && migrate(first.database, first.plan, host, () => migrateAll(rest));
+	await migrateAll(plans);
+	if (isEmbedded) await folder.keep([...databases.keys()]);
+	return pending;
+}

@@ -66,6 +66,11 @@ const ENGINES = {
 		install: () => apt('zookeeper'),
 		start: (path) => ({ environment: { FLOTILLA_ZOOKEEPER_JAR: path } }),
 	},
+	buildah: {
+		find: () => findIn([], 'buildah'),
+		install: () => apt('buildah'),
+		start: (path) => ({ environment: { FLOTILLA_BUILDAH: path } }),
+	},
 	caddy: {
 		find: () => findIn([], 'caddy'),
 		install: () => apt('caddy'),
@@ -90,6 +95,12 @@ const ENGINES = {
 	grpcurl: {
 		...condaForge('grpcurl'),
 		start: (path) => ({ environment: { FLOTILLA_GRPCURL: path } }),
+	},
+	kubernetes: {
+		...condaForge('kubernetes', 'kube-apiserver'),
+		start: (path) => ({
+			environment: { PATH: `${join(path, '..')}${delimiter}${process.env.PATH}` },
+		}),
 	},
 	'durable-peers': packagesOf('benchmarks/src/peers/durable'),
 	'emmett-peers': packagesOf('benchmarks/src/peers/emmett'),
@@ -124,10 +135,10 @@ function apt(name) {
 }
 
 /** A program that Debian lacks. Micromamba installs it inside of the clone. */
-function condaForge(name) {
+function condaForge(name, binary = name) {
 	const folder = join(root, '.flotilla', name);
 	return {
-		find: () => findIn([join(folder, 'bin')], name),
+		find: () => findIn([join(folder, 'bin')], binary),
 		install() {
 			const micromamba = findIn([], 'micromamba');
 			if (micromamba === undefined) return;

@@ -34,21 +34,15 @@ test('the shop loses no acknowledged order when each of its processes is killed 
 	t.after(() => {
 		client.stopped = true;
 	});
-	const body = { email: 'ada@example.com', password: 'analytical engine' };
-	await client.want(201, '/v1/users', { body: { ...body, name: 'Ada' } });
-	const { token } = await client.want(201, '/v1/sessions', { body });
+	const token = await client.signUp();
 
 	// Every eighth decided order kills a process, while the other three orders are under way.
 	const acknowledged = new Map<string, string>();
 	const enough = 8 * (victims.length + 1);
 	const keepOrdering = async (sku: string): Promise<void> => {
 		for (let n = 0; acknowledged.size < enough; n++) {
-			const headers = { 'idempotency-key': `${sku}-${n}`, prefer: 'wait=5' };
-			const request = { token, headers, body: { lines: [{ sku, quantity: 1 }] } };
-			let order: Order = await client.want(201, '/v1/orders', request);
-			const { id } = order;
-			while (order.status === 'pending') order = await client.want(201, '/v1/orders', request);
-			acknowledged.set(id, order.status);
+			const { id, status } = await client.decidedOrder(token, sku, `${sku}-${n}`);
+			acknowledged.set(id, status);
 			const victim = acknowledged.size % 8 === 0 ? victims.pop() : undefined;
 			if (victim !== undefined) process.kill(victim, 'SIGKILL');
 		}

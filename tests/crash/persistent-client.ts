@@ -1,4 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises';
+import type { Order } from './order-plan.ts';
 
 export interface Answer {
 	readonly status: number;
@@ -48,6 +49,23 @@ export class PersistentClient {
 		const answer = await this.ask(path, request);
 		if (answer.status === status) return answer.body;
 		throw new Error(`${path} answered ${answer.status}: ${JSON.stringify(answer.body)}`);
+	}
+
+	/** Registers a customer of the shop. @returns Her token. */
+	async signUp(): Promise<string> {
+		const body = { email: 'ada@example.com', password: 'analytical engine' };
+		await this.want(201, '/v1/users', { body: { ...body, name: 'Ada' } });
+		return (await this.want(201, '/v1/sessions', { body })).token;
+	}
+
+	/** Orders one piece, and waits until the order is no longer pending. */
+	async decidedOrder(token: string, sku: string, idempotencyKey: string): Promise<Order> {
+		const headers = { 'idempotency-key': idempotencyKey, prefer: 'wait=5' };
+		const request = { token, headers, body: { lines: [{ sku, quantity: 1 }] } };
+		let order: Order = await this.want(201, '/v1/orders', request);
+		const { id } = order;
+		while (order.status === 'pending') order = await this.want(201, '/v1/orders', request);
+		return { ...order, id };
 	}
 
 	async #once(path: string, { method, token, body, headers }: Request): Promise<Answer> {

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { PersistentClient } from '../crash/persistent-client.ts';
 import { environmentOf, must, nodes } from './commands.ts';
 import { emptyFolder, root } from './consumer.ts';
+import { buildahIn, makeBase, runReadOnly, shopProject } from './image.ts';
 import { startInShell } from './running.ts';
 
 const repository = fileURLToPath(root);
@@ -87,4 +89,38 @@ test("the files of the project's image run, and the health check succeeds", asyn
 	} finally {
 		rmSync(image, { recursive: true, force: true });
 	}
+});
+
+test('the image of the shop is small, takes an order as user 1000 on a read-only root, and stops with 0', {
+	skip:
+		(process.env.FLOTILLA_BUILDAH === undefined || process.getuid?.() !== 0) &&
+		'needs root, and FLOTILLA_BUILDAH: npm run test:all sets it',
+}, async (t) => {
+	const above = dirname(folder);
+	const env = buildahIn(above);
+	const baseBytes = await makeBase(process.env.FLOTILLA_NODE_24 ?? process.execPath, above, env);
+	shopProject(folder, join(above, 'shop'));
+	await must(
+		'node_modules/.bin/flotilla image ../shop --tag shop:1 --base localhost/base:1',
+		folder,
+		env,
+	);
+
+	const variables = 'FLOTILLA_HOST=127.0.0.1 FLOTILLA_PORT=0 NODE_DEBUG_NATIVE=COMPILE_CACHE';
+	await using shop = await runReadOnly('shop:1', { folder: above, env, variables });
+	const addedMB = Math.round((shop.sizeBytes - baseBytes) / 1e6);
+	t.diagnostic(`${addedMB} MB beyond the base`);
+	assert.ok(addedMB <= 120, `${addedMB} MB`);
+	const [, id, url = ''] = await shop.says(/runs in process (\d+).*OpenAPI +(\S+)\/openapi/s);
+	assert.match(readFileSync(`/proc/${id}/status`, 'utf8'), /^Uid:\s+1000\s/m);
+	assert.throws(() => writeFileSync(`/proc/${id}/root/app/written`, ''), { code: 'EROFS' });
+	assert.ok(
+		/retrieving transpile cache for .*src\/app\.ts success/.test(shop.output()),
+		'the app was compiled at its start',
+	);
+
+	const client = new PersistentClient(url);
+	const order = await client.decidedOrder(await client.signUp(), 'COF-001', 'first');
+	assert.equal(order.status, 'confirmed');
+	assert.equal(await shop.stop('SIGTERM'), 0);
 });

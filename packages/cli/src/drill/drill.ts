@@ -1,15 +1,12 @@
-import { randomUUID } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
-import { describedOperation, readInput } from '../call/call.ts';
-import { type CallRequest, requestOf } from '../call/request.ts';
-import { findTarget } from '../call/target.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { callerOf } from '../load/caller.ts';
+import { steadyLoad } from '../load/steady-load.ts';
 import { type FleetProcess, processesOf } from '../up/fleet-process.ts';
 import { UsageError } from '../usage-error.ts';
 import { type FaultName, faults } from './faults.ts';
 import { outcomeOf } from './outcome.ts';
 import { phaseTable, picture, verdict } from './picture.ts';
-import { steadyLoad } from './steady-load.ts';
 
 const RATE = 100;
 const FOR_MS = 10_000;
@@ -18,9 +15,6 @@ const FOR_MAX_MS = 600_000;
 /** How long the calls go on before the fault and after it. */
 const BEFORE_MS = 5_000;
 const AFTER_MS = 10_000;
-
-/** A call without a response fails after this time, which also bounds the calls under way. */
-const TIMEOUT_MS = 10_000;
 
 export interface DrillRequest {
 	readonly fault: FaultName;
@@ -56,7 +50,7 @@ export async function drill(
 		FleetProcess,
 		...FleetProcess[],
 	];
-	const send = await callerOf(operation, input, data);
+	const send = await callerOf(operation, input, data === undefined ? {} : { data });
 	const failure = await send();
 	if (failure !== undefined) {
 		throw new UsageError(
@@ -90,48 +84,4 @@ export async function drill(
 	} finally {
 		over.abort();
 	}
-}
-
-/** Prepares calls of an operation. Each resolves with the reason why it failed, if it did. */
-async function callerOf(
-	id: string,
-	json: string | undefined,
-	data: string | undefined,
-): Promise<() => Promise<string | undefined>> {
-	const target = findTarget(data === undefined ? {} : { data }, {
-		folder: process.cwd(),
-		environment: process.env,
-	});
-	const input = await readInput(json);
-	const operation = await describedOperation(id, target, AbortSignal.timeout(TIMEOUT_MS)).catch(
-		(error: Error) => {
-			if (error instanceof UsageError) throw error;
-			throw new UsageError(
-				`Nothing answers at ${target.url} (${reasonOf(error)}). ${target.advice}`,
-			);
-		},
-	);
-	return () => {
-		const idempotencyKey = operation.takesIdempotencyKey ? randomUUID() : undefined;
-		return send(requestOf(operation, input, { ...target, idempotencyKey }));
-	};
-}
-
-async function send({ url, ...request }: CallRequest): Promise<string | undefined> {
-	try {
-		const signal = AbortSignal.timeout(TIMEOUT_MS);
-		const response = await fetch(url, { ...request, redirect: 'manual', signal });
-		const text = await response.text();
-		if (response.ok) return undefined;
-		const isProblem = response.headers.get('content-type')?.startsWith('application/problem+json');
-		const code = isProblem && (JSON.parse(text) as { readonly code?: unknown }).code;
-		return typeof code === 'string' ? code : `HTTP ${response.status}`;
-	} catch (error) {
-		return reasonOf(error as Error);
-	}
-}
-
-/** `ECONNREFUSED`, `TimeoutError` */
-function reasonOf({ name, cause }: Error): string {
-	return (cause as NodeJS.ErrnoException | undefined)?.code ?? name;
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Sample } from '../load/steady-load.ts';
 import { outcomeOf } from './outcome.ts';
 import { picture, verdict } from './picture.ts';
-import type { Sample } from './steady-load.ts';
 
 /** Ten requests a second for ten seconds, each answered within 5 ms unless `change` says otherwise. */
 function samplesWith(change: (atMs: number) => Partial<Sample>): readonly Sample[] {

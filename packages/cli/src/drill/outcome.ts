@@ -1,4 +1,5 @@
-import type { Sample } from './steady-load.ts';
+import type { Sample } from '../load/steady-load.ts';
+import { failuresOf, type Summary, summaryOf } from '../load/summary.ts';
 
 /**
  * A request counts as slow if it takes this many times as long as the longest one before the fault, and
@@ -18,15 +19,10 @@ export interface FaultTimes {
 
 /**
  * The requests of a part of the drill. Those that were under way when the fault began are part of
- * `during`. Latencies are those of successful requests.
+ * `during`.
  */
-export interface Phase {
+export interface Phase extends Summary {
 	readonly phase: 'before' | 'during' | 'after';
-	readonly requests: number;
-	readonly failed: number;
-	readonly p50Ms: number | null;
-	readonly p99Ms: number | null;
-	readonly longestMs: number | null;
 }
 
 /** The effect of a fault on callers. */
@@ -57,32 +53,15 @@ export function outcomeOf(samples: readonly Sample[], { beganMs, endedMs }: Faul
 		(latest, one) => Math.max(latest, endOf(one)),
 		beganMs,
 	);
-	const failures: Record<string, number> = {};
-	for (const { failure = '' } of failed) failures[failure] = (failures[failure] ?? 0) + 1;
 	const isCalm = (samples.at(-1)?.atMs ?? 0) - calmSinceMs >= CALM_MS;
 	return {
 		phases: [before, phaseOf('during', phases.during), phaseOf('after', phases.after)],
 		recoveredMs: isCalm ? Math.round(calmSinceMs - beganMs) : null,
 		slow: slow.length,
-		failures,
+		failures: failuresOf(samples),
 	};
 }
 
 function phaseOf(phase: Phase['phase'], samples: readonly Sample[] = []): Phase {
-	const latencies = samples
-		.filter(({ failure }) => failure === undefined)
-		.map(({ tookMs }) => tookMs)
-		.toSorted((a, b) => a - b);
-	const quantile = (share: number): number | null => {
-		const value = latencies[Math.min(latencies.length - 1, Math.floor(share * latencies.length))];
-		return value === undefined ? null : Math.round(value * 10) / 10;
-	};
-	return {
-		phase,
-		requests: samples.length,
-		failed: samples.length - latencies.length,
-		p50Ms: quantile(0.5),
-		p99Ms: quantile(0.99),
-		longestMs: quantile(1),
-	};
+	return { phase, ...summaryOf(samples) };
 }

@@ -1,8 +1,8 @@
+import type { Sample } from '../load/steady-load.ts';
 import { paint } from '../terminal/paint.ts';
 import { blocks } from '../terminal/progress.ts';
 import { table } from '../terminal/table.ts';
 import type { Outcome } from './outcome.ts';
-import type { Sample } from './steady-load.ts';
 
 /** A longer drill has several seconds in each line. */
 const LINES_MAX = 30;

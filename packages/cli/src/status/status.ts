@@ -19,6 +19,9 @@ export interface ProcessStatus {
 	readonly endpoint: string | null;
 	/** How long its event loop has been busy since the start. */
 	readonly busyMs: number;
+	/** The CPU time of all its threads since the start. */
+	readonly cpuMs: number;
+	readonly residentBytes: number;
 	readonly links: readonly {
 		readonly service: string;
 		readonly endpoint: string;

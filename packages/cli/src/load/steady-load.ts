@@ -17,6 +17,8 @@ export interface Load {
 	readonly rate: number;
 	/** Ends the load. Requests under way are still awaited. */
 	readonly signal: AbortSignal;
+	/** Called when a request has ended. */
+	readonly onSample?: (sample: Sample) => void;
 }
 
 /**
@@ -24,12 +26,19 @@ export interface Load {
  * callers do. A load that waits for responses would send little during a stall, and so hide it
  * (coordinated omission).
  */
-export async function steadyLoad({ send, rate, signal }: Load): Promise<readonly Sample[]> {
+export async function steadyLoad({
+	send,
+	rate,
+	signal,
+	onSample,
+}: Load): Promise<readonly Sample[]> {
 	const startMs = performance.now();
 	const sinceStartMs = (): number => performance.now() - startMs;
 	const sample = async (atMs: number): Promise<Sample> => {
 		const failure = await send();
-		return { atMs, tookMs: sinceStartMs() - atMs, failure };
+		const ended = { atMs, tookMs: sinceStartMs() - atMs, failure };
+		onSample?.(ended);
+		return ended;
 	};
 	const samples: Promise<Sample>[] = [];
 	const dueMs = (): number => (samples.length * 1_000) / rate;

@@ -1,0 +1,19 @@
+import type { Config } from '@flotilla/cli';
+import fleet from './fleet.config.ts';
+
+const { registry: _, ...withoutPython } = fleet;
+
+/** The shop on PostgreSQL, which FLOTILLA_DATABASE names: for `flotilla up`, `deploy` and `capacity`. */
+export default {
+	...withoutPython,
+	app: './app.ts',
+	processes: {
+		edge: { serve: [], instances: [2, 10] },
+		orders: { serve: ['orders'], instances: [2, 20], busy: 0.6, memoryMiB: 512, cpus: 1 },
+		back: {
+			serve: ['users', 'products', 'payments', 'cards', 'wallets'],
+			instances: [2, 6],
+			waitingSeconds: 5,
+		},
+	},
+} satisfies Config;

@@ -1,0 +1,54 @@
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { collected, parseDuration, wholeNumber } from '../terminal/arguments.ts';
+import type { CapacityOptions } from './capacity.ts';
+import { RATE_MAX } from './plan.ts';
+
+/** `flotilla capacity`: plans a fleet from measured cost. */
+export function addCapacity(program: Command): void {
+	program
+		.command('capacity')
+		.description('Tells the processes, cores and money that a rate needs, and what gives out first')
+		.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts')
+		.requiredOption('--rate <NUMBER>', 'requests a second', wholeNumber(1, RATE_MAX))
+		.addOption(
+			new Option(
+				'--from <FILE>',
+				'a file of `flotilla load --out`; may be repeated (default: the telemetry)',
+			)
+				.argParser(collected)
+				.conflicts(['last', 'data']),
+		)
+		.option('--last <DURATION>', 'how much of the telemetry counts (default: 15m)', parseDuration)
+		.option('--data <DIR>', 'the data folder with the telemetry')
+		.option('--core-hour <PRICE>', 'the price of a core for an hour, such as 0.04', parsePrice)
+		.option(
+			'--machines <NUMBER>',
+			'the machines that share the processes',
+			wholeNumber(1, 10_000),
+			3,
+		)
+		.option(
+			'--connections <NUMBER>',
+			'max_connections of PostgreSQL (default: 100, if it is configured)',
+			wholeNumber(1, 100_000),
+		)
+		.option('--config <FILE>', 'the configuration, instead of flotilla.config.ts')
+		.option('--json', 'JSON: one object with the plan')
+		.addHelpText('after', EXAMPLES)
+		.action(async (path: string | undefined, options: CapacityOptions) => {
+			const { capacity } = await import('./capacity.ts');
+			process.exit(await capacity(path, options));
+		});
+}
+
+function parsePrice(text: string): number {
+	if (/^\d{1,9}(?:\.\d+)?$/.test(text)) return Number(text);
+	throw new InvalidArgumentError('Write a price such as 0.04.');
+}
+
+const EXAMPLES = `
+Examples:
+  flotilla capacity --rate 500
+  flotilla capacity --rate 500 --from load-200.json --from load-800.json --core-hour 0.04
+
+Exit codes: 0 the rate is possible, 1 something gives out below it, 2 there is no measurement`;

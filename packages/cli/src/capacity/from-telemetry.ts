@@ -1,0 +1,98 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { openStore, type Store } from '@flotilla/opentelemetry/collector';
+import type { Usage } from '../load/usage.ts';
+import type { OpenProject } from '../project/open-project.ts';
+import { telemetryFolder } from '../project/telemetry.ts';
+import { shownPath } from '../terminal/shown-path.ts';
+import { UsageError } from '../usage-error.ts';
+import { keyOf, type Measurement, sum } from './plan.ts';
+
+interface Range {
+	readonly fromMs: number;
+	readonly toMs: number;
+}
+
+/** The name of the edge in telemetry. */
+const EDGE = 'edge';
+
+/**
+ * Returns the mean rate and use of an app in the last part of its telemetry.
+ *
+ * @throws {UsageError} There is no telemetry, or it has no requests.
+ */
+export async function measurementOfTelemetry(
+	{ app, project, settings }: OpenProject,
+	lastMs: number,
+): Promise<Measurement> {
+	const usual = [`${app.name}.fleet`, app.name].map((name) =>
+		join(project.folder, '.flotilla', name),
+	);
+	const folder = (settings.data ? [settings.data] : usual).map(telemetryFolder).find(existsSync);
+	if (folder === undefined) refuse(`'${app.name}' has no telemetry here`);
+	await using store = await openStore({ folder, readOnly: true });
+	const runs = (await allRows((page) => store.runs(page))).filter((run) => run.app === app.name);
+	const toMs = Math.max(0, ...runs.map((run) => run.lastMs));
+	// Processes that were started one by one are several runs.
+	const starts = runs.filter((run) => run.lastMs >= toMs - lastMs).map((run) => run.firstMs);
+	const range = { fromMs: Math.max(0, toMs - lastMs, Math.min(toMs, ...starts)), toMs };
+	const routes = await allRows((page) => store.operations({ ...range, ...page, service: EDGE }));
+	const rate = sum(routes, ({ perSecond }) => perSecond);
+	if (!(rate > 0 && toMs > range.fromMs))
+		refuse(`The last telemetry in ${shownPath(folder)} has no requests`);
+	return { rate, processes: await usagesOf(store, app.name, range) };
+}
+
+async function usagesOf(store: Store, app: string, range: Range): Promise<readonly Usage[]> {
+	const cores = await meansOf(store, 'process.cpu.time', range);
+	const busy = await meansOf(store, 'nodejs.eventloop.utilization', range);
+	const memory = await meansOf(store, 'process.memory.usage', range);
+	const databases = (await store.map(range)).edges.filter(({ kind }) => kind === 'database');
+	const threads = (await allRows((page) => store.processes({ ...range, ...page })))
+		.filter(({ run, attributes }) => run !== undefined && attributes['service.namespace'] === app)
+		.map((one) => ({ ...one, process: `${one.run} ${one.attributes['process.pid']}` }));
+	return threads.map((thread) => {
+		const { instance, services, firstMs, lastMs } = thread;
+		const lived =
+			(Math.min(lastMs, range.toMs) - Math.max(firstMs, range.fromMs)) /
+			(range.toMs - range.fromMs);
+		const own = databases.filter(({ from }) => services.includes(from));
+		const equals = threads.filter((one) => keyOf(one) === keyOf(thread)).length;
+		return {
+			services: services.filter((name) => name !== EDGE),
+			// Each worker reports the CPU time of its whole process.
+			cores:
+				(lived * cores(instance)) / threads.filter((one) => one.process === thread.process).length,
+			busy: lived * busy(instance),
+			// Little's law.
+			transactions: sum(own, ({ perSecond, meanMs }) => (perSecond * meanMs) / 1_000) / equals,
+			memoryMiB: memory(instance) / 2 ** 20,
+		};
+	});
+}
+
+async function meansOf(
+	store: Store,
+	name: string,
+	range: Range,
+): Promise<(instance: string) => number> {
+	const series = await allRows((page) => store.metric({ ...range, ...page, name }));
+	return (instance) => {
+		const points = series.find((one) => one.instance === instance)?.points ?? [];
+		return sum(points, ({ value }) => value / points.length);
+	};
+}
+
+async function allRows<Row>(
+	ask: (page: { readonly cursor?: string }) => Promise<{ rows: Row[]; next?: string | undefined }>,
+	page = {},
+): Promise<readonly Row[]> {
+	const { rows, next } = await ask(page);
+	return next === undefined ? rows : [...rows, ...(await allRows(ask, { cursor: next }))];
+}
+
+function refuse(problem: string): never {
+	throw new UsageError(
+		`${problem}. Name another folder with --data, or a file of \`flotilla load --out\` with --from.`,
+	);
+}

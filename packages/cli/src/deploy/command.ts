@@ -1,0 +1,78 @@
+import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
+import { parseImage } from '../image/reference.ts';
+import type { DeployOptions, Target } from './deploy.ts';
+
+const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
+
+/** `flotilla deploy`: writes the files that run an app elsewhere. */
+export function addDeploy(program: Command): void {
+	program
+		.command('deploy')
+		.description('Writes the files that run an app on Kubernetes, Compose or systemd')
+		.addArgument(
+			new Argument(
+				'<TARGET>',
+				'the reader of the files; github is a workflow for Kubernetes',
+			).choices(['kubernetes', 'compose', 'systemd', 'github']),
+		)
+		.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts')
+		.requiredOption('--out <DIR>', 'the folder for the files')
+		.option('--image <IMAGE>', 'the image with its version; systemd needs none', parseImage)
+		.addOption(
+			new Option('--storage <KIND>', 'where the databases are (default: as configured)').choices([
+				'sqlite',
+				'postgres',
+				'replicated',
+			]),
+		)
+		.option(
+			'--namespace <NAME>',
+			'the namespace (default: the name of the app)',
+			like(LABEL, 'shop-test'),
+		)
+		.option(
+			'--gateway <NAME>',
+			'the Gateway of the route: [NAMESPACE/]NAME',
+			like(`(?:${LABEL}/)?${LABEL}`, 'ingress/public'),
+			'gateway',
+		)
+		.option(
+			'--hostname <NAME>',
+			'the host name of the route (default: all)',
+			like(`(?:\\*\\.)?${LABEL}(?:\\.${LABEL})*`, 'shop.example'),
+		)
+		.option(
+			'--prometheus <URL>',
+			'the Prometheus in the cluster: http://SERVICE.NAMESPACE:PORT',
+			like(`https?://${LABEL}(?:\\.${LABEL})+(?::\\d{1,4})?(?:/\\S*)?`, PROMETHEUS),
+			PROMETHEUS,
+		)
+		.option('--config <FILE>', 'the configuration, instead of flotilla.config.ts')
+		.option('--check', 'write nothing; exit with 1 if a file is out of date')
+		.option('--json', 'JSON: one object for each file')
+		.addHelpText('after', EXAMPLES)
+		.action(async (target: Target, path: string | undefined, options: DeployOptions) => {
+			const { deploy } = await import('./deploy.ts');
+			process.exit(await deploy(target, path, options));
+		});
+}
+
+const PROMETHEUS = 'http://prometheus-operated.monitoring:9090';
+
+function like(pattern: string, example: string): (text: string) => string {
+	return (text) => {
+		if (new RegExp(`^${pattern}$`).test(text)) return text;
+		throw new InvalidArgumentError(`Kubernetes does not take it. Write one such as ${example}.`);
+	};
+}
+
+const EXAMPLES = `
+Examples:
+  flotilla deploy kubernetes --image registry.example/shop:1.4.0 --out k8s
+  flotilla deploy kubernetes --image registry.example/shop:1.4.0 --out k8s --check
+  flotilla deploy github --image registry.example/shop:1.4.0 --out .github/workflows
+  flotilla deploy compose --image shop:1.4.0 --storage postgres --out .
+  flotilla deploy systemd --out .
+
+The command only writes files. It contacts no cluster, and writes no secret.
+Exit codes: 0 done, 1 a checked file is out of date, 2 the configuration is refused`;

@@ -1,0 +1,79 @@
+import type { ProcessGroup } from '../project/process-groups.ts';
+import { shellWord } from '../terminal/shown-path.ts';
+import { type Files, yamlOf } from './files.ts';
+import {
+	commandOf,
+	hostOf,
+	keepsData,
+	PORTS,
+	REGISTRY_FILE,
+	type Release,
+	registryOf,
+	STOP_SECONDS,
+	secretsOf,
+	USER,
+	variablesOf,
+} from './release.ts';
+
+const IS_READY = `fetch('http://127.0.0.1:${PORTS.operations}/health/ready').then(({ ok }) => process.exit(ok ? 0 : 1))`;
+
+/** Describes the fewest instances of each process for Docker Compose, which does not scale. */
+export function composeFiles(release: Release): Files {
+	const { app, groups, storage } = release;
+	const registry = registryOf(release);
+	const migrate = { ...containerOf(release), command: commandOf(release, 'migrate') };
+	const services = groups.map((group) => [hostOf(release, group), serviceOf(release, group)]);
+	const volumes = groups
+		.filter((group) => keepsData(release, group))
+		.map(({ name }) => [`${name}-data`, {}]);
+	return {
+		'compose.yaml': yamlOf({
+			name: app,
+			services: { ...(storage === 'postgres' && { migrate }), ...Object.fromEntries(services) },
+			...(volumes.length > 0 && { volumes: Object.fromEntries(volumes) }),
+		}),
+		...(registry && { [`${app}.registry.json`]: registry }),
+	};
+}
+
+function containerOf(release: Release) {
+	return {
+		image: release.image,
+		user: `${USER}:${USER}`,
+		read_only: true,
+		tmpfs: ['/tmp'],
+		cap_drop: ['ALL'],
+		security_opt: ['no-new-privileges:true'],
+		env_file: [{ path: '.env', required: false }],
+		environment: Object.fromEntries(
+			secretsOf(release).map((name) => [name, `\${${name}:?set it in .env}`]),
+		),
+	};
+}
+
+function serviceOf(release: Release, group: ProcessGroup): object {
+	const container = containerOf(release);
+	const run = commandOf(release, 'run').map(shellWord).join(' ');
+	return {
+		...container,
+		// Only the container knows the name by which others reach it.
+		command: ['sh', '-c', `exec ${run} --listen $$HOSTNAME:${PORTS.fabric}`],
+		environment: { ...container.environment, ...variablesOf(release, group) },
+		...(group.hasEdge && { ports: [`${PORTS.http}:${PORTS.http}`] }),
+		volumes: [
+			keepsData(release, group) ? `${group.name}-data:/data` : '/data',
+			...(registryOf(release) ? [`./${release.app}.registry.json:${REGISTRY_FILE}:ro`] : []),
+		],
+		...(release.storage === 'postgres' && {
+			depends_on: { migrate: { condition: 'service_completed_successfully' } },
+		}),
+		healthcheck: { test: ['CMD', 'node', '-e', IS_READY], interval: '10s', start_period: '60s' },
+		restart: 'unless-stopped',
+		stop_grace_period: `${STOP_SECONDS}s`,
+		deploy: {
+			// Only one container can publish a port.
+			replicas: group.hasEdge ? 1 : group.min,
+			resources: { limits: { memory: `${group.memoryMiB}M` } },
+		},
+	};
+}

@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict';
+import { appendFileSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { composeFiles } from './compose.ts';
+import { type Files, syncFiles } from './files.ts';
+import { githubFiles } from './github.ts';
+import { systemdFiles } from './systemd.ts';
+import { APART, releaseOn } from './testing-release.ts';
+
+const KUBERNETES = ['deploy', 'kubernetes', '--image', 'shop:1', '--out', 'k8s'];
+const CONFIG = `// processes: { back: { instances: 1 } }
+export default {
+	processes: {
+		edge: { serve: [], instances: 2 },
+		'back': {
+			serve: ['counter'],
+			instances: [2, 4],
+		},
+	},
+};`;
+
+test('processes that cannot run are refused', () => {
+	const orders = (more: object) => ({ orders: { serve: ['orders'], ...more } });
+	for (const [change, expected] of [
+		[orders({ serve: ['order'] }), /orders.serve: .* no service 'order'. Did you mean 'orders'/],
+		[orders({ serve: [] }), /No process serves 'orders'/],
+		[orders({ instances: [3, 2] }), /orders.instances: The minimum 3 is above the maximum 2/],
+		[orders({ instances: 0 }), /orders.instances: Expected/],
+		[orders({ busy: 60 }), /orders.busy: Expected/],
+		[orders({ cpu: 2 }), /Did you mean 'cpus'/],
+		[orders({ cpus: 2 }), /orders.cpus: .* PostgreSQL .* replicated databases/],
+		[{ prices: { serve: ['prices'], instances: 2 } }, /prices.instances: .* PostgreSQL/],
+		[{ again: { serve: ['orders'] } }, /again: 'orders' serves 'orders' already/],
+		[{ front: { serve: [] } }, /front: 'edge' has the edge already/],
+		[{ myEdge: { serve: [] } }, /myEdge: Kubernetes does not take/],
+		[{ ['a'.repeat(48)]: { serve: [] } }, /Kubernetes does not take/],
+	] as const) {
+		assert.throws(() => releaseOn('sqlite', { ...APART, ...change }), expected);
+	}
+	assert.throws(
+		() => releaseOn('sqlite', { all: { serve: ['orders', 'users', 'prices'] } }),
+		/No process has the edge/,
+	);
+	assert.throws(() => releaseOn('replicated', APART), /runs the whole app/);
+	assert.throws(() => releaseOn('replicated', { app: { instances: [3, 5] } }), /3, 5 or 7/);
+});
+
+test('up and deploy refuse two instances on SQLite with the line of the file, and write nothing', () =>
+	inFolder({ 'flotilla.config.ts': CONFIG }, async (folder) => {
+		for (const args of [['up'], KUBERNETES]) {
+			const { code, stderr } = await flotilla(folder, ...args);
+			assert.equal(code, 2);
+			assert.match(
+				stderr,
+				/flotilla.config.ts:7: processes.back.instances: .* PostgreSQL .* replicated/,
+			);
+		}
+		assert.ok(!existsSync(join(folder, 'k8s')) && !existsSync(join(folder, '.flotilla')));
+	}));
+
+test('two runs make the same files, without secrets, and --check finds a change', () => {
+	const secrets = "database: 'postgres://a:hunter2@db/a', fleetToken: 'hunter2-hunter2-hunter2',";
+	return inFolder(
+		{ 'flotilla.config.ts': CONFIG.replace('default {', `$& ${secrets}`) },
+		async (folder) => {
+			assert.equal((await flotilla(folder, ...KUBERNETES)).code, 0);
+			const files = globSync(join(folder, 'k8s/**/*.*'));
+			assert.equal(files.length, 4);
+			for (const file of files) assert.doesNotMatch(readFileSync(file, 'utf8'), /hunter2/);
+			assert.equal((await flotilla(folder, ...KUBERNETES, '--check')).code, 0);
+			appendFileSync(join(folder, 'k8s/migrate.yaml'), '# changed\n');
+			const { code, stdout } = await flotilla(folder, ...KUBERNETES, '--check');
+			assert.equal(code, 1);
+			assert.match(stdout, /^stale +k8s.migrate.yaml$/m);
+		},
+	);
+});
+
+test('the file of a former process is removed, and files of the user stay', () =>
+	inFolder({ 'own.yaml': 'own' }, async (out) => {
+		const sync = (files: Files, check = false) =>
+			syncFiles(files, { out, target: 'kubernetes', check }).map(({ state }) => state);
+		sync({ 'a.yaml': 'a', 'processes/b.yaml': 'b' });
+		writeFileSync(join(out, 'a.yaml'), 'changed');
+		assert.deepEqual(sync({ 'a.yaml': 'a' }, true), ['yours', 'stale']);
+		assert.deepEqual(sync({ 'a.yaml': 'a' }), ['yours', 'removed']);
+		assert.deepEqual(globSync('**/*.yaml', { cwd: out }).sort(), ['a.yaml', 'own.yaml']);
+		assert.equal(readFileSync(join(out, 'a.yaml'), 'utf8'), 'changed');
+	}));
+
+test('on SQLite, the registry of Compose names its services, and databases have volumes', () => {
+	const files = composeFiles(releaseOn('sqlite', APART));
+	const { services, volumes } = parse(files['compose.yaml'] ?? '');
+	const { prices } = JSON.parse(files['shop.registry.json'] ?? '');
+	assert.equal(services[prices[1].host].environment.FLOTILLA_SERVE, 'prices');
+	assert.deepEqual(Object.keys(volumes), ['orders-data', 'users-data']);
+});
+
+test('on PostgreSQL, nothing starts before the migrations and checks have passed', () => {
+	const release = releaseOn('postgres', APART);
+	const { services } = parse(composeFiles(release)['compose.yaml'] ?? '');
+	assert.equal(
+		services['shop-orders'].depends_on.migrate.condition,
+		'service_completed_successfully',
+	);
+	assert.match(
+		systemdFiles(release)['shop.service'] ?? '',
+		/^ExecStartPre=.* migrate$.*^ExecStart=.* up$/ms,
+	);
+	assert.equal(parse(githubFiles(release)['deploy.yaml'] ?? '').jobs.deploy.needs, 'check');
+});

@@ -1,0 +1,87 @@
+import { existsSync } from 'node:fs';
+import { dirname, join, relative, sep } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { MeshPolicy } from '@flotilla/mesh';
+import { exitCodes } from '../exit-codes.ts';
+import { type OpenProject, openProject } from '../project/open-project.ts';
+import type { Storage } from '../project/process-groups.ts';
+import { moduleOf } from '../project/project.ts';
+import { printRows } from '../terminal/print-rows.ts';
+import { table } from '../terminal/table.ts';
+import { UsageError } from '../usage-error.ts';
+import { composeFiles } from './compose.ts';
+import { syncFiles } from './files.ts';
+import { githubFiles } from './github.ts';
+import { kubernetesFiles } from './kubernetes/manifests.ts';
+import { type Release, releaseOf } from './release.ts';
+import { systemdFiles } from './systemd.ts';
+
+export type Target = 'kubernetes' | 'compose' | 'systemd' | 'github';
+
+export interface DeployOptions {
+	readonly out: string;
+	readonly image?: string;
+	readonly storage?: Storage;
+	readonly namespace?: string;
+	readonly gateway: string;
+	readonly hostname?: string;
+	readonly prometheus: string;
+	readonly config?: string;
+	readonly check?: boolean;
+	readonly json?: boolean;
+}
+
+/**
+ * Writes or checks the files of a target.
+ *
+ * @returns The exit code.
+ * @throws {UsageError} The configuration cannot run there. Nothing was written.
+ */
+export async function deploy(
+	target: Target,
+	path: string | undefined,
+	options: DeployOptions,
+): Promise<number> {
+	const { out, image = '', storage, config, check = false, json } = options;
+	if (image === '' && target !== 'systemd') {
+		throw new UsageError(`${target} needs --image, such as registry.example/shop:1.4.0.`);
+	}
+	const opened = await openProject(path, config === undefined ? {} : { config });
+	const release = releaseOf(opened, { image, storage, arguments: argumentsOf(opened, config) });
+	if (release.storage === 'replicated' && (target === 'compose' || target === 'systemd')) {
+		throw new UsageError(
+			`Replicated databases need several machines, but ${target} runs on one. Use --storage sqlite or postgres.`,
+		);
+	}
+	const makers = {
+		kubernetes: async (one: Release) =>
+			kubernetesFiles(one, { namespace: one.app, ...options, mesh: await meshOf(opened) }),
+		compose: composeFiles,
+		systemd: systemdFiles,
+		github: githubFiles,
+	};
+	const files = syncFiles(await makers[target](release), { out, target, check });
+	printRows(files, json, () => table(files.map(({ path: file, state }) => [state, file])));
+	if (!files.some(({ state }) => state === 'stale')) return exitCodes.ok;
+	console.error('Files are out of date. Run the command without --check.');
+	return exitCodes.found;
+}
+
+/** Returns the arguments by which a command in the folder of the project finds the same app. */
+function argumentsOf({ project }: OpenProject, config: string | undefined): readonly string[] {
+	const inside = (file: string): string => relative(project.folder, file).replaceAll(sep, '/');
+	return [
+		...(project.module === undefined ? [] : [inside(project.module)]),
+		...(config === undefined ? [] : ['--config', inside(config)]),
+	];
+}
+
+/** Imports the `mesh.ts` beside the configuration or the app, if there is one. */
+async function meshOf({ project, settings }: OpenProject): Promise<MeshPolicy | undefined> {
+	const folders = [project.folder, dirname(moduleOf(project, settings.app))];
+	const file = folders.map((folder) => join(folder, 'mesh.ts')).find(existsSync);
+	if (file === undefined) return undefined;
+	const { default: policy } = await import(pathToFileURL(file).href);
+	if (Array.isArray(policy?.allow)) return policy;
+	throw new UsageError(`${file} exports no mesh({ ... }) by default.`);
+}

@@ -1,0 +1,48 @@
+import { existsSync, globSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { stringify } from 'yaml';
+import { writeText } from '../contract/write-text.ts';
+
+/** Texts by their relative path. */
+export type Files = Readonly<Record<string, string>>;
+
+interface FileState {
+	readonly path: string;
+	/** A file is `yours` if it lacks the first line of generated ones. */
+	readonly state: 'current' | 'stale' | 'written' | 'removed' | 'yours';
+}
+
+/** Returns documents as YAML 1.1, which Kubernetes reads: it takes an unquoted `no` for a boolean. */
+export function yamlOf(...documents: readonly object[]): string {
+	const options = { version: '1.1', aliasDuplicateObjects: false, lineWidth: 0 } as const;
+	return documents.map((document) => stringify(document, options)).join('---\n');
+}
+
+/** Writes files, and removes those of earlier runs that are no longer needed. With `check` it only compares. */
+export function syncFiles(
+	files: Files,
+	{
+		out,
+		target,
+		check,
+	}: { readonly out: string; readonly target: string; readonly check: boolean },
+): readonly FileState[] {
+	const header = `# Made by \`flotilla deploy ${target}\`. Remove this line to keep your own changes.\n`;
+	const read = (path: string): string | undefined =>
+		existsSync(path) ? readFileSync(path, 'utf8').replaceAll('\r\n', '\n') : undefined;
+	const wanted = new Map(Object.entries(files).map(([name, text]) => [join(out, name), text]));
+	const earlier = globSync('{,processes/}*.{yaml,service}', { cwd: out })
+		.map((name) => join(out, name))
+		.filter((path) => read(path)?.startsWith(header));
+	return [...new Set([...wanted.keys(), ...earlier])].map((path): FileState => {
+		// JSON has no comments.
+		const first = path.endsWith('.json') ? '' : header;
+		const [before, text] = [read(path), wanted.get(path)];
+		if (before?.startsWith(first) === false) return { path, state: 'yours' };
+		if (text !== undefined && before === first + text) return { path, state: 'current' };
+		if (check) return { path, state: 'stale' };
+		if (text === undefined) rmSync(path);
+		else writeText(path, first + text);
+		return { path, state: text === undefined ? 'removed' : 'written' };
+	});
+}

@@ -1,0 +1,133 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type MeshPolicy, mesh } from '@flotilla/mesh';
+import { HTTPRoute } from '@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1/HTTPRoute';
+import { ScaledObject } from '@kubernetes-models/keda/keda.sh/v1alpha1/ScaledObject';
+import { configuration } from 'flotilla/run';
+import type { IContainer } from 'kubernetes-models/v1/Container';
+import { parseAllDocuments } from 'yaml';
+import { settingsSchema } from '../../project/settings.ts';
+import type { Release } from '../release.ts';
+import { APART, releaseOn } from '../testing-release.ts';
+import { kubernetesFiles } from './manifests.ts';
+
+function objectsOf(release: Release, policy?: MeshPolicy) {
+	const cluster = {
+		namespace: 'no',
+		gateway: 'in/public',
+		hostname: 'shop.example',
+		prometheus: 'http://p.monitoring',
+	};
+	return Object.entries(kubernetesFiles(release, { ...cluster, mesh: policy }))
+		.flatMap(([name, text]) =>
+			name.endsWith('.yaml') ? [...parseAllDocuments(text, { version: '1.1' })] : [],
+		)
+		.map((document) => document.toJS());
+}
+
+const scaled = releaseOn('postgres', {
+	...APART,
+	orders: { serve: ['orders'], instances: [2, 6], waitingSeconds: 5 },
+});
+const all = [
+	scaled,
+	releaseOn('sqlite', APART),
+	releaseOn('sqlite'),
+	releaseOn('replicated'),
+].flatMap((one) => objectsOf(one));
+const workloads = all.filter(({ spec }) => spec?.template);
+
+test('every manifest matches its published schema', async () => {
+	const extensions: Readonly<Record<string, unknown>> = { HTTPRoute, ScaledObject };
+	for (const object of all) {
+		const { apiVersion, kind } = object;
+		const Model =
+			extensions[kind] ?? (await import(`kubernetes-models/${apiVersion}/${kind}`))[kind];
+		assert.equal(Model.apiVersion, apiVersion);
+		new Model(object).validate();
+		assert.throws(() => new Model({ ...object, metadata: { name: 7 } }).validate());
+	}
+	assert.equal(new Set(all.map(({ kind }) => kind)).size, 11);
+});
+
+test('every pod has requests, limits and probes, and no root', () => {
+	for (const { kind, spec } of workloads) {
+		const { securityContext, containers, terminationGracePeriodSeconds } = spec.template.spec;
+		const one: IContainer = containers[0];
+		assert.ok(securityContext.runAsNonRoot && one.securityContext?.readOnlyRootFilesystem);
+		for (const bound of [one.resources?.requests, one.resources?.limits])
+			assert.ok(bound?.cpu && bound.memory);
+		if (kind === 'Job') continue;
+		for (const probe of [one.startupProbe, one.livenessProbe, one.readinessProbe]) {
+			assert.equal(probe?.httpGet?.port, 'operations');
+		}
+		assert.ok(terminationGracePeriodSeconds > 40);
+		if (kind === 'Deployment') assert.equal(spec.strategy.rollingUpdate.maxUnavailable, 0);
+	}
+});
+
+test('a process accepts the variables of its pod', async () => {
+	for (const { metadata, spec } of workloads) {
+		const { env = [] }: IContainer = spec.template.spec.containers[0];
+		const filled = env.flatMap(({ name, value }) =>
+			value
+				? [
+						[
+							name,
+							value.replace('$(POD_IP)', '10.0.0.4').replace('$(POD_NAME)', `${metadata.name}-0`),
+						],
+					]
+				: [],
+		);
+		const environment = Object.fromEntries(filled);
+		await configuration({
+			schema: settingsSchema,
+			prefix: 'FLOTILLA_',
+			environment,
+			arguments: [],
+		});
+	}
+});
+
+test('embedded data gets a StatefulSet, and bounds get one autoscaler instead of a number', () => {
+	const shapeOf = (release: Release, name: string): string =>
+		objectsOf(release)
+			.filter(
+				({ metadata, spec }) => metadata.name === name && (spec?.template || spec?.scaleTargetRef),
+			)
+			.flatMap(({ kind, spec }) => [kind, spec.replicas ?? []].flat())
+			.join(' ');
+	assert.equal(shapeOf(scaled, 'shop-edge'), 'Deployment HorizontalPodAutoscaler');
+	assert.equal(shapeOf(scaled, 'shop-orders'), 'Deployment ScaledObject');
+	assert.equal(shapeOf(releaseOn('sqlite', APART), 'shop-orders'), 'StatefulSet 1');
+	assert.equal(shapeOf(releaseOn('sqlite', APART), 'shop-prices'), 'Deployment 1');
+	assert.equal(shapeOf(releaseOn('replicated'), 'shop-app'), 'StatefulSet 3');
+});
+
+test('the rules of a mesh decide which pods reach a process', () => {
+	const allow = [
+		{ from: 'gateway', to: 'orders' },
+		{ from: 'orders', to: 'prices' },
+	];
+	const reaching = (name: string, enforce = true): string => {
+		const objects = objectsOf(scaled, mesh({ domain: 'shop.internal', allow, enforce }));
+		const policy = objects.find(
+			({ kind, metadata }) => kind === 'NetworkPolicy' && metadata.name === name,
+		);
+		const from: { podSelector: { matchLabels: object } }[] = policy.spec.ingress[0].from;
+		const isSelected = (labels: Record<string, string>): boolean =>
+			from.some(({ podSelector }) =>
+				Object.entries(podSelector.matchLabels).every(([key, value]) => labels[key] === value),
+			);
+		return objects
+			.filter(
+				({ kind, spec }) => kind === 'Deployment' && isSelected(spec.template.metadata.labels),
+			)
+			.map(({ metadata }) => metadata.name)
+			.join(' ');
+	};
+	assert.equal(reaching('shop-prices'), 'shop-orders shop-prices');
+	assert.equal(reaching('shop-orders'), 'shop-orders shop-prices shop-edge');
+	assert.equal(reaching('shop-users'), 'shop-users');
+	assert.equal(reaching('shop-users', false), 'shop-orders shop-users shop-prices shop-edge');
+});

@@ -1,0 +1,52 @@
+import { repositoryOf } from '../../image/reference.ts';
+import { hostOf, type Release, secretsOf } from '../release.ts';
+import { type Cluster, workloadKind } from './cluster.ts';
+
+/** Returns a script that migrates, then replaces the pods, and takes all processes back if one does not become ready. */
+export function rolloutScript(release: Release, { namespace }: Cluster): string {
+	const { app, image, groups, storage } = release;
+	const workloads = groups.map(
+		(group) => `${workloadKind({ release, group }).toLowerCase()}/${hostOf(release, group)}`,
+	);
+	return `# Usage: [TIMEOUT=10m] sh rollout.sh [IMAGE]
+# Needs the secret '${app}' with ${secretsOf(release).join(' and ')}.
+set -eu
+folder=$(dirname "$0")
+image=\${1:-${image}}
+workloads='${workloads.join(' ')}'
+
+k() { kubectl --namespace ${namespace} "$@"; }
+# Prints files with the image of this rollout.
+filled() { for file; do echo ---; sed "s|image: ${repositoryOf(image)}[:@].*|image: $image|" "$file"; echo; done; }
+template() { k get "$1" --ignore-not-found --output 'jsonpath={.spec.template}' | cksum; }
+ready() { for one; do k rollout status "$one" --timeout "\${TIMEOUT:-10m}" || return 1; done; }
+
+k get secret ${app} --output name
+filled "$folder"/processes/*.yaml | k apply --dry-run=server --filename - > /dev/null
+${storage === 'postgres' ? migration(`job/${hostOf(release, { name: 'migrate' })}`) : ''}
+before=$(for one in $workloads; do echo "$one $(template "$one")"; done)
+if filled "$folder"/processes/*.yaml | k apply --filename - && ready $workloads; then exit 0; fi
+
+echo "$image did not become ready. Rolling back." >&2
+for one in $workloads; do
+  # Undoing an unchanged workload would bring an even older version back.
+  echo "$before" | grep -qxF "$one $(template "$one")" || k rollout undo "$one" || true
+done
+ready $workloads
+exit 1
+`;
+}
+
+function migration(job: string): string {
+	return `
+k delete ${job} --ignore-not-found
+filled "$folder/migrate.yaml" | k create --filename -
+while :; do
+  state=$(k get ${job} --output 'jsonpath={.status.conditions[?(@.status=="True")].type}')
+  case $state in *Complete* | *Failed*) break ;; esac
+  sleep 2
+done
+k logs ${job} || true
+case $state in *Failed*) echo 'The migration failed. No pod was replaced.' >&2; exit 1 ;; esac
+`;
+}

@@ -1,0 +1,193 @@
+import { posix } from 'node:path';
+import {
+	commandOf,
+	hostOf,
+	keepsData,
+	PORTS,
+	portsFrom,
+	REGISTRY_FILE,
+	type Release,
+	registryOf,
+	STOP_SECONDS,
+	secretsOf,
+	USER,
+	variablesOf,
+} from '../release.ts';
+import { head, labelsOf, meshNamesOf, type Owner, type Placed, workloadKind } from './cluster.ts';
+
+/** How long an edge goes on after its pod was deleted, until the Gateway has noticed. */
+const LEAVE_SECONDS = 5;
+
+const POD = {
+	automountServiceAccountToken: false,
+	// Their variables, such as ORDERS_PORT, could be taken for settings.
+	enableServiceLinks: false,
+	securityContext: {
+		runAsNonRoot: true,
+		runAsUser: USER,
+		runAsGroup: USER,
+		fsGroup: USER,
+		fsGroupChangePolicy: 'OnRootMismatch',
+		seccompProfile: { type: 'RuntimeDefault' },
+	},
+};
+
+/** Has room for the telemetry that a whole app keeps. */
+const scratch = (name: string) => ({ name, emptyDir: { sizeLimit: '4Gi' } });
+const mounted = (name: string) => ({ name, mountPath: `/${name}` });
+
+/** Returns the Deployment of a group, or its StatefulSet if it keeps data. */
+export function workloadOf(placed: Placed): object {
+	const { release, group } = placed;
+	const stateful = {
+		serviceName: hostOf(release, group),
+		// No member is ready before the others run, and a rollback must replace a pod that is not ready.
+		podManagementPolicy: 'Parallel',
+		volumeClaimTemplates: [
+			{
+				metadata: { name: 'data' },
+				spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '10Gi' } } },
+			},
+		],
+	};
+	const stateless = {
+		strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 0, maxSurge: '25%' } },
+	};
+	return {
+		...head('apps/v1', workloadKind(placed), placed),
+		spec: {
+			// With an autoscaler, each `kubectl apply` would reset the number.
+			...(group.min === group.max && { replicas: group.min }),
+			minReadySeconds: 5,
+			selector: { matchLabels: labelsOf(placed) },
+			...(keepsData(release, group) ? stateful : stateless),
+			template: podOf(placed),
+		},
+	};
+}
+
+/** Returns the Job of `flotilla migrate`. */
+export function migrationJob(owner: Owner): object {
+	const { release } = owner;
+	const container = {
+		...containerOf(release, { cpus: 1, memoryMiB: 512 }),
+		command: commandOf(release, 'migrate'),
+		volumeMounts: [mounted('tmp')],
+	};
+	return {
+		...head('batch/v1', 'Job', owner),
+		spec: {
+			backoffLimit: 0,
+			activeDeadlineSeconds: 1_800,
+			template: {
+				metadata: { labels: labelsOf(owner) },
+				spec: {
+					...POD,
+					restartPolicy: 'Never',
+					containers: [container],
+					volumes: [scratch('tmp')],
+				},
+			},
+		},
+	};
+}
+
+function podOf(placed: Placed): object {
+	const { release, group } = placed;
+	const services = meshNamesOf(group).map((name) => [`flotilla.service/${name}`, 'true']);
+	return {
+		metadata: {
+			labels: { ...labelsOf(placed), ...Object.fromEntries(services) },
+			annotations: { 'prometheus.io/scrape': 'true', 'prometheus.io/port': `${PORTS.operations}` },
+		},
+		spec: {
+			...POD,
+			serviceAccountName: group.name,
+			terminationGracePeriodSeconds: STOP_SECONDS + LEAVE_SECONDS,
+			topologySpreadConstraints: [
+				{
+					maxSkew: 1,
+					topologyKey: 'kubernetes.io/hostname',
+					whenUnsatisfiable: release.storage === 'replicated' ? 'DoNotSchedule' : 'ScheduleAnyway',
+					nodeTaintsPolicy: 'Honor',
+					labelSelector: { matchLabels: labelsOf(placed) },
+				},
+			],
+			containers: [processOf(placed)],
+			volumes: [
+				scratch('tmp'),
+				...(keepsData(release, group) ? [] : [scratch('data')]),
+				...(registryOf(release)
+					? [{ name: 'registry', configMap: { name: hostOf(release, { name: 'registry' }) } }]
+					: []),
+			],
+		},
+	};
+}
+
+function processOf(placed: Placed): object {
+	const { release, group } = placed;
+	const container = containerOf(release, group);
+	const probe = (path: string, periodSeconds: number, failureThreshold: number) => ({
+		httpGet: { path: `/health/${path}`, port: 'operations' },
+		...{ periodSeconds, timeoutSeconds: 5, failureThreshold },
+	});
+	const variables = Object.entries({ ...variablesOf(release, group), ...addressesOf(placed) });
+	return {
+		...container,
+		command: commandOf(release, 'run'),
+		env: [
+			...container.env,
+			{ name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } },
+			{ name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
+			...variables.map(([name, value]) => ({ name, value })),
+		],
+		ports: portsFrom(PORTS.operations, group).map((containerPort, index) => ({
+			name: index === 0 ? 'operations' : `operations-${index + 1}`,
+			containerPort,
+		})),
+		startupProbe: probe('live', 2, 150),
+		livenessProbe: probe('live', 10, 6),
+		readinessProbe: probe('ready', 5, 3),
+		...(group.hasEdge && { lifecycle: { preStop: { sleep: { seconds: LEAVE_SECONDS } } } }),
+		volumeMounts: [
+			mounted('tmp'),
+			mounted('data'),
+			...(registryOf(release)
+				? [{ name: 'registry', mountPath: posix.dirname(REGISTRY_FILE) }]
+				: []),
+		],
+	};
+}
+
+function addressesOf({ release, group }: Placed): Readonly<Record<string, string>> {
+	if (release.storage !== 'replicated') return { FLOTILLA_LISTEN: `$(POD_IP):${PORTS.fabric}` };
+	const host = hostOf(release, group);
+	const pods = Array.from({ length: group.min }, (_, index) => `${host}-${index}`);
+	return {
+		FLOTILLA_LISTEN: `0.0.0.0:${PORTS.fabric}`,
+		FLOTILLA_MEMBER: '$(POD_NAME)',
+		FLOTILLA_MEMBERS: pods.map((pod) => `${pod}=${pod}.${host}:${PORTS.members}`).join(','),
+	};
+}
+
+function containerOf(release: Release, { cpus, memoryMiB }: { cpus: number; memoryMiB: number }) {
+	const memory = `${memoryMiB}Mi`;
+	return {
+		name: 'app',
+		image: release.image,
+		// The secret may have settings of services, too. Without the named keys, no container starts.
+		envFrom: [{ secretRef: { name: release.app } }],
+		env: secretsOf(release).map((key) => ({
+			name: key,
+			valueFrom: { secretKeyRef: { name: release.app, key } },
+		})),
+		// Node collects garbage in further threads, so a limit of `cpus` would throttle the event loops.
+		resources: { requests: { cpu: `${cpus}`, memory }, limits: { cpu: `${cpus + 1}`, memory } },
+		securityContext: {
+			readOnlyRootFilesystem: true,
+			allowPrivilegeEscalation: false,
+			capabilities: { drop: ['ALL'] },
+		},
+	};
+}

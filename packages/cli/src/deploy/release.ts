@@ -1,0 +1,141 @@
+import { limits } from 'flotilla/engine';
+import { fileRegistry } from 'flotilla/run';
+import type { OpenProject } from '../project/open-project.ts';
+import {
+	checkSqlite,
+	groupOf,
+	type ProcessGroup,
+	type Refuse,
+	type Storage,
+	serveOf,
+	WAYS_OUT,
+} from '../project/process-groups.ts';
+
+/** Everything that the files of a deployment are made from. It holds no secret. */
+export interface Release {
+	readonly app: string;
+	readonly image: string;
+	readonly storage: Storage;
+	readonly groups: readonly ProcessGroup[];
+	/** The arguments by which a command finds the app, if it is not the usual one. */
+	readonly arguments: readonly string[];
+	/** The services that other programs run, with their configured addresses. */
+	readonly elsewhere: Readonly<Record<string, readonly object[]>>;
+}
+
+/** The ports in a container. Each further worker takes the next `fabric` and `operations` port. */
+export const PORTS = { http: 8080, fabric: 7400, members: 7500, operations: 9090 } as const;
+
+export const USER = 1000;
+const LAUNCHER = 'node_modules/flotilla/bin/flotilla.js';
+export const REGISTRY_FILE = '/etc/flotilla/registry.json';
+
+/** A stop waits for the requests at the edge, then for calls, for deliveries, and for `stop` of the services. */
+export const STOP_SECONDS: number = (4 * limits.drainMs) / 1_000 + 5;
+
+/**
+ * Checks the processes against the storage. Without `processes`, one kind of process runs the whole app.
+ *
+ * @throws {UsageError}
+ */
+export function releaseOf(
+	{ app, settings, groups: configured, refuse }: Omit<OpenProject, 'project'>,
+	given: Pick<Release, 'image' | 'arguments'> & { readonly storage: Storage | undefined },
+): Release {
+	const { database, members, registry, cpus = 1 } = settings;
+	const embedded = members === undefined ? 'sqlite' : 'replicated';
+	const storage = given.storage ?? (database === undefined ? embedded : 'postgres');
+	if (storage !== 'postgres' && database !== undefined) {
+		refuse([], `The setting \`database\` contradicts --storage ${storage}. Remove one of them.`);
+	}
+	if (app.name.endsWith('-'))
+		refuse([], `Kubernetes does not take the name '${app.name}'. Remove the last -.`);
+	const groups = configured ?? [
+		groupOf(app, 'app', { cpus, instances: storage === 'replicated' ? 3 : 1 }),
+	];
+	for (const group of groups) {
+		if (storage === 'sqlite') checkAlone(group, refuse);
+		if (storage === 'replicated') checkMembers(group, refuse);
+	}
+	const known = typeof registry === 'string' ? fileRegistry(registry) : registry;
+	const elsewhere = app.elsewhere.map(({ name, version }) => [
+		name,
+		known?.instancesOf(`${name}@${version}`) ?? [],
+	]);
+	return { ...given, app: app.name, storage, groups, elsewhere: Object.fromEntries(elsewhere) };
+}
+
+function checkAlone(group: ProcessGroup, refuse: Refuse): void {
+	checkSqlite(group, refuse);
+	if (group.hasEdge || group.max === 1) return;
+	refuse(
+		[group.name, 'instances'],
+		`On SQLite, no server lists ${group.max} instances for their callers. ${WAYS_OUT}`,
+	);
+}
+
+function checkMembers({ name, hasEdge, min, max, cpus }: ProcessGroup, refuse: Refuse): void {
+	if (!hasEdge)
+		refuse(
+			[name, 'serve'],
+			'A member of replicated databases runs the whole app. Keep one process, without `serve`.',
+		);
+	if (min !== max || ![3, 5, 7].includes(min))
+		refuse([name, 'instances'], 'Replicated databases need 3, 5 or 7 members.');
+	if (cpus > 1)
+		refuse([name, 'cpus'], 'A member of replicated databases is one instance. Remove `cpus`.');
+}
+
+/** Whether the data folder of a process must outlive it. */
+export function keepsData({ storage }: Release, { databases }: ProcessGroup): boolean {
+	return storage === 'replicated' || (storage === 'sqlite' && databases.length > 0);
+}
+
+/** Returns the name by which other processes reach a group. */
+export function hostOf({ app }: Release, { name }: Pick<ProcessGroup, 'name'>): string {
+	return `${app}-${name}`;
+}
+
+/** Returns a port for each worker of a process. */
+export function portsFrom(first: number, { cpus }: ProcessGroup): readonly number[] {
+	return Array.from({ length: cpus }, (_, index) => first + index);
+}
+
+/** Returns the text of `REGISTRY_FILE`; `undefined` if the processes find each other without it. */
+export function registryOf(release: Release): string | undefined {
+	if (release.storage !== 'sqlite' || release.groups.length === 1) return undefined;
+	const own = release.groups.flatMap((group) => {
+		const addresses = portsFrom(PORTS.fabric, group).map((port) => ({
+			host: hostOf(release, group),
+			port,
+		}));
+		return group.services.map((service) => [service, addresses]);
+	});
+	return `${JSON.stringify({ ...release.elsewhere, ...Object.fromEntries(own) }, null, 2)}\n`;
+}
+
+/** Returns the variables that an operator must provide. */
+export function secretsOf({ storage }: Release): readonly string[] {
+	return ['FLOTILLA_FLEET_TOKEN', ...(storage === 'postgres' ? ['FLOTILLA_DATABASE'] : [])];
+}
+
+/** Returns the variables of a container, but for its own address. */
+export function variablesOf(
+	release: Release,
+	group: ProcessGroup,
+): Readonly<Record<string, string>> {
+	const serve = serveOf(group);
+	return {
+		...(serve && { FLOTILLA_SERVE: serve }),
+		...(group.hasEdge && { FLOTILLA_HOST: '0.0.0.0', FLOTILLA_PORT: `${PORTS.http}` }),
+		FLOTILLA_CPUS: `${group.cpus}`,
+		// Every user may write to the root of some volumes, which a process refuses.
+		FLOTILLA_DATA: `/data/${release.app}`,
+		FLOTILLA_OPERATIONS: `0.0.0.0:${PORTS.operations}`,
+		...(registryOf(release) && { FLOTILLA_REGISTRY: REGISTRY_FILE }),
+	};
+}
+
+export function commandOf(release: Release, verb: 'run' | 'migrate' | 'up'): readonly string[] {
+	return ['node', LAUNCHER, verb, ...release.arguments];
+}

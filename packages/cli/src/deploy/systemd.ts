@@ -1,0 +1,42 @@
+import { shellWord } from '../terminal/shown-path.ts';
+import type { Files } from './files.ts';
+import { commandOf, type Release, STOP_SECONDS, secretsOf } from './release.ts';
+
+/** Describes one unit. If the app has several processes, `flotilla up` supervises and scales them in it. */
+export function systemdFiles(release: Release): Files {
+	const { app, groups, storage } = release;
+	const instances = groups.reduce((sum, { max }) => sum + max, 0);
+	const line = (verb: 'run' | 'migrate' | 'up'): string =>
+		['/usr/bin/env', ...commandOf(release, verb)].map(shellWord).join(' ');
+	const migrate = `ExecStartPre=${line('migrate')}\nTimeoutStartSec=1h\n`;
+	return {
+		[`${app}.service`]: `[Unit]
+Description=${app}
+Wants=network-online.target
+After=network-online.target
+
+[Service]
+# The project, after \`npm ci --omit=dev\`.
+WorkingDirectory=/opt/${app}
+# Mode 0600, with ${secretsOf(release).join(' and ')}.
+EnvironmentFile=/etc/${app}.env
+Environment=NODE_ENV=production FLOTILLA_DATA=%S/${app}/data
+${storage === 'postgres' ? migrate : ''}ExecStart=${instances === 1 ? `${line('run')} --cpus ${groups[0]?.cpus}` : line('up')}
+Restart=always
+RestartSec=1
+# Only the main process gets SIGTERM. It stops the others in order.
+KillMode=mixed
+TimeoutStopSec=${STOP_SECONDS}
+MemoryMax=${groups.reduce((sum, { max, memoryMiB }) => sum + max * memoryMiB, 0)}M
+DynamicUser=yes
+StateDirectory=${app}
+StateDirectoryMode=0700
+ProtectHome=yes
+PrivateDevices=yes
+CapabilityBoundingSet=
+
+[Install]
+WantedBy=multi-user.target
+`,
+	};
+}

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { app, contract, service } from 'flotilla';
+import { groupsOf, type Refuse, type Storage } from '../project/process-groups.ts';
+import type { Settings } from '../project/settings.ts';
+import { type Release, releaseOf } from './release.ts';
+
+const stateful = (name: string) =>
+	service(contract(name, { version: 1 }), { migrations: [] }, () => ({}));
+const shop = app('shop', [
+	stateful('orders'),
+	stateful('users'),
+	service(contract('prices', { version: 1 }), () => ({})),
+]);
+const refuse: Refuse = (path, problem) => assert.fail(`${path.join('.')}: ${problem}`);
+
+/** A process for each service. */
+export const APART: Readonly<Record<string, object>> = {
+	edge: { serve: [], instances: [2, 10] },
+	orders: { serve: ['orders'] },
+	users: { serve: ['users'] },
+	prices: { serve: ['prices'], cpus: 2 },
+};
+
+/** Returns a release of an app with two databases and one service without. */
+export function releaseOn(storage: Storage, processes?: typeof APART): Release {
+	const groups = processes && groupsOf(shop, processes, refuse);
+	const opened = { app: shop, settings: {} as Settings, groups, refuse };
+	return releaseOf(opened, { storage, image: 'registry.example/shop:1.4.0', arguments: [] });
+}

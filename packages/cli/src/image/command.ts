@@ -1,0 +1,26 @@
+import type { Command } from 'commander';
+import type { ImageOptions } from './image.ts';
+import { parseImage } from './reference.ts';
+
+/** `flotilla image`: builds the one container image of all processes. */
+export function addImage(program: Command): void {
+	program
+		.command('image')
+		.description('Builds the container image of an app with docker, podman or buildah')
+		.argument('[APP]', 'a folder with the app and its Dockerfile')
+		.requiredOption('--tag <IMAGE>', 'its name and version', parseImage)
+		.option('--base <IMAGE>', 'another base than that of the Dockerfile, with Node and npm')
+		.option('--json', 'JSON: one object with the image and its builder')
+		.addHelpText('after', EXAMPLES)
+		.action(async (path: string | undefined, options: ImageOptions) => {
+			const { buildImage } = await import('./image.ts');
+			process.exitCode = buildImage(path, options);
+		});
+}
+
+const EXAMPLES = `
+Examples:
+  flotilla image --tag registry.example/shop:1.4.0
+  flotilla image --tag shop:1.4.0 --base node:26-slim
+
+Exit codes: 0 built, 1 the build failed, 2 there is no builder or no Dockerfile`;

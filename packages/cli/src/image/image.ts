@@ -1,0 +1,55 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { exitCodes } from '../exit-codes.ts';
+import { findProject } from '../project/project.ts';
+import { printRows } from '../terminal/print-rows.ts';
+import { shownPath } from '../terminal/shown-path.ts';
+import { UsageError } from '../usage-error.ts';
+
+export interface ImageOptions {
+	readonly tag: string;
+	readonly base?: string;
+	readonly json?: boolean;
+}
+
+const BUILDERS = ['docker', 'podman', 'buildah'];
+const ANSWER_MS = 30_000;
+
+/**
+ * Builds the Dockerfile of a project with the first builder that works.
+ *
+ * @returns The exit code.
+ * @throws {UsageError} There is no builder, or no Dockerfile.
+ */
+export function buildImage(path: string | undefined, { tag, base, json }: ImageOptions): number {
+	const { folder } = findProject(path);
+	if (!existsSync(join(folder, 'Dockerfile'))) {
+		throw new UsageError(
+			`${shownPath(folder)} has no Dockerfile. Copy it and .dockerignore from a project of \`flotilla new\`.`,
+		);
+	}
+	// Docker may be installed while its engine does not run.
+	const builder = BUILDERS.find(
+		(name) => spawnSync(name, ['info'], { stdio: 'ignore', timeout: ANSWER_MS }).status === 0,
+	);
+	if (builder === undefined) {
+		throw new UsageError(
+			`No image builder works here, so nothing was built. Install or start one of: ${BUILDERS.join(', ')}.`,
+		);
+	}
+	const args = [
+		...['build', '--tag', tag],
+		// The OCI format has no health checks.
+		...(builder === 'docker' ? [] : ['--format', 'docker']),
+		...(base === undefined ? [] : ['--build-arg', `BASE=${base}`]),
+	];
+	const { status } = spawnSync(builder, [...args, folder], { stdio: ['ignore', 2, 2] });
+	if (status !== 0) return exitCodes.found;
+	printRows(
+		[{ image: tag, builder }],
+		json,
+		() => `Built ${tag}. Publish it: ${builder} push ${tag}`,
+	);
+	return exitCodes.ok;
+}

@@ -1,0 +1,29 @@
+import type { Command } from 'commander';
+import { settings } from '../project/settings.ts';
+import { addSettings, typedSettings } from '../project/settings-options.ts';
+import type { MigrateOptions } from './migrate.ts';
+
+/** `flotilla migrate`: migrates the databases before a new version starts. */
+export function addMigrate(program: Command): void {
+	addSettings(
+		program
+			.command('migrate')
+			.description('Runs the pending migrations of all databases, and starts no service')
+			.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts'),
+		Object.keys(settings).filter((name) => !['data', 'database', 'serve'].includes(name)),
+	)
+		.option('--check', 'only list the pending migrations')
+		.option('--json', 'JSON: one object for each migration')
+		.addHelpText('after', EXAMPLES)
+		.action(async (path: string | undefined, options: MigrateOptions) => {
+			const { migrate } = await import('./migrate.ts');
+			process.exit(await migrate(path, typedSettings({ ...options }), options));
+		});
+}
+
+const EXAMPLES = `
+Examples:
+  flotilla migrate --check
+  FLOTILLA_DATABASE=postgres://shop:secret@db/shop flotilla migrate
+
+Exit codes: 0 done, 1 a migration was refused and none took effect, 2 the databases cannot be used`;

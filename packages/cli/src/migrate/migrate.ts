@@ -1,0 +1,62 @@
+import { existsSync } from 'node:fs';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { isFlotillaError } from 'flotilla';
+import { migrateApp, type PendingMigration } from 'flotilla/run';
+import { exitCodes } from '../exit-codes.ts';
+import { openProject } from '../project/open-project.ts';
+import { partOf } from '../project/part.ts';
+import { databasesOf } from '../project/running-app.ts';
+import type { TypedSettings } from '../project/settings-options.ts';
+import { printRows } from '../terminal/print-rows.ts';
+import { quantity } from '../terminal/quantity.ts';
+import { table } from '../terminal/table.ts';
+import { UsageError } from '../usage-error.ts';
+
+export interface MigrateOptions {
+	readonly check?: boolean;
+	readonly json?: boolean;
+}
+
+/** Runs or lists the pending migrations of an app. @returns The exit code. */
+export async function migrate(
+	path: string | undefined,
+	typed: TypedSettings,
+	{ check = false, json }: MigrateOptions,
+): Promise<number> {
+	const { project, settings, app } = await openProject(path, typed);
+	const databases = await databasesOf(app, settings, project);
+	if (databases !== undefined && !('open' in databases)) {
+		throw new UsageError(
+			'Replicated databases migrate when the first member of a new version starts. Nothing was changed.',
+		);
+	}
+	const { serve } = partOf(settings).options;
+	const data = settings.data ?? join(project.folder, '.flotilla', app.name);
+	// A server needs no data folder, which the running version has locked. A check creates none.
+	const needsData = databases === undefined && (!check || existsSync(data));
+	await using scratch = await mkdtempDisposable(join(tmpdir(), 'flotilla-migrate-'));
+	try {
+		const migrations = await migrateApp(app, {
+			...{ check, dataDir: needsData ? data : scratch.path },
+			...(serve && { serve }),
+			...(databases && { databases }),
+		});
+		printRows(migrations, json, () => textOf(migrations, check));
+		return exitCodes.ok;
+	} catch (error) {
+		if (!isFlotillaError(error) || !error.code.startsWith('FLOTILLA_MIGRATION_')) throw error;
+		console.error(`${error.message}\nNo migration took effect.`);
+		return exitCodes.found;
+	}
+}
+
+function textOf(migrations: readonly PendingMigration[], check: boolean): string {
+	if (migrations.length === 0) return 'All databases are up to date.';
+	const rows = migrations.map(({ database, name, isCompatible }) => [
+		...[database, name],
+		isCompatible ? '' : 'older versions do not start after it',
+	]);
+	return `${table(rows)}\n${quantity(migrations.length, 'migration')} ${check ? 'would run' : 'ran'}.`;
+}

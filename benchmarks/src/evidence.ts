@@ -6,9 +6,22 @@ import { raceWriters } from './event-store/writers.ts';
 import { runWithEngines } from './harness/with-engines.ts';
 import { killSagas } from './saga/kill.ts';
 import { bench as sagaBench, systems } from './saga.ts';
+import { autoscaling } from './scaling/autoscaling.ts';
+import { capacity } from './scaling/capacity.ts';
+import { kubernetes } from './scaling/kubernetes.ts';
+import { workers } from './scaling/workers.ts';
 
 const usage = `npm run evidence -- writers
     16 writers append for 60 s on PostgreSQL. Counts the events that a reader skips, also on Emmett.
+npm run evidence -- workers
+    The calls a second of a service that computes, with \`cpus: 2\` against 1. Needs two idle cores.
+npm run evidence -- autoscaling [--short]
+    Doubles the load on \`flotilla up\`. Unless --short, counts failed calls on the way down, which takes 6 minutes.
+npm run evidence -- capacity
+    Compares the plans of \`flotilla capacity\` with the cores that the shop uses at three rates.
+npm run evidence -- kubernetes [--postgres]
+    Rolls good and bad versions out with the controllers of Kubernetes, on replicated databases or PostgreSQL.
+    Needs \`npm run engines -- kubernetes etcd\` first.
 npm run evidence -- log-size [--postgres] [--short]
     Costs and memory with 10,000, 1 million and (unless --short) 10 million events. Needs 7 GB of disk.
 npm run evidence -- sagas
@@ -51,6 +64,16 @@ const { values, positionals } = parseArgs({
 });
 const experiment = new Map([
 	['writers', { run: writers, engines: ofEventStores.engines }],
+	['workers', { run: workers, engines: [] }],
+	['autoscaling', { run: () => autoscaling(values.short), engines: [] }],
+	['capacity', { run: capacity, engines: [] }],
+	[
+		'kubernetes',
+		{
+			run: () => kubernetes(values.postgres ? 'postgres' : 'replicated'),
+			engines: ['kubernetes', 'etcd', 'postgres'],
+		},
+	],
 	['log-size', { run: logSize, engines: values.postgres ? ofEventStores.engines : [] }],
 	['sagas', { run: sagas, engines: sagaBench.engines ?? [] }],
 ]).get(positionals.join(' '));

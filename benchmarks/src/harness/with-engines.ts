@@ -2,7 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const UNDER_ENGINES = 'FLOTILLA_BENCH_UNDER_ENGINES';
+/** Commands refuse unknown variables with their prefix. */
+const UNDER_ENGINES = 'BENCH_UNDER_ENGINES';
 
 /**
  * Runs this command line again below scripts/engines.mjs, which starts those of the engines that

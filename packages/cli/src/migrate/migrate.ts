@@ -46,7 +46,7 @@ export async function migrate(
 		printRows(migrations, json, () => textOf(migrations, check));
 		return exitCodes.ok;
 	} catch (error) {
-		if (!isFlotillaError(error) || !error.code.startsWith('FLOTILLA_MIGRATION_')) throw error;
+		if (!isFlotillaError(error) || !error.code.includes('_MIGRATION_')) throw error;
 		console.error(`${error.message}\nNo migration took effect.`);
 		return exitCodes.found;
 	}

@@ -21,7 +21,7 @@ export interface MigrateOptions extends Pick<RunOptions, 'dataDir' | 'serve'> {
  * migrations of all have succeeded.
  *
  * @returns The migrations that were pending.
- * @throws {FlotillaError} `FLOTILLA_MIGRATION_*`: no migration took effect. After an error of a database, some
+ * @throws {FlotillaError} A migration was refused, and none took effect. After an error of a database, some
  *   databases may be migrated completely; run it again.
  */
 export async function migrateApp(

@@ -28,6 +28,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 			'shared-values',
 			'eventsourcing',
 			'consensus',
+			'machines',
 			'replication',
 			'coordination',
 		],

@@ -10,7 +10,7 @@ const ROWS: readonly RegExp[] = [
 	/^packages\/opentelemetry$/,
 	/^packages\/mesh$/,
 	/^packages\/cli$/,
-	/^examples\/(?:events|shop\/contracts)$/,
+	/^examples\/(?:events|vouchers|shop\/contracts)$/,
 	/^examples\/shop\/(?!app$).+$/,
 	/^examples\/shop\/app$/,
 	/^benchmarks$/,

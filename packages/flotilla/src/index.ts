@@ -95,6 +95,11 @@ export {
 	set,
 } from '@flotilla/protocols/crdt';
 
+// State machines for parties that do not trust each other.
+
+export type { MachineHandlers, MachineOptions, MachineSettings } from './machines/definition.ts';
+export { machine } from './machines/machine.ts';
+
 // The way to and from other systems.
 
 export { type FeedOptions, type ForeignEvent, feed } from './brokers/feed.ts';

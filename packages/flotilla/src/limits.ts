@@ -212,14 +212,26 @@ export const limits = {
 	snapshotAfterEntries: 100_000,
 	/** Bytes of entries after which a member takes a snapshot. */
 	snapshotAfterBytes: 67_108_864,
-	/** Bytes of undecided entries, beyond which the writer refuses further ones. */
-	undecidedBytes: 8_388_608,
+	/** Bytes of undecided entries, beyond which further ones are refused. A promise of Paxos has twice this and two entries in one frame. */
+	undecidedBytes: 3_145_728,
 	/** Bytes that a member has yet to write or apply. Beyond it, the member ignores messages. */
 	memberBacklogBytes: 134_217_728,
 	/** Messages that wait for the connection to a member; beyond it, the oldest is dropped. */
 	memberMessagesWaiting: 16,
 	/** Time for the answer of a member, and for a member that lags to catch up with a read. */
 	memberAnswerMs: 2_000,
+	/** Bytes of the state of a machine as JSON. A command that would exceed it fails. */
+	machineStateBytes: 1_048_576,
+	/** Bytes of a call of a machine, with its name and id, and of all calls in one request. */
+	machineCallBytes: 4_000,
+	/** Bytes of an answer of a machine. */
+	machineAnswerBytes: 16_384,
+	/** Calls of a machine that share one signed request. */
+	machineCallsInRequest: 32,
+	/** Calls of a machine that wait in one process; further ones fail with `FLOTILLA_OVERLOADED`. */
+	machineCallsWaiting: 1_000,
+	/** Bytes of the idempotency records that a machine keeps for each member; beyond it, the oldest go. */
+	machineRecordsBytes: 262_144,
 	/** Characters of the handler name in a frame. */
 	handlerNameLength: 100,
 	/** Bytes of a frame from a peer that has not yet authenticated. */

@@ -2,6 +2,7 @@ import { Brokers } from '../brokers/feature.ts';
 import { Coordination } from '../coordination/feature.ts';
 import { EventSourcing } from '../eventsourcing/feature.ts';
 import { Jobs } from '../jobs/feature.ts';
+import { machines } from '../machines/feature.ts';
 import { Messaging } from '../messaging/feature.ts';
 import { projections } from '../projections/feature.ts';
 import { SagasFeature } from '../sagas/feature.ts';
@@ -16,6 +17,7 @@ import { processStatus } from './process-status.ts';
 /** The features of every process, in the order in which they start. */
 export const builtInFeatures: readonly FeatureFactory[] = [
 	sharedValues,
+	machines,
 	(parts) => new Lifecycle(parts),
 	(parts) => new RecordSweeper(parts),
 	(parts) => new TwoPhaseCommit(parts),

@@ -48,7 +48,12 @@ export function startService(parts: StartServiceParts): void {
 	for (const operation of contract.operations.values()) {
 		const handlers = operation.kind === 'query' ? implementation.queries : implementation.commands;
 		const handler = handlers?.[operation.name] as AnyHandler;
-		if (operation.kind === 'command' && commands === undefined && !operation.idempotent) {
+		if (
+			operation.kind === 'command' &&
+			commands === undefined &&
+			!operation.idempotent &&
+			!service.isMachine
+		) {
 			refuse(`the command ${operation.address} needs a database or \`idempotent: true\``);
 		}
 		const run = operation.kind === 'command' && commands ? commands.idempotent(handler) : handler;

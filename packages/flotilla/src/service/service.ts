@@ -23,6 +23,8 @@ export interface Service {
 	readonly olderVersions?: readonly OlderVersion[];
 	/** The topic and the events that a `relay()` publishes. */
 	readonly relays?: { readonly topic: string; readonly events: readonly EventType[] };
+	/** Whether `machine()` has made it. A machine keeps its idempotency records without a database. */
+	readonly isMachine?: boolean;
 	/** Creates the handlers. Called once for each start of the service. */
 	readonly implement: (environment: never) => AnyImplementation;
 }

@@ -17,6 +17,7 @@ import { addImage } from './image/command.ts';
 import { addJobs } from './jobs/command.ts';
 import { addLoad } from './load/command.ts';
 import { addMaelstrom } from './maelstrom/command.ts';
+import { addMembers } from './members/command.ts';
 import { addMigrate } from './migrate/command.ts';
 import { addNew } from './new/command.ts';
 import { addRoute } from './route/command.ts';
@@ -113,6 +114,7 @@ export function commands(programArguments: readonly string[] = []): Command {
 	addJobs(program);
 	addSagas(program);
 	addTransactions(program);
+	addMembers(program);
 	addContract(program);
 	addSim(program);
 	addVerify(program);

@@ -96,3 +96,15 @@ export { replacePlaceholders, viewsNamed } from './projections/table-names.ts';
 export type { RateClaim, RateGrant, RateStore, SharedRates } from './resilience/rate-store.ts';
 // For exporters of telemetry.
 export { bucketBoundsSeconds } from './telemetry/histogram.ts';
+
+// The members of replicated databases, for the tools of operators.
+
+export {
+	type GroupAccess,
+	inspectMembers,
+	type MemberReplacement,
+	type MemberState,
+	replaceMember,
+} from './consensus/administration.ts';
+export { parseMembers } from './replication/replicated.ts';
+export { withToken } from './run/fleet-token.ts';

@@ -35,6 +35,8 @@ export interface MemberReplacement {
 	/** The name of the successor, which has an empty folder. It may be the old name. */
 	readonly by: string;
 	readonly timeoutMs: number;
+	/** Called with each new reason to wait, such as `d to catch up`. */
+	readonly waits?: (reason: string) => void;
 }
 
 interface Answer extends Pick<MemberState, 'name' | 'address' | 'error'> {
@@ -61,12 +63,15 @@ export function replaceMember(access: GroupAccess, wanted: MemberReplacement): P
 	const untilMs = clock.monotonicMs() + wanted.timeoutMs;
 	const known = { members: { ...access.members } };
 	let hasBegun = false;
+	let told = '';
 	return withLinks(access, async (links) => {
 		for (;;) {
 			const answers = await survey(links, known);
 			for (const { name, address } of answers) known.members[name] = address;
 			const { waitsFor, change } = nextStep(answers, wanted);
 			if (waitsFor === undefined) return;
+			if (waitsFor !== told) wanted.waits?.(waitsFor);
+			told = waitsFor;
 			const writer = writerOf(answers);
 			if (writer !== undefined && change !== undefined) {
 				await links.request(writer.address, 'replace', JSON.stringify(change)).catch((error) => {

@@ -9,6 +9,8 @@ import {
 import { FabricServer } from '../fabric/server.ts';
 import type { Host } from '../host/host.ts';
 import type { LogLevel } from '../host/logs.ts';
+import { limits } from '../limits.ts';
+import { Telemetry } from '../telemetry/telemetry.ts';
 import { firstAddressOf, nameOf } from './identity.ts';
 import { MemberLinks } from './member-links.ts';
 import { checkMembers, parseAddress } from './member-list.ts';
@@ -24,6 +26,7 @@ export class MemberNetwork {
 	readonly members: ReadonlyMap<string, string>;
 	readonly #handlers = new Map<string, RequestHandler>();
 	readonly #links: MemberLinks;
+	readonly #telemetry: Pick<Telemetry, 'log'>;
 	#server: FabricServer | undefined;
 
 	/**
@@ -53,6 +56,7 @@ export class MemberNetwork {
 		this.host = options.host;
 		this.member = options.member;
 		this.members = new Map(Object.entries(options.members));
+		this.#telemetry = options.telemetry ?? new Telemetry(options.host);
 		this.#links = new MemberLinks(options);
 	}
 
@@ -73,7 +77,9 @@ export class MemberNetwork {
 
 	/** Sends a message, which may get lost. */
 	tell(member: string, handler: string, body: Body): void {
-		this.#links.tell(this.addressOf(member), handler, body);
+		if (body.length > limits.frameBytes) {
+			this.log('error', 'a message exceeds a frame, and was dropped', { handler, to: member });
+		} else this.#links.tell(this.addressOf(member), handler, body);
 	}
 
 	/** @throws {FlotillaError} The error of the connection or the handler. */
@@ -82,13 +88,7 @@ export class MemberNetwork {
 	}
 
 	log(level: LogLevel, message: string, fields: Readonly<Record<string, unknown>>): void {
-		const { logs, clock } = this.host;
-		logs.write({
-			timeMs: clock.wallMs(),
-			level,
-			message,
-			fields: { member: this.member, ...fields },
-		});
+		this.#telemetry.log(level, message, { member: this.member, ...fields });
 	}
 
 	async close(): Promise<void> {

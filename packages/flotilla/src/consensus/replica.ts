@@ -1,10 +1,13 @@
 import type { Tuning } from '@flotilla/protocols';
 import type { Trust } from '../fabric/trust.ts';
 import type { Host } from '../host/host.ts';
+import type { Telemetry } from '../telemetry/telemetry.ts';
 
 /** The place of a process among the members. */
 export interface MemberOptions extends Trust {
 	readonly host: Host;
+	/** Applies the log level of the process; when absent, the host gets every record. */
+	readonly telemetry?: Pick<Telemetry, 'log'> | undefined;
 	/** The name of this member: 1 to 63 letters, digits, `-` or `_`. */
 	readonly member: string;
 	/** The `host:port` of every member, also of this one. The port serves only members. */

@@ -14,6 +14,7 @@ const blockBytes = 1_048_576;
 export class SnapshotFiles {
 	readonly #host: Place['host'];
 	readonly #folder: string;
+	#fetchingIndex = 0;
 
 	constructor({ host, folder }: Place) {
 		this.#host = host;
@@ -45,6 +46,7 @@ export class SnapshotFiles {
 
 	/** Stores a piece from another member. Returns whether the snapshot is complete, intact and durable. */
 	async store({ snapshot, offset, bytes }: Piece): Promise<boolean> {
+		this.#fetchingIndex = snapshot.position.index;
 		if (offset === 0) await this.#remove('fetching');
 		await this.#with('fetching', (file) => file.append(bytes));
 		if (offset + bytes.length < snapshot.sizeBytes) return false;
@@ -76,7 +78,9 @@ export class SnapshotFiles {
 		}
 	}
 
+	/** Also removes an unfinished transfer, which may hold erased data. Do not call it during `store`. */
 	async removeBefore(index: number): Promise<void> {
+		if (this.#fetchingIndex <= index) await this.#remove('fetching');
 		for (const name of (await this.#host.disk.list(this.#folder)) ?? []) {
 			const match = /^snapshot-((\d+)-\w+)$/.exec(name);
 			if (match !== null && Number(match[2]) < index) await this.#remove(match[1] as string);

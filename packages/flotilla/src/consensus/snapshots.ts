@@ -25,6 +25,7 @@ export class Snapshots {
 	readonly #files: SnapshotFiles;
 	/** At most one task of each name runs. */
 	readonly #tasks = new Map<string, Promise<void>>();
+	#queue: Promise<void> = Promise.resolve();
 	#passedBytes = 0;
 	#notBeforeMs = -Infinity;
 
@@ -80,23 +81,26 @@ export class Snapshots {
 	}
 
 	store(piece: Piece): void {
-		const { step, failed } = this.#parts;
-		const stored = this.#files.store(piece).then((isComplete) => {
-			if (isComplete) step({ kind: 'snapshot', snapshot: piece.snapshot });
+		const { step } = this.#parts;
+		this.#inOrder(async () => {
+			if (await this.#files.store(piece)) step({ kind: 'snapshot', snapshot: piece.snapshot });
 			step({ kind: 'stored' });
-		}, failed);
-		this.#tasks.set('store a piece', stored);
+		});
 	}
 
 	/** The durable log no longer needs older snapshots. A restore that waits still may. */
 	keepOnly({ position }: Snapshot): void {
 		this.#parts.applier.enqueue(async () =>
-			this.#run('remove old snapshots', () => this.#files.removeBefore(position.index)),
+			this.#inOrder(() => this.#files.removeBefore(position.index)),
 		);
 	}
 
 	async close(): Promise<void> {
-		await Promise.all(this.#tasks.values());
+		await Promise.all([this.#queue, ...this.#tasks.values()]);
+	}
+
+	#inOrder(task: () => Promise<void>): void {
+		this.#queue = this.#queue.then(task).catch(this.#parts.failed);
 	}
 
 	#run(name: string, task: () => Promise<void>): void {

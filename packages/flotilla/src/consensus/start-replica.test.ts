@@ -37,6 +37,7 @@ for (const protocol of ['raft', 'paxos'] as const) {
 			assert.deepEqual(await group.read('c'), items);
 			assert.equal(state.restores, 1);
 			await group.append('more');
+			writeFileSync(`${group.folder}/c/snapshot-fetching`, 'the rest of a transfer');
 			await compact(group, 'c', 'more');
 			await until(() => globSync(`${group.folder}/c/snapshot-*`).length === 1);
 			await group.stop('a', 'b', 'c');

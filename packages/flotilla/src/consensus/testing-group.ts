@@ -19,11 +19,11 @@ interface Running {
 	readonly state: List;
 }
 
-export async function until<T>(find: () => T | Promise<T>): Promise<NonNullable<T>> {
+export async function until<T>(find: () => T | Promise<T>, everyMs = 10): Promise<NonNullable<T>> {
 	for (;;) {
 		const found = await find();
 		if (found) return found;
-		await setTimeout(10);
+		await setTimeout(everyMs);
 	}
 }
 

@@ -8,6 +8,7 @@ import type { Database, Databases } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { addressesServed } from '../service/app.ts';
 import type { FeatureFactory } from '../service/feature.ts';
+import type { Telemetry } from '../telemetry/telemetry.ts';
 import { Group } from './group.ts';
 import type { Replicated } from './replicated.ts';
 import { ReplicatedDatabase } from './replicated-database.ts';
@@ -15,6 +16,7 @@ import { Roster } from './roster.ts';
 
 export interface MemberParts {
 	readonly host: Host;
+	readonly telemetry?: Telemetry;
 	readonly fabric: FabricOptions;
 	/** Holds the databases, and the log in `log`. The caller keeps other processes out. */
 	readonly folder: string;
@@ -56,6 +58,7 @@ export class Member implements Databases {
 			...fabric,
 			...options,
 			host,
+			telemetry: parts.telemetry,
 			listenHost: fabric.listen?.host,
 		});
 		const group = new Group(network, (name) => files.openFile(name, { folder, rerunShare }));

@@ -37,7 +37,8 @@ export interface Replicated extends ReplicatedOptions {
 export function replicated(options: ReplicatedOptions): Replicated {
 	const { member, protocol = 'raft', snapshotAfterEntries: entries = 1 } = options;
 	if (!member || !options.members) refuse("Replicated databases need both 'member' and 'members'");
-	const members = typeof options.members === 'string' ? parsed(options.members) : options.members;
+	const members =
+		typeof options.members === 'string' ? parseMembers(options.members) : options.members;
 	checkMembers({ member, members });
 	if (protocol !== 'raft' && protocol !== 'paxos') {
 		refuse(`'protocol' is '${protocol}', but must be 'raft' or 'paxos'`);
@@ -52,7 +53,8 @@ export function isReplicated(databases: object | undefined): databases is Replic
 	return databases !== undefined && 'members' in databases;
 }
 
-function parsed(list: string): Record<string, string> {
+/** Reads `a=host:port,b=…`. @throws {FlotillaError} `FLOTILLA_CONFIGURATION` */
+export function parseMembers(list: string): Record<string, string> {
 	const members = new Map<string, string>();
 	for (const item of list.split(',')) {
 		const [, name, address] = /^\s*([^=]+)=(\S+)\s*$/.exec(item) ?? [];

@@ -112,7 +112,7 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 		const isEmbedded = options.databases === undefined;
 		const member = engine
 			? undefined
-			: await openMember(group, folder, { host, fabric: fabric ?? {}, rerunShare });
+			: await openMember(group, folder, { host, telemetry, fabric: fabric ?? {}, rerunShare });
 		close = () => closeDatabases(new Map(), { folder, member });
 		const server = member ?? engine ?? host.databases;
 		const databases = await openDatabases(services, {

@@ -1,0 +1,42 @@
+import type { Command } from 'commander';
+
+/** `flotilla members`: shows and replaces the members that replicate the databases. */
+export function addMembers(program: Command): void {
+	const parent = program
+		.command('members')
+		.description('Shows the members that replicate the databases, and replaces a lost one')
+		.helpCommand(false);
+	const add = (name: string, description: string, help: string): Command =>
+		parent
+			.command(name, { isDefault: name === 'list' })
+			.description(description)
+			.option(
+				'--members <LIST>',
+				'one or more members, as a=HOST:PORT,... (default: the configured ones)',
+			)
+			.option('--config <FILE>', 'the configuration, instead of flotilla.config.ts')
+			.option('--json', 'JSON: an object for each member')
+			.addHelpText('after', help);
+	add('list', 'Shows the leader, and how far each member lags', LIST).action(async (options) =>
+		// Timers or servers of the imported module must not keep the process alive.
+		process.exit(await (await import('./members.ts')).list(options)),
+	);
+	add('replace', 'Removes a member, adds its successor, and waits until that one votes', REPLACE)
+		.argument('<MEMBER>', 'the name of the lost member')
+		.requiredOption('--by <MEMBER>', 'the successor, with an empty folder: NAME, or NAME=HOST:PORT')
+		.action(async (member: string, options) =>
+			process.exit(await (await import('./members.ts')).replace(member, options)),
+		);
+}
+
+const LIST = `
+Examples:
+  flotilla members
+  flotilla members list --members a=10.0.0.1:7500 --json
+
+Exit codes: 0 there is a leader, 1 there is none, 2 it could not ask`;
+
+const REPLACE = `
+Examples:
+  flotilla members replace c --by d=10.0.0.4:7500
+  flotilla members replace c --by c`;

@@ -2,6 +2,7 @@ import { coreBugs } from './core-bugs.ts';
 import { lockBugs } from './lock-bugs.ts';
 import type { Mutant } from './mutant.ts';
 import { replicationBugs } from './replication-bugs.ts';
+import { runtimeBugs } from './runtime-bugs.ts';
 
 const fleet = 'customers order, pay and cancel';
 const choreography = 'the checkout is a choreography';
@@ -36,6 +37,7 @@ export const bank: readonly Mutant[] = [
 	...coreBugs,
 	...lockBugs,
 	...replicationBugs,
+	...runtimeBugs,
 	{
 		name: 'handler outside of the transaction',
 		story: 'The event is recorded as seen first, and handled in a transaction of its own.',

@@ -8,20 +8,15 @@ import { type Found, type Mutant, replacementsOf } from './mutant.ts';
 
 const sources = fileURLToPath(new URL('../../packages/protocols/src', import.meta.url));
 
-/** Plants a bug in a copy of `@flotilla/protocols`, and runs its seeds or its schedule there. */
+/** Runs the schedule of a bug, then its seeds in a copy of `@flotilla/protocols`. */
 export async function huntInCores(mutant: Mutant, seeds: readonly number[]): Promise<Found> {
+	if (failsSchedule(mutant)) return { runs: 1, by: `schedule by hand: ${mutant.schedule?.[1]}` };
+	if (mutant.simulations.length === 0) return { runs: undefined, by: '' };
 	using copy = mkdtempDisposableSync(join(tmpdir(), 'flotilla-mutant-'));
 	cpSync(sources, copy.path, { recursive: true });
 	writeFileSync(join(copy.path, 'package.json'), '{ "type": "module" }');
 	for (const [url, source] of replacementsOf(mutant)) {
 		writeFileSync(join(copy.path, relative(sources, fileURLToPath(url))), source);
-	}
-	if (mutant.schedule !== undefined) {
-		const [file, name] = mutant.schedule;
-		const args = [`--test-name-pattern=${RegExp.escape(name)}$`, join(copy.path, file)];
-		const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' });
-		// A copy that does not load fails too, but without an assertion.
-		if (stdout.includes('ERR_ASSERTION')) return { runs: 1, by: `schedule by hand: ${name}` };
 	}
 	for (const name of mutant.simulations) {
 		const protocols = await import(pathToFileURL(join(copy.path, 'index.ts')).href);
@@ -31,4 +26,20 @@ export async function huntInCores(mutant: Mutant, seeds: readonly number[]): Pro
 		}
 	}
 	return { runs: undefined, by: '' };
+}
+
+function failsSchedule(mutant: Mutant): boolean {
+	if (mutant.schedule === undefined) return false;
+	const [file, name] = mutant.schedule;
+	const plant = `import { registerHooks } from 'node:module';
+		const sources = ${JSON.stringify(Object.fromEntries(replacementsOf(mutant)))};
+		registerHooks({ load: (url, _, next) => ({ ...next(url), ...(url in sources && { source: sources[url] }) }) });`;
+	const args = [
+		'--conditions=flotilla-src',
+		`--import=data:text/javascript,${encodeURIComponent(plant)}`,
+		`--test-name-pattern=${RegExp.escape(name)}$`,
+		join(sources, file),
+	];
+	// A source that does not load fails too, but without an assertion.
+	return spawnSync(process.execPath, args, { encoding: 'utf8' }).stdout.includes('ERR_ASSERTION');
 }

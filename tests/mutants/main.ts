@@ -24,6 +24,7 @@ const files = [
 	'../simulation/prices.sim.ts',
 	'../simulation/registry.sim.ts',
 	'../simulation/reminders.sim.ts',
+	'../simulation/replicated-list.sim.ts',
 	'../simulation/scores.sim.ts',
 	'../simulation/replicated.sim.ts',
 	'../simulation/trips.sim.ts',
@@ -83,7 +84,8 @@ if (values.write)
 process.exitCode = missed > 0 ? 1 : 0;
 
 async function hunt(mutant: Mutant, seeds: readonly number[]): Promise<Found> {
-	if (mutant.file.startsWith('packages/protocols/')) return huntInCores(mutant, seeds);
+	if (mutant.schedule || mutant.file.startsWith('packages/protocols/'))
+		return huntInCores(mutant, seeds);
 	if (mutant.isUnrepeatable) return huntByRepeating(mutant, seeds);
 	let runs = 0;
 	const { findings } = await runBatch({

@@ -12,7 +12,7 @@ export interface Mutant {
 	readonly changes: readonly (readonly [before: string, after: string])[];
 	/** The names of the simulations that should find it; for a core, the name of its protocol. */
 	readonly simulations: readonly string[];
-	/** A test in `packages/protocols/src` whose hand-written schedule finds it. */
+	/** A test, by its path from `packages/protocols/src`, whose hand-written schedule finds it. */
 	readonly schedule?: readonly [file: string, test: string];
 	/** Whether the only symptom is that two runs of the same seed differ. */
 	readonly isUnrepeatable?: boolean;

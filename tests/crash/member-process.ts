@@ -1,0 +1,8 @@
+// One member of `members.long.test.ts`: `node member-process.ts OPTIONS_AS_JSON`.
+import { replicated, run } from 'flotilla/run';
+import registers from './registers.ts';
+
+process.on('disconnect', () => process.exit());
+const { dataDir, fabric, ...group } = JSON.parse(process.argv[2] ?? '');
+const databases = replicated({ ...group, snapshotAfterEntries: 40 });
+await run(registers, { dataDir, fabric, databases, logLevel: 'warn' });

@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { type Simulation, selectFaults, simulation, type World } from '@flotilla/simulator';
+import { Lists } from './replicated-list/contract.ts';
+
+const app = import.meta.resolve('./replicated-list/app.ts');
+const forMs = 15_000;
+const faults = [...selectFaults('all'), 'disk.bit-rot'];
+const hasty = { timeoutMs: 2_000 };
+
+function group(protocol: string, size: number) {
+	return { instances: size, settings: { lists: { protocol, size } }, clients: 1, forMs, faults };
+}
+
+/** Appends and reads. Every read must continue all earlier ones, with each acknowledged item once. */
+async function useList(world: World): Promise<void> {
+	const lists = world.client(Lists);
+	const acknowledged: string[] = [];
+	let longest: readonly string[] = [];
+	const read = async (): Promise<string> => {
+		const known = [...acknowledged, ...longest];
+		const { member, items, restores } = await world.insist(() => lists.read(undefined, hasty));
+		const found = new Set(items);
+		assert.ok(found.size === items.length, 'an entry was applied twice');
+		assert.ok(
+			known.every((item) => found.has(item)),
+			'a read misses an entry',
+		);
+		assert.ok(
+			items.every((item, at) => item === (longest[at] ?? item)),
+			'two reads disagree',
+		);
+		if (items.length > longest.length) longest = items;
+		world.sometimes('a member has restored a snapshot', restores > 0);
+		return member;
+	};
+	const untilMs = world.nowMs() + forMs;
+	await world.times(3, async (client) => {
+		for (let count = 0; world.nowMs() < untilMs; count++) {
+			await world.insist(() => lists.append({ item: `${client}-${count}` }, hasty));
+			acknowledged.push(`${client}-${count}`);
+			await read();
+			await world.sleep(400 * world.random.next() ** 2);
+		}
+	});
+	await world.healed();
+	for (const machine of world.instances('lists')) world.faults.powerLoss(machine);
+	for (const machine of world.instances('lists')) world.faults.restart(machine);
+	const silent = new Set(world.instances('lists'));
+	while (silent.size > 0) {
+		silent.delete(await read());
+		await world.sleep(200);
+	}
+}
+
+async function harmAndUse(world: World): Promise<void> {
+	const kind = world.random.next() < 0.5 ? 'flip a bit' : 'empty the folder';
+	const harm = () => world.insist(() => world.client(Lists).harm({ kind }, hasty));
+	await Promise.all([useList(world), world.sleep(world.random.next() * forMs * 0.7).then(harm)]);
+}
+
+export const raftList: Simulation = simulation(
+	'three members of Raft keep a list',
+	app,
+	group('raft', 3),
+	useList,
+);
+export const paxosList: Simulation = simulation(
+	'five members of Paxos keep a list',
+	app,
+	group('paxos', 5),
+	useList,
+);
+export const harmedRaft: Simulation = simulation(
+	'a member of Raft loses its log',
+	app,
+	group('raft', 3),
+	harmAndUse,
+);
+export const harmedPaxos: Simulation = simulation(
+	'a member of Paxos loses its log',
+	app,
+	group('paxos', 3),
+	harmAndUse,
+);
+export const failingDisks: Simulation = simulation(
+	'the disks of a group fail',
+	app,
+	{ ...group('raft', 3), faults: ['disk.*', 'disk.bit-rot'] },
+	useList,
+);

@@ -1,0 +1,113 @@
+// The runtime of Raft and Paxos under the simplest state, with snapshots every few entries.
+import assert from 'node:assert/strict';
+import { type App, app, FlotillaError, service } from 'flotilla';
+import type { Host, LogRecord } from 'flotilla/engine';
+import { type FeatureFactory, readWhole, writeWhole } from 'flotilla/run';
+import { z } from 'zod';
+import { replaceMember } from '../../../packages/flotilla/src/consensus/administration.ts';
+import { MemberNetwork } from '../../../packages/flotilla/src/consensus/member-network.ts';
+import type { LogEntry, Replica } from '../../../packages/flotilla/src/consensus/replica.ts';
+import { startReplica } from '../../../packages/flotilla/src/consensus/start-replica.ts';
+import { List } from '../../../packages/flotilla/src/consensus/testing-list.ts';
+import { readBytes } from '../../../packages/flotilla/src/host/whole-file.ts';
+import { Lists } from './contract.ts';
+
+const Settings = z.object({ protocol: z.enum(['raft', 'paxos']), size: z.int() });
+const folder = '/data/list';
+const victim = 'lists-1';
+
+class SlowList extends List {
+	override async apply(entries: readonly LogEntry[]): Promise<void> {
+		await new Promise((resolve) => setTimeout(resolve, 50 * Math.random() ** 8));
+		super.apply(entries);
+	}
+}
+
+// Each simulated process has its own copy of this module.
+const state = new SlowList();
+let settings: z.infer<typeof Settings> | undefined;
+let replica: Replica;
+let network: MemberNetwork;
+
+const lists = service(Lists, { settings: Settings }, (environment) => {
+	settings = environment.settings;
+	return {
+		queries: {
+			async read() {
+				await replica.read();
+				return { member: network.member, items: [...state.items], restores: state.restores };
+			},
+		},
+		commands: {
+			async append({ item }) {
+				// A batch may be half applied, but then `head` is old, and the proposal does not count.
+				if (!state.items.includes(item))
+					await replica.propose(Buffer.from(item), replica.head).decided;
+			},
+			async harm({ kind }) {
+				const { member, host } = network;
+				if (member !== victim) throw new FlotillaError('FLOTILLA_UNAVAILABLE', `Ask ${victim}.`);
+				if ((await host.disk.list('/data'))?.includes('harmed')) return;
+				await writeWhole(host.disk, '/data', 'harm', kind, 0o600);
+				host.end('the scenario harms its folder');
+			},
+		},
+	};
+});
+
+/** Returns whether the folder was ever harmed. */
+async function harm({ disk }: Host): Promise<boolean> {
+	const kind = await readWhole(disk, '/data', 'harm');
+	if (kind === undefined) return (await disk.list('/data'))?.includes('harmed') === true;
+	for (const name of (await disk.list(folder)) ?? []) {
+		if (kind === 'empty the folder') await disk.remove(`${folder}/${name}`);
+		else if (/^log-[\d-]+$/.test(name)) {
+			const bytes = await readBytes(disk, `${folder}/${name}`);
+			const at = Math.floor(Math.random() * bytes.length);
+			await writeWhole(disk, folder, name, bytes.with(at, (bytes[at] ?? 0) ^ 4), 0o600);
+		}
+	}
+	await disk.syncFolder(folder);
+	await disk.rename('/data/harm', '/data/harmed');
+	await disk.syncFolder('/data');
+	return true;
+}
+
+const member: FeatureFactory = ({ host, peers: { instance } }) => ({
+	async start() {
+		if (settings === undefined) return;
+		const isHarmed = await harm(host);
+		const write = (record: LogRecord): void => {
+			host.logs.write(record);
+			// Crashes, power losses and failed syncs must never look like damage.
+			if (record.level === 'error' && !isHarmed) setTimeout(() => assert.fail(record.message));
+		};
+		const names = Array.from({ length: settings.size }, (_, at) => `lists-${at + 1}`);
+		const access = {
+			host: { ...host, logs: { write, flush: () => host.logs.flush() } },
+			members: Object.fromEntries(names.map((name) => [name, `${name}:7500`])),
+			token: 'the token of the members',
+		};
+		network = await MemberNetwork.open({ ...access, member: instance });
+		const identity = await readWhole(host.disk, folder, 'member.json');
+		if (isHarmed && (identity?.includes('"founders":[]') ?? true)) {
+			// Plays the operator.
+			const replace = () =>
+				replaceMember(access, { member: victim, by: victim, timeoutMs: 5_000 }).catch(later);
+			const later = (): void => void setTimeout(replace, 500);
+			later();
+		}
+		replica = await startReplica(network, {
+			...{ group: 'list', folder, state, protocol: settings.protocol },
+			snapshotAfter: { entries: Math.random() < 0.5 ? 8 : 200, bytes: Infinity },
+			tuning: { keptBytes: 200, messageBytes: 500, heartbeatMs: 150 },
+		});
+	},
+	async close() {
+		await replica?.close();
+		await network?.close();
+	},
+});
+
+const listApp: App = app('lists', [lists], { features: [member] });
+export default listApp;

@@ -1,0 +1,20 @@
+import { contract } from 'flotilla';
+import { z } from 'zod';
+
+export const Lists = contract('lists', {
+	version: 1,
+	queries: {
+		read: {
+			output: z.object({ member: z.string(), items: z.array(z.string()), restores: z.int() }),
+		},
+	},
+	commands: {
+		/** Does nothing if the list has the item. */
+		append: { input: z.object({ item: z.string() }), idempotent: true },
+		/** Ends the first member, and harms its folder once before it starts again. */
+		harm: {
+			input: z.object({ kind: z.enum(['flip a bit', 'empty the folder']) }),
+			idempotent: true,
+		},
+	},
+});

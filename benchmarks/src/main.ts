@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util';
 import { bench as append } from './append.ts';
 import { bench as balancing } from './balancing.ts';
 import { bench as checkout } from './checkout.ts';
+import { bench as consensus } from './consensus.ts';
 import { bench as edge } from './edge.ts';
 import { bench as graphql } from './graphql.ts';
 import { bench as grpc } from './grpc.ts';
@@ -38,6 +39,7 @@ const benches: readonly Bench[] = [
 	checkout,
 	saga,
 	twoPhase,
+	consensus,
 	queue,
 	locks,
 	append,

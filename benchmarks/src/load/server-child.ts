@@ -1,4 +1,5 @@
 import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { nextMessage } from '../harness/child-process.ts';
 import type { Listening, Question, Reply } from './measured-server.ts';
@@ -35,6 +36,10 @@ export class ServerChild {
 
 	stop(): void {
 		this.#child.disconnect();
+	}
+
+	async kill(): Promise<void> {
+		if (this.#child.kill('SIGKILL')) await once(this.#child, 'exit');
 	}
 
 	#ask(question: Question): Promise<Reply> {

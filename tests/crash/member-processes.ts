@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { type Address, inspectMembers, nodeHost } from 'flotilla/engine';
 import { freePort } from '../../benchmarks/src/load/ports.ts';
 import { until } from '../../packages/flotilla/src/consensus/testing-group.ts';
-import { linkTo } from './link.ts';
+import { linkTo } from '../locks/testing-servers.ts';
 
 export const token = 'the token of these members';
 

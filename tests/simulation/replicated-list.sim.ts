@@ -30,7 +30,7 @@ async function useList(world: World): Promise<void> {
 			'two reads disagree',
 		);
 		if (items.length > longest.length) longest = items;
-		world.sometimes('a member has restored a snapshot', restores > 0);
+		if (restores !== undefined) world.sometimes('a member has restored a snapshot', restores > 0);
 		return member;
 	};
 	const untilMs = world.nowMs() + forMs;
@@ -86,5 +86,11 @@ export const failingDisks: Simulation = simulation(
 	'the disks of a group fail',
 	app,
 	{ ...group('raft', 3), faults: ['disk.*', 'disk.bit-rot'] },
+	useList,
+);
+export const pbftList: Simulation = simulation(
+	'four members of PBFT keep a list',
+	import.meta.resolve('./replicated-list/machine-app.ts'),
+	{ instances: 4, clients: 1, forMs, faults },
 	useList,
 );

@@ -73,6 +73,15 @@ async function harm({ disk }: Host): Promise<boolean> {
 	return true;
 }
 
+/** Plays the operator, as long as this member waits with an empty folder. */
+async function whileWaiting(replace: () => Promise<void>): Promise<void> {
+	while (replica === undefined) {
+		const report = await network.request(victim, 'report', '').catch(() => new Uint8Array());
+		if (Buffer.from(report).includes('"founders":[]')) await replace();
+		await new Promise((resolve) => setTimeout(resolve, 500));
+	}
+}
+
 const member: FeatureFactory = ({ host, peers: { instance } }) => ({
 	async start() {
 		if (settings === undefined) return;
@@ -89,18 +98,16 @@ const member: FeatureFactory = ({ host, peers: { instance } }) => ({
 			token: 'the token of the members',
 		};
 		network = await MemberNetwork.open({ ...access, member: instance });
-		const identity = await readWhole(host.disk, folder, 'member.json');
-		if (isHarmed && (identity?.includes('"founders":[]') ?? true)) {
-			// Plays the operator.
-			const replace = () =>
-				replaceMember(access, { member: victim, by: victim, timeoutMs: 5_000 }).catch(later);
-			const later = (): void => void setTimeout(replace, 500);
-			later();
-		}
+		const replace = () =>
+			replaceMember(access, { member: victim, by: victim, timeoutMs: 3_000 }).catch(() => {});
+		if (isHarmed) void whileWaiting(replace);
 		replica = await startReplica(network, {
 			...{ group: 'list', folder, state, protocol: settings.protocol },
 			snapshotAfter: { entries: Math.random() < 0.5 ? 8 : 200, bytes: Infinity },
 			tuning: { keptBytes: 200, messageBytes: 500, heartbeatMs: 150 },
+		}).catch(async (error) => {
+			if (/knows the member/.test(error.message)) await replace();
+			throw error;
 		});
 	},
 	async close() {

@@ -5,7 +5,11 @@ export const Lists = contract('lists', {
 	version: 1,
 	queries: {
 		read: {
-			output: z.object({ member: z.string(), items: z.array(z.string()), restores: z.int() }),
+			output: z.object({
+				member: z.string(),
+				items: z.array(z.string()),
+				restores: z.int().optional(),
+			}),
 		},
 	},
 	commands: {

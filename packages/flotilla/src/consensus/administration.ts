@@ -64,15 +64,19 @@ export function replaceMember(access: GroupAccess, wanted: MemberReplacement): P
 	const known = { members: { ...access.members } };
 	let hasBegun = false;
 	let told = '';
+	// A successor with the old name must not pass for the old member when it misses a question.
+	const successorIds = new Set<string>();
 	return withLinks(access, async (links) => {
 		for (;;) {
 			const answers = await survey(links, known);
 			for (const { name, address } of answers) known.members[name] = address;
-			const { waitsFor, change } = nextStep(answers, wanted);
+			const writer = writerOf(answers);
+			const successor = answers.find(({ name }) => name === wanted.by)?.report;
+			if (successor !== undefined) successorIds.add(successor.id);
+			const { waitsFor, change } = nextStep(answers, { ...wanted, successorIds });
 			if (waitsFor === undefined) return;
 			if (waitsFor !== told) wanted.waits?.(waitsFor);
 			told = waitsFor;
-			const writer = writerOf(answers);
 			if (writer !== undefined && change !== undefined) {
 				await links.request(writer.address, 'replace', JSON.stringify(change)).catch((error) => {
 					if (!hasBegun && isFlotillaError(error, 'FLOTILLA_UNAVAILABLE')) throw error;
@@ -91,7 +95,7 @@ export function replaceMember(access: GroupAccess, wanted: MemberReplacement): P
 
 function nextStep(
 	answers: readonly Answer[],
-	{ member, by }: MemberReplacement,
+	{ member, by, successorIds }: MemberReplacement & { readonly successorIds: ReadonlySet<string> },
 ): { readonly waitsFor?: string; readonly change?: Replacement } {
 	const refuse = (reason: string): never => {
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', `${member} was not replaced: ${reason}.`);
@@ -100,7 +104,7 @@ function nextStep(
 	if (writer === undefined) return { waitsFor: 'a leader' };
 	const successor = answers.find(({ name }) => name === by) ?? refuse(`${by} has no address`);
 	const add = successor.report?.id;
-	const remove = writer.ids.find((id) => nameOf(id) === member && id !== add);
+	const remove = writer.ids.find((id) => nameOf(id) === member && !successorIds.has(id));
 	const names = writer.ids.map(nameOf);
 	if (remove !== undefined && by !== member && names.includes(by)) refuse(`${by} is a member`);
 	if (add !== undefined && writer.ids.includes(add)) {

@@ -3,6 +3,8 @@ import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:
 import { describe, test } from 'node:test';
 import { inspectMembers, replaceMember } from './administration.ts';
 import { utf8 } from './bytes.ts';
+import { enterGroup } from './enter-group.ts';
+import { MemberNetwork } from './member-network.ts';
 import { freeAddresses, TestGroup, until } from './testing-group.ts';
 
 const timeoutMs = 120_000;
@@ -96,6 +98,31 @@ describe('refusals', { timeout: 5 * timeoutMs }, () => {
 		await until(() => group.start('c').catch(() => undefined));
 		await replaced;
 		assert.deepEqual(await group.read('c'), ['first']);
+	});
+
+	test('a successor with the old name stays a member, even if it falls silent after it has entered', async (t) => {
+		const group = await TestGroup.prepare(t);
+		await group.startAll();
+		await group.stop('c');
+		const folder = `${group.folder}/new`;
+		const reasons: string[] = [];
+		const waits = (reason: string) => reasons.push(reason);
+		const replaced = replaceMember(group, { member: 'c', by: 'c', timeoutMs, waits });
+		const size = async () => (await group.writer()).replica.status.members.length;
+		await until(async () => (await size()) === 2);
+		const network = await MemberNetwork.open({ ...group, member: 'c' });
+		const identity = {
+			group: 'list',
+			protocol: 'raft',
+			id: `c~new@${group.members.c}`,
+			founders: [],
+		};
+		await enterGroup(network, { folder, identity }).finally(() => network.close());
+		await until(() => reasons.at(-1)?.startsWith('c to start at'));
+		await group.append('first', 'second', 'third');
+		assert.equal(await size(), 3);
+		await group.start('c', { folder });
+		await replaced;
 	});
 
 	test('a replacement is refused if a name is wrong, or if it would cost the majority', async (t) => {

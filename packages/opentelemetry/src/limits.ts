@@ -1,6 +1,3 @@
-const mebibyte = 1024 * 1024;
-const dayMs = 86_400_000;
-
 /** Every bound of exporter, collector and store. */
 export const limits = {
 	/** The time between two exports of spans and log lines. */
@@ -8,7 +5,7 @@ export const limits = {
 	/** The time between two exports of metrics. */
 	exportMetricsMs: 5_000,
 	/** Telemetry that waits for a collector; beyond it the oldest is dropped and counted. */
-	exportQueueBytes: 32 * mebibyte,
+	exportQueueBytes: 33_554_432,
 	/** The time in which a collector or a webhook must answer; then the request is repeated. */
 	requestMs: 10_000,
 	/** How long a process that stops waits for its collector. */
@@ -18,13 +15,13 @@ export const limits = {
 	/** Log lines in a second that only repeat a successful span; further ones are not exported. */
 	routineLinesPerSecond: 20,
 	/** An OTLP body as it is sent; a larger one gets 413. */
-	packedBytes: 4 * mebibyte,
+	packedBytes: 4_194_304,
 	/** An OTLP body after gzip; a larger one gets 413. */
-	unpackedBytes: 16 * mebibyte,
+	unpackedBytes: 16_777_216,
 	/** Messages in one OTLP body, such as spans and attributes; more get 400. */
 	bodyMessages: 500_000,
 	/** All OTLP bodies in progress, of which one address may have half; further ones get 429. */
-	bodiesBytes: 64 * mebibyte,
+	bodiesBytes: 67_108_864,
 	/** Connections to a collector, of which one address may have half; further ones are closed. */
 	connections: 2_048,
 	/** Characters of a name; the rest is cut off. */
@@ -34,19 +31,19 @@ export const limits = {
 	/** Attributes of a foreign span, or fields of a log line; further ones are dropped. */
 	attributes: 32,
 	/** The size of the store; beyond it the oldest rows go. */
-	storeBytes: 2_048 * mebibyte,
+	storeBytes: 2_147_483_648,
 	/** The size of a store in memory, after its disk has failed. */
-	memoryStoreBytes: 64 * mebibyte,
+	memoryStoreBytes: 67_108_864,
 	/** The age of traces and log lines. */
-	keepMs: 7 * dayMs,
+	keepMs: 604_800_000,
 	/** The age of metrics in steps of 10 seconds. */
-	keepFineMs: dayMs,
+	keepFineMs: 86_400_000,
 	/** The age of metrics in steps of 5 minutes, of runs, marks and alerts. */
-	keepCoarseMs: 30 * dayMs,
+	keepCoarseMs: 2_592_000_000,
 	/** Spans of a trace; further ones are dropped and counted. */
 	traceSpans: 10_000,
 	/** The size of the spans of a trace; further ones are dropped and counted. */
-	traceBytes: 8 * mebibyte,
+	traceBytes: 8_388_608,
 	/** Kept traces in a second that neither failed nor were slow. A burst may have 100 times as many. */
 	ordinaryTracesPerSecond: 10,
 	/** Foreign spans that wait for their parent, which names their caller; beyond it the oldest make no edge. */
@@ -54,7 +51,7 @@ export const limits = {
 	/** The latest spans, which wait in memory for a reason to keep their trace. */
 	heldSpans: 262_144,
 	/** The size of these spans; beyond it the oldest go. */
-	heldBytes: 32 * mebibyte,
+	heldBytes: 33_554_432,
 	/** The latest kept traces, which late spans always join. */
 	knownTraces: 200_000,
 	/** Sets of labels of a metric, operations, and edges; further ones are counted as `other`. */

@@ -66,10 +66,9 @@ export async function openCollector(options: CollectorOptions): Promise<Collecto
 	const { url } = listener;
 	const description = join(options.folder, 'collector.json');
 	// The store warns of a disk that fails.
-	await writeFile(
-		description,
-		`${JSON.stringify({ format: 1, url, processId: process.pid })}\n`,
-	).catch(() => {});
+	await writeFile(description, `${JSON.stringify({ format: 1, url, processId: process.pid })}\n`, {
+		mode: 0o600,
+	}).catch(() => {});
 	opened.defer(() => rm(description).catch(() => {}));
 	const stack = opened.move();
 	const close = (): Promise<void> => stack.disposeAsync();

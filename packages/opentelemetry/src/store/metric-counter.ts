@@ -29,7 +29,8 @@ export class MetricCounter {
 			const isGauge = metric.kind === 'gauge';
 			const { sum, count, startMs, timeMs } =
 				isGauge || metric.isDelta ? point : this.#increase(metric, point, process);
-			if (metric.kind === 'histogram' && count === 0) continue;
+			const isBaseline = !isGauge && sum === 0 && startMs === timeMs;
+			if (metric.kind === 'histogram' ? count === 0 : isBaseline) continue;
 			const tally = this.#series.tallyOf(this.#series.find(metric, point.labels, nowMs));
 			tally.sum += sum;
 			// A counter counts the seconds of its increase, so its rate does not depend on how readings fall into steps.

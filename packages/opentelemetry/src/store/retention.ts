@@ -78,3 +78,10 @@ export function makeRoom(tables: Tables, sizeBytes: number, nowMs: number): void
 		shelf.remove(tables, Number.MAX_SAFE_INTEGER);
 	}
 }
+
+const leastBytes = 16 * 1024 * 1024;
+
+/** The most that a store may use of a disk that it shares with the services: it grows to a quarter of the room. */
+export function shareOfDisk(fileBytes: number, freeBytes: number): number {
+	return Math.max(leastBytes, fileBytes, (fileBytes + freeBytes) / 4);
+}

@@ -1,4 +1,4 @@
-import { renameSync, rmSync } from 'node:fs';
+import { renameSync, rmSync, statfsSync, statSync } from 'node:fs';
 import type { Batch } from '../batch.ts';
 import { limits } from '../limits.ts';
 import type { Input, Mark, Output, QueryName } from '../queries.ts';
@@ -6,10 +6,11 @@ import { alerts, objectives, postAlerts, reviewAlerts } from './alerts.ts';
 import { gaps, history, map, metric, metrics, operations } from './figures.ts';
 import { logs } from './logs.ts';
 import { marks, processes, runs, writeMark } from './processes.ts';
-import { expire, makeRoom } from './retention.ts';
+import { expire, makeRoom, shareOfDisk } from './retention.ts';
 import { Search } from './search.ts';
 import { Tables } from './tables.ts';
-import { trace, traces } from './traces.ts';
+import { traces } from './trace-search.ts';
+import { settleTraces, trace } from './traces.ts';
 import { Writer } from './writer.ts';
 
 export interface StoreFile {
@@ -71,11 +72,7 @@ export class SqliteStore {
 	write(batches: readonly Batch[], waitedMs = 0): void {
 		this.#change((writer, nowMs) => {
 			for (const batch of batches) writer.write(batch, Math.round(nowMs - waitedMs), nowMs);
-			makeRoom(
-				this.#tables,
-				this.#isInMemory ? limits.memoryStoreBytes : this.#parts.sizeBytes,
-				nowMs,
-			);
+			makeRoom(this.#tables, this.#allowedBytes(), nowMs);
 		});
 	}
 
@@ -99,6 +96,7 @@ export class SqliteStore {
 	async tend(): Promise<void> {
 		const { webhook, warn } = this.#parts;
 		this.#change(({ spans }, nowMs) => {
+			settleTraces(this.#tables);
 			expire(this.#tables, nowMs);
 			for (const { text } of reviewAlerts(new Search(this.#tables, nowMs), spans.misses))
 				warn(text);
@@ -123,6 +121,18 @@ export class SqliteStore {
 
 	get #isInMemory(): boolean {
 		return this.#warnings.has('memory');
+	}
+
+	#allowedBytes(): number {
+		if (this.#isInMemory) return limits.memoryStoreBytes;
+		const { path, sizeBytes } = this.#parts;
+		try {
+			const { bavail, bsize } = statfsSync(path);
+			return Math.min(sizeBytes, shareOfDisk(statSync(path).size, bavail * bsize));
+		} catch {
+			// The file was removed while it is open.
+			return sizeBytes;
+		}
 	}
 
 	#change(work: (writer: Writer, nowMs: number) => void): void {

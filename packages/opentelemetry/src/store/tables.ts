@@ -1,3 +1,4 @@
+import { existsSync, writeFileSync } from 'node:fs';
 import { DatabaseSync, type SQLInputValue, type StatementSync } from 'node:sqlite';
 import { Tally } from './tally.ts';
 
@@ -9,6 +10,9 @@ create table traces (id integer primary key, traceId text not null unique, key i
 	failed integer, droppedSpans integer, summary text, digest text, spans text);
 create index traces_by_time on traces (atMs);
 create index failed_traces on traces (atMs) where failed = 1;
+create table late_spans (traceId text, spans text);
+create index late_spans_by_trace on late_spans (traceId);
+create trigger forget_spans after delete on traces begin delete from late_spans where traceId = old.traceId; end;
 
 create table logs (id integer primary key autoincrement, arrivedMs integer, atMs real, severity integer,
 	service text, traceId text, line text);
@@ -53,6 +57,9 @@ export class Tables {
 
 	/** @throws {Error} The file cannot be used, or a newer version has written it. */
 	constructor(path: string, readOnly = false) {
+		// SQLite gives its other files the same mode.
+		if (!readOnly && path !== ':memory:' && !existsSync(path))
+			writeFileSync(path, '', { mode: 0o600 });
 		this.#database = new DatabaseSync(path, { readOnly, timeout: 1_000 });
 		try {
 			const found = this.number('pragma user_version');

@@ -5,10 +5,12 @@ import { arrange, plausible, type StoredSpan, transitMs } from './clocks.ts';
 import { edgeBetween, edgeOf } from './edges.ts';
 import { keyOf, type SpanPlace } from './held-spans.ts';
 import { linesOfTrace } from './logs.ts';
-import { endless, limitOf, type Search } from './search.ts';
+import type { Search } from './search.ts';
 import type { Tables } from './tables.ts';
 
-interface TraceRow {
+export interface TraceRow {
+	readonly key: number;
+	readonly failed: number;
 	readonly id: number;
 	readonly atMs: number;
 	readonly droppedSpans: number;
@@ -18,7 +20,7 @@ interface TraceRow {
 }
 
 /** All that a search asks of a span. Equal spans of a trace share one, with the longest duration. */
-type Digest = [
+export type Digest = [
 	service: string,
 	name: string,
 	from: string,
@@ -28,35 +30,86 @@ type Digest = [
 	durationMs: number,
 ];
 
-const sliceRows = 250;
+/** Spans of a larger trace wait beside its row. Rewriting the trace of an endless loop for each would fill the thread. */
+const largeBytes = 100_000;
 
-/** Adds spans to the rows of their traces. A span that comes twice is kept once. */
+/** Adds spans to their traces. A span that comes twice is kept once. */
 export function writeTraces(tables: Tables, chosen: readonly SpanPlace[], atMs: number): void {
 	for (const [traceId, places] of Map.groupBy(chosen, ({ spans, index }) =>
 		idOf(spans, index, 'trace'),
 	)) {
-		const before = tables.first<TraceRow>(
-			'select atMs, droppedSpans, spans from traces where traceId = ?',
-			traceId,
-		);
-		const { spans, text, droppedSpans } = merge(before, places.map(storedSpan));
-		const summary = summaryOf(traceId, spans);
-		const first = places[0] as SpanPlace;
-		tables.run(
-			'insert or replace into traces values ((select id from traces where traceId = ?1), ?1, ?, ?, ?, ?, ?, ?, ?)',
-			traceId,
-			keyOf(first.spans, first.index, 'trace'),
-			Math.floor(plausible(summary.startMs, atMs) ?? before?.atMs ?? atMs),
-			Number(summary.failed),
-			droppedSpans,
-			JSON.stringify(summary),
-			JSON.stringify(digestOf(spans)),
-			text,
-		);
+		const added = places.map(storedSpan);
+		const [{ spans, index }] = places as [SpanPlace];
+		if (canWait(tables, traceId, added))
+			tables.run('insert into late_spans values (?, ?)', traceId, JSON.stringify(added));
+		else rewrite(tables, traceId, added, { key: keyOf(spans, index, 'trace'), atMs });
 	}
 }
 
-function merge(before: TraceRow | undefined, added: readonly StoredSpan[]) {
+/** Moves some of the spans that wait beside large traces into their rows, where searches see them. */
+export function settleTraces(tables: Tables): void {
+	const sql =
+		'select traceId, key, atMs from late_spans cross join traces using (traceId) order by late_spans.rowid limit 1';
+	for (let writtenBytes = 0; writtenBytes < limits.traceBytes / 4; ) {
+		const oldest = tables.first<TraceRow & { traceId: string }>(sql);
+		if (oldest === undefined) return;
+		writtenBytes += rewrite(tables, oldest.traceId, [], oldest);
+	}
+}
+
+/** The root and the first failure do not wait, because lists show them. */
+function canWait(tables: Tables, traceId: string, added: readonly StoredSpan[]): boolean {
+	const { sizeBytes = 0, failed = 0 } =
+		tables.first<Record<string, number>>(
+			'select octet_length(spans) as sizeBytes, failed from traces where traceId = ?',
+			traceId,
+		) ?? {};
+	return (
+		sizeBytes > largeBytes &&
+		added.every((span) => span.parentId !== undefined && (failed === 1 || !span.failed)) &&
+		tables.number('select sum(octet_length(spans)) from late_spans where traceId = ?', traceId) <
+			sizeBytes
+	);
+}
+
+/** Returns the size of the spans. */
+function rewrite(
+	tables: Tables,
+	traceId: string,
+	added: readonly StoredSpan[],
+	{ key, atMs }: Pick<TraceRow, 'key' | 'atMs'>,
+): number {
+	const { before, spans, text, droppedSpans } = load(tables, traceId, added);
+	const summary = summaryOf(traceId, spans);
+	tables.run(
+		'insert or replace into traces values (?, ?, ?, ?, ?, ?, ?, ?, ?)',
+		...[before?.id ?? null, traceId, key],
+		Math.floor(plausible(summary.startMs, atMs) ?? before?.atMs ?? atMs),
+		...[Number(summary.failed), droppedSpans],
+		...[JSON.stringify(summary), JSON.stringify(digestOf(spans)), text],
+	);
+	if (before !== undefined) tables.run('delete from late_spans where traceId = ?', traceId);
+	return text.length;
+}
+
+function load(tables: Tables, traceId: string, added: readonly StoredSpan[]) {
+	const before = tables.first<TraceRow>(
+		'select id, atMs, droppedSpans, spans from traces where traceId = ?',
+		traceId,
+	);
+	const late = before
+		? tables.all<TraceRow>('select spans from late_spans where traceId = ?', traceId)
+		: [];
+	return {
+		before,
+		...merge(before, [...late.flatMap(({ spans }) => JSON.parse(spans)), ...added]),
+	};
+}
+
+function merge(
+	before: Pick<TraceRow, 'spans' | 'droppedSpans'> | undefined,
+	added: readonly StoredSpan[],
+) {
 	const known: StoredSpan[] = JSON.parse(before?.spans ?? '[]');
 	const spans = new Map([...known, ...added].map((span) => [span.spanId, span]));
 	const count = spans.size;
@@ -142,49 +195,11 @@ function digestOf(spans: ReadonlyMap<string, StoredSpan>): Digest[] {
 }
 
 export function trace({ tables }: Search, { traceId }: Input<'trace'>): Output<'trace'> {
-	const row = tables.first<TraceRow>('select * from traces where traceId = ?', traceId);
-	if (row === undefined) return null;
-	const { spans, shiftsMs, clockSkewMs } = arrange(JSON.parse(row.spans));
+	const { spans: stored, droppedSpans } = load(tables, traceId, []);
+	if (stored.size === 0) return null;
+	const { spans, shiftsMs, clockSkewMs } = arrange([...stored.values()]);
 	const logs = linesOfTrace(tables, traceId)
 		.map((line) => ({ ...line, timeMs: line.timeMs + (shiftsMs.get(line.instance) ?? 0) }))
 		.sort((a, b) => a.timeMs - b.timeMs);
-	return { ...JSON.parse(row.summary), spans, logs, clockSkewMs, droppedSpans: row.droppedSpans };
-}
-
-export async function traces(search: Search, input: Input<'traces'>): Promise<Output<'traces'>> {
-	const { fromMs = 0, toMs = endless, traceId = '', failed, cursor } = input;
-	let [atMs = toMs, id = endless] = cursor?.split(':').map(Number) ?? [];
-	// The plus keeps SQLite from the index of a column: few digits match too many ids.
-	const [time, ids] = traceId.length > 2 ? ['+atMs', 'traceId'] : ['atMs', '+traceId'];
-	const sql = `select id, atMs, summary, digest from traces
-		where ${time} between ?1 and ?2 and (+atMs < ?2 or +id < ?3) and ${ids} between ?4 and ?4 || 'g'
-		${failed ? 'and failed = 1' : ''} order by ${time} desc, id desc limit ${sliceRows}`;
-	const rows: TraceSummary[] = [];
-	do {
-		const slice = search.tables.all<TraceRow>(sql, fromMs, atMs, id, traceId);
-		for (const row of slice) {
-			if (matches(JSON.parse(row.digest), input)) {
-				if (rows.length === limitOf(input)) return { rows, next: `${atMs}:${id}` };
-				rows.push(JSON.parse(row.summary));
-			}
-			({ atMs, id } = row);
-		}
-		if (slice.length < sliceRows) return { rows };
-	} while (await search.hasTime());
-	return { rows, next: `${atMs}:${id}` };
-}
-
-function matches(digests: readonly Digest[], wanted: Input<'traces'>): boolean {
-	if (wanted.failed === false && digests.some((digest) => digest[5])) return false;
-	return digests.some(
-		([service, name, from, to, outcome, failed, durationMs]) =>
-			// A database, or a service that is down, has no spans of its own.
-			[service, to].includes(wanted.service ?? service) &&
-			name === (wanted.operation ?? name) &&
-			from === (wanted.from ?? from) &&
-			to === (wanted.to ?? to) &&
-			outcome === (wanted.outcome ?? outcome) &&
-			failed === (wanted.failed ?? failed) &&
-			durationMs >= (wanted.minMs ?? 0),
-	);
+	return { ...summaryOf(traceId, stored), spans, logs, clockSkewMs, droppedSpans };
 }

@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { from, type Sketch, TestStore, times } from './testing-store.ts';
+
+const attributes = { 'flotilla.objective.within_ms': 300, 'flotilla.objective.share': 0.9 };
+const slow = (count: number) => (call: number) => ({ durationMs: call <= count ? 301 : 300 });
+
+/** Makes 20 calls in each step of 10 seconds. */
+async function serve(
+	kept: TestStore,
+	steps: number,
+	callOf: (call: number) => Partial<Sketch>,
+	run = 'first',
+): Promise<void> {
+	for (let step = 0; step < steps; step++) {
+		kept.write(
+			times(20, (call) => ({ trace: kept.nowMs + call, attributes, ...callOf(call) })),
+			from('one', run),
+		);
+		await kept.store.tend();
+		kept.nowMs += 10_000;
+	}
+}
+
+test('calls at the very bounds of an objective raise no alert, nor do a few bad ones', async () => {
+	using kept = new TestStore();
+	await serve(kept, 10, slow(2));
+	assert.partialDeepStrictEqual((await kept.ask('objectives')).rows, [
+		{ calls: 200, reached: 0.9 },
+	]);
+	kept.nowMs += 600_000;
+	await serve(kept, 1, slow(4));
+	assert.deepEqual((await kept.ask('alerts')).rows, []);
+});
+
+test('an alert tells when the miss began, the deploy before it, and a trace', async () => {
+	using kept = new TestStore();
+	await serve(kept, 30, slow(1));
+	const sinceMs = kept.nowMs;
+	await serve(kept, 3, slow(6), 'second');
+	assert.deepEqual(kept.warnings, []);
+	await serve(kept, 9, slow(6), 'second');
+	const [alert] = (await kept.ask('alerts')).rows;
+	assert.partialDeepStrictEqual(alert, { sinceMs, follows: { id: 'second' } });
+	assert.deepEqual(kept.warnings, [
+		'place has missed its objective since 2027-01-01 00:05:00 UTC: 70 % of the calls succeeded within 300 ms, instead of 90 %. It follows a deploy at 2027-01-01 00:05:00 UTC: the start of orders.',
+	]);
+	assert.equal((await kept.ask('trace', { traceId: alert?.traceId ?? '' }))?.durationMs, 301);
+});
+
+test('a service that is down raises one alert, which reaches a webhook over its outage and a restart', async () => {
+	const posted: unknown[] = [];
+	let status = 503;
+	await using server = createServer(async (request, response) => {
+		if (status === 200) posted.push(await json(request));
+		response.writeHead(status, { connection: 'close' }).end();
+	}).listen(0, '127.0.0.1');
+	await once(server, 'listening');
+	using kept = new TestStore({
+		webhook: `http://127.0.0.1:${(server.address() as AddressInfo).port}/secret`,
+	});
+	const down = () => ({ kind: 'client', service: 'edge', peer: 'orders', failed: true }) as const;
+	kept.store.mark({
+		id: 'f',
+		kind: 'fault',
+		text: 'kill orders',
+		fromMs: kept.nowMs - 5,
+		toMs: kept.nowMs + 30_000,
+	});
+	await serve(kept, 3, down);
+	assert.deepEqual(kept.warnings.slice(1), [
+		'The webhook does not take alerts (status 503). They are sent again.',
+	]);
+	kept.restart();
+	status = 200;
+	await serve(kept, 2, down);
+	await serve(kept, 12, slow(0));
+	assert.equal(posted.length, 2);
+	assert.partialDeepStrictEqual(posted, [
+		{ status: 'firing', id: 1, service: 'orders', follows: { text: 'kill orders' } },
+		{ status: 'resolved', id: 1 },
+	]);
+});

@@ -107,6 +107,21 @@ const ENGINES = {
 	'graphql-peers': packagesOf('benchmarks/src/peers/graphql'),
 	'grpc-peers': packagesOf('benchmarks/src/peers/grpc'),
 	'lock-peers': packagesOf('benchmarks/src/peers/lock'),
+	'opentelemetry-peers': {
+		...packagesOf('benchmarks/src/peers/opentelemetry'),
+		start: (path) => ({ environment: { FLOTILLA_OTEL_JS: join(path, '..') } }),
+	},
+	'opentelemetry-python': {
+		// The exporter brings the SDK and a Python.
+		...condaForge('opentelemetry-exporter-otlp'),
+		find: () => [join(root, '.flotilla/opentelemetry-exporter-otlp/bin/python')].find(existsSync),
+		start: (path) => ({ environment: { FLOTILLA_OTEL_PYTHON: path } }),
+	},
+	prometheus: {
+		find: () => findIn([], 'prometheus'),
+		install: () => apt('prometheus'),
+		start: (path) => ({ environment: { FLOTILLA_PROMETHEUS: path } }),
+	},
 	'node-24': {
 		find: () => globSync(join(root, '.flotilla/node-24/node_modules/node-*/bin/node'))[0],
 		install: installNode24,

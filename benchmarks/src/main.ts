@@ -25,6 +25,7 @@ import { bench as remoteCall } from './remote-call.ts';
 import { bench as saga } from './saga.ts';
 import { bench as simulator } from './simulator.ts';
 import { bench as subscribe } from './subscribe.ts';
+import { bench as telemetry } from './telemetry.ts';
 import { bench as twoPhase } from './two-phase.ts';
 
 const benches: readonly Bench[] = [
@@ -36,6 +37,7 @@ const benches: readonly Bench[] = [
 	proxy,
 	graphql,
 	grpc,
+	telemetry,
 	checkout,
 	saga,
 	twoPhase,

@@ -9,6 +9,8 @@ import { type Basket, type Quote, unitPrice } from './quotes.ts';
 export interface EdgeSubjectOptions {
 	/** The URL of the server's module. */
 	readonly server: string;
+	/** The argument of its `serve`. */
+	readonly option?: string;
 	readonly method: 'GET' | 'POST';
 	/** Whether nginx runs in front of it. */
 	readonly behindNginx?: true;
@@ -18,7 +20,7 @@ export interface EdgeSubjectOptions {
 
 /** Starts a server in its own process. This process sends the requests. */
 export async function edgeSubject(options: EdgeSubjectOptions): Promise<Subject<HttpAnswer>> {
-	const server = await ServerChild.start(options.server);
+	const server = await ServerChild.start(options.server, options.option);
 	const nginx = options.behindNginx ? await before(server, startNginx) : undefined;
 	const client = new HttpClient(nginx?.port ?? server.port);
 	const { operate, isRight } = options.method === 'GET' ? getting(client) : posting(client);

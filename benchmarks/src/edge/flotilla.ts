@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gateway } from '@flotilla/gateway';
+import { embeddedCollector, openStore } from '@flotilla/opentelemetry/collector';
 import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import type { MeasuredServer } from '../load/measured-server.ts';
@@ -24,7 +25,7 @@ const QuoteService = contract('quotes', {
 	},
 });
 
-/** The gateway and the service in one process, with default settings. The options `graphql` and `grpc` serve that protocol too. */
+/** The gateway and the service in one process, with default settings. The options `graphql` and `grpc` serve that protocol too; `kept` keeps the telemetry. */
 export async function serve(option: string): Promise<MeasuredServer> {
 	const quotes = new Quotes();
 	const quoting = service(QuoteService, () => ({
@@ -33,7 +34,9 @@ export async function serve(option: string): Promise<MeasuredServer> {
 	}));
 	const dataDir = mkdtempSync(join(tmpdir(), 'flotilla-bench-'));
 	process.once('exit', () => rmSync(dataDir, { recursive: true, force: true }));
-	const fleet = await run(app('edge', [quoting]), { dataDir, logLevel: 'error' });
+	const folder = join(dataDir, 'telemetry');
+	const kept = option === 'kept' && { telemetry: embeddedCollector({ folder, port: 0 }).feature };
+	const fleet = await run(app('edge', [quoting]), { dataDir, logLevel: 'error', ...kept });
 	const { address } = await gateway(fleet, {
 		port: 0,
 		...(option === 'graphql' && { graphql: true }),
@@ -42,7 +45,7 @@ export async function serve(option: string): Promise<MeasuredServer> {
 	return {
 		port: address.port,
 		handlerRuns: () => quotes.runs,
-		prove: () => {
+		prove: async () => {
 			const { metrics, spans } = fleet.telemetry;
 			const counted = metrics
 				.prometheusText()
@@ -55,6 +58,11 @@ export async function serve(option: string): Promise<MeasuredServer> {
 			const served = listed.filter(({ kind, outcome }) => kind === 'server' && outcome === 'ok');
 			const called = listed.filter(({ name }) => name.startsWith('quotes@1/'));
 			assert.ok(served.length > 0 && called.length > 0, 'spans of the edge and of the call');
+			if (!kept) return;
+			await fleet.close();
+			await using store = await openStore({ folder });
+			const { rows } = await store.operations({ operation: 'quotes@1/quote' });
+			assert.ok((rows[0]?.calls ?? 0) >= quotes.runs, 'the store counts every call');
 		},
 	};
 }

@@ -3,7 +3,7 @@ export interface MeasuredServer {
 	readonly port: number;
 	handlerRuns(): number;
 	/** Throws if a feature in the variant's name was not active. */
-	prove?(): void;
+	prove?(): void | Promise<void>;
 }
 
 /** The exports of a server's module. */

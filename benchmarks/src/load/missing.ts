@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 type Versions = Readonly<Record<string, string>>;
 
 /** Folders of `peers` with packages of their own. */
-type PeerFolder = 'durable' | 'emmett' | 'graphql' | 'grpc' | 'lock';
+type PeerFolder = 'durable' | 'emmett' | 'graphql' | 'grpc' | 'lock' | 'opentelemetry';
 
 function pathOf(folder: PeerFolder): string {
 	return fileURLToPath(new URL(`../peers/${folder}`, import.meta.url));

@@ -6,15 +6,15 @@ const [url = '', option = ''] = process.argv.slice(2);
 const { serve } = (await import(url)) as ServerModule;
 const server = await serve(option);
 
-process.on('message', (question: Question) => {
+process.on('message', async (question: Question) => {
 	const reply: Reply =
-		question === 'runs' ? { runs: server.handlerRuns() } : { failed: proofFailure() };
+		question === 'runs' ? { runs: server.handlerRuns() } : { failed: await proofFailure() };
 	process.send?.(reply);
 });
 
-function proofFailure(): string | undefined {
+async function proofFailure(): Promise<string | undefined> {
 	try {
-		server.prove?.();
+		await server.prove?.();
 		return undefined;
 	} catch (error) {
 		return (error as Error).message;

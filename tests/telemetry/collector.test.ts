@@ -1,0 +1,186 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import { gateway, listen } from '@flotilla/gateway';
+import { limits, openTelemetry } from '@flotilla/opentelemetry';
+import { embeddedCollector, openCollector } from '@flotilla/opentelemetry/collector';
+import { Client, credentials, status } from '@grpc/grpc-js';
+import { app, contract, service } from 'flotilla';
+import type { LogRecord } from 'flotilla/engine';
+import { run } from 'flotilla/run';
+import { logBody, postLogs, runStock, Stock, scratch, until } from './testing-telemetry.ts';
+
+test('the collector takes bodies up to its limits, and keeps nothing of a refused request', async () => {
+	using folder = scratch();
+	await using collector = await openCollector({ folder: folder.path, port: 0, token: 'secret' });
+	const gzip = { 'content-encoding': 'gzip' };
+	const refused = logBody('refused');
+	for (const [wanted, body, headers] of [
+		[200, logBody('packed').padEnd(limits.packedBytes)],
+		[413, refused.padEnd(limits.packedBytes + 1)],
+		[413, gzipSync(refused.padEnd(limits.unpackedBytes + 1)), gzip],
+		[200, gzipSync(logBody('unpacked').padEnd(limits.unpackedBytes)), gzip],
+		[400, refused, gzip],
+		[400, refused.slice(0, -1)],
+		[400, refused, { 'content-type': 'application/x-protobuf' }],
+		[415, refused, { 'content-type': 'text/plain' }],
+		[415, refused, { 'content-encoding': 'br' }],
+		[401, refused, { authorization: 'Bearer guess' }],
+		[403, refused, { origin: 'https://example.com' }],
+	] as const) {
+		assert.equal(
+			await postLogs(collector.url, body, { authorization: 'Bearer secret', ...headers }),
+			wanted,
+		);
+	}
+	assert.deepEqual(
+		(await collector.store.logs({})).rows.map(({ message }) => message),
+		['unpacked', 'packed'],
+	);
+	await assert.rejects(openCollector({ folder: folder.path, port: 0 }), {
+		code: 'FLOTILLA_LOCKED',
+	});
+});
+
+test('unfinished bodies of an address are bounded, and free their room when they break', async () => {
+	using folder = scratch();
+	await using collector = await openCollector({ folder: folder.path, port: 0 });
+	const part = Buffer.alloc(4_000_000, ' ');
+	const sockets = Array.from({ length: 8 }, () =>
+		connect(collector.listener.address).on('error', () => {}),
+	);
+	for (const socket of sockets) {
+		socket.write(
+			'POST /v1/logs HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: 4000001\r\n\r\n',
+		);
+		if (!socket.write(part)) await once(socket, 'drain');
+	}
+	const post = () => postLogs(collector.url, '{}'.padEnd(2_000_000));
+	await until(async () => (await post()) === 429 || sockets.some(({ bytesRead }) => bytesRead > 0));
+	for (const socket of sockets) {
+		assert.match(String(socket.read() ?? '429'), /429/);
+		socket.destroy();
+	}
+	await until(async () => (await post()) === 200);
+});
+
+test('one port serves OTLP by HTTP, OTLP by gRPC, and a gateway that starts at the first visit', async (t) => {
+	using folder = scratch();
+	await using collector = await openCollector({ folder: folder.path, port: 0 });
+	const client = new Client(new URL(collector.url).host, credentials.createInsecure(), {
+		'grpc.default_compression_algorithm': 2,
+	});
+	t.after(() => client.close());
+	const same = (bytes: Buffer): Buffer => bytes;
+	const call = (method: string, hex: string) =>
+		new Promise((resolve) =>
+			client.makeUnaryRequest(
+				`/opentelemetry.proto.collector.logs.v1.LogsService/${method}`,
+				same,
+				same,
+				Buffer.from(hex, 'hex'),
+				(error) => resolve(error?.code),
+			),
+		);
+	assert.equal(await call('Export', '0a0a120812062a040a026869'), undefined);
+	assert.equal(await call('Export', '0aff'), status.INVALID_ARGUMENT);
+	assert.equal(await call('Import', ''), status.UNIMPLEMENTED);
+	assert.equal(await postLogs(collector.url, logBody('ho')), 200);
+	assert.deepEqual(
+		(await collector.store.logs({})).rows.map(({ message }) => message),
+		['ho', 'hi'],
+	);
+	const visit = fetch(`${collector.url}/v1/stock/tea`);
+	await collector.visited;
+	await using fleet = await runStock(folder.path, collector.feature);
+	await using _ = await gateway(fleet, { listener: collector.listener, docs: false });
+	assert.ok((await visit).ok);
+});
+
+test('telemetry waits for a collector that is away, and tells failures from refusals', async () => {
+	using folder = scratch();
+	// A port whose connections break, until it leads to a collector.
+	await using door = await listen({ port: 0 });
+	await using collector = await openCollector({ folder: folder.path, port: 0, token: 'secret' });
+	const records: LogRecord[] = [];
+	door.attach((socket) => {
+		const end = () => socket.destroy();
+		if (!records.some(({ message }) => message.includes('collector'))) socket.once('data', end);
+		else
+			socket
+				.on('error', end)
+				.pipe(connect(collector.listener.address).on('error', end))
+				.pipe(socket);
+	});
+	const telemetry = openTelemetry({ url: door.url, headers: { authorization: 'Bearer secret' } });
+	await using fleet = await runStock(folder.path, telemetry, records);
+	for (const sku of ['tea', 'none', 'bug'])
+		await fleet
+			.client(Stock)
+			.count({ sku })
+			.catch(() => {});
+	const { store } = collector;
+	const { traceId = '' } = await until(
+		async () => (await store.logs({ text: 'shelf fell' })).rows[0],
+	);
+	assert.partialDeepStrictEqual(await store.trace({ traceId }), {
+		spans: [{ service: 'stock', failed: true, outcome: 'FLOTILLA_HANDLER_FAILED' }],
+		logs: [{ message: 'counting', fields: { sku: 'bug' } }, { level: 'error' }],
+	});
+	assert.partialDeepStrictEqual((await store.operations({})).rows, [{ calls: 3, failed: 1 }]);
+	assert.partialDeepStrictEqual((await store.objectives({})).rows, [
+		{ withinMs: 60_000, reached: 2 / 3 },
+	]);
+	assert.equal(records.filter(({ message }) => message.includes('collector')).length, 1);
+});
+
+test('a collector that never answers holds up neither calls nor the end of a process', async () => {
+	using folder = scratch();
+	await using silent = await listen({ port: 0 });
+	await using fleet = await runStock(folder.path, openTelemetry({ url: silent.url }));
+	await new Promise<void>((resolve) =>
+		silent.attach((socket) => resolve(void socket.on('error', () => {}).unref())),
+	);
+	await fleet.client(Stock).count({ sku: 'tea' });
+});
+
+test('an app keeps its telemetry though port and folder are taken, and tells of lines that it drops', async () => {
+	using folder = scratch();
+	await using taken = await listen({ port: 0 });
+	writeFileSync(join(folder.path, 'file'), '');
+	const own = embeddedCollector({ folder: join(folder.path, 'file'), port: taken.address.port });
+	await using fleet = await runStock(folder.path, own.feature);
+	const { store, url } = own.collector ?? assert.fail();
+	assert.notEqual(url, taken.url);
+	for (let count = 0; count < 1_500; count++) fleet.telemetry.log('info', 'chatter');
+	fleet.telemetry.log('error', 'important');
+	await until(async () =>
+		(await store.status({})).warnings.some((one) => one.includes('dropped 500')),
+	);
+	assert.equal((await store.logs({ text: 'important' })).rows.length, 1);
+	assert.equal((await store.status({})).isInMemory, true);
+});
+
+test('an impossible objective, URL or header is refused', async () => {
+	using folder = scratch();
+	const Bad = contract('bad', {
+		version: 1,
+		queries: { get: { objective: { within: 300, share: 99 } } },
+	});
+	const bad = app('bad', [service(Bad, () => ({ queries: { get: () => {} } }))]);
+	await assert.rejects(
+		run(bad, { dataDir: folder.path }),
+		/bad@1\/get is invalid.*between 0 and 1/,
+	);
+	for (const options of [
+		{ url: 'localhost:4318' },
+		{ url: 'http://a:b@c' },
+		{ url: 'http://c', headers: { 'a b': '' } },
+	]) {
+		assert.throws(() => openTelemetry(options), { code: 'FLOTILLA_CONFIGURATION' });
+	}
+});

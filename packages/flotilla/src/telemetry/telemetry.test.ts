@@ -190,3 +190,10 @@ test('a span has at most 8 attributes, with the beginning of its error', () => {
 		/more than 8/,
 	);
 });
+
+test('the line of an outgoing call names the calling service', () => {
+	const { telemetry, records } = world();
+	const activity = telemetry.activity({ ...definition, kind: 'client', service: 'orders' });
+	activity.ended(TraceContext.root(random), 100, 'FLOTILLA_UNAVAILABLE');
+	assert.equal(records[0]?.fields.service, 'orders');
+});

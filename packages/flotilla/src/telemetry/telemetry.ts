@@ -101,6 +101,8 @@ export class Activity {
 	readonly #durations = new Map<string, Histogram>();
 	readonly #ok: Histogram;
 	readonly #shape: SpanShape;
+	/** The line of an outgoing call names its own service, because its name begins with that of the callee. */
+	readonly #caller: { readonly service: string } | undefined;
 	readonly #level: LogLevel;
 
 	constructor(telemetry: Telemetry, clock: Clock, definition: ActivityDefinition) {
@@ -118,6 +120,7 @@ export class Activity {
 			);
 		}
 		this.#shape = { name, kind, service, peer, outcome: 'ok', attributes };
+		this.#caller = service && (kind === 'client' || kind === 'producer') ? { service } : undefined;
 	}
 
 	/**
@@ -141,7 +144,7 @@ export class Activity {
 		this.#telemetry.spans.add(shape, trace, startMs + durationMs, durationMs);
 		if (!this.#telemetry.logs(level)) return;
 		const timing = { name, outcome, duration_ms: Math.round(durationMs * 1_000) / 1_000 };
-		this.#telemetry.log(level, message, { ...timing, ...fields }, trace);
+		this.#telemetry.log(level, message, { ...timing, ...this.#caller, ...fields }, trace);
 	}
 
 	#shapeAfter(outcome: string, error: unknown): SpanShape {

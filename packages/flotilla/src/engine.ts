@@ -32,6 +32,8 @@ export { sqliteError } from './database/sqlite/sqlite-errors.ts';
 export { StatementCache } from './database/sqlite/statement-cache.ts';
 // The wire.
 export { describeFrames } from './fabric/describe-frames.ts';
+export { bareMessage } from './fabric/error-body.ts';
+export type { CallClaims, CertifiedProcess, Mesh } from './fabric/mesh.ts';
 // Faults.
 export { type FaultName, type FaultPoint, type FaultPoints, faults } from './faults/faults.ts';
 // The interfaces of the host.
@@ -82,18 +84,22 @@ export type {
 	Network,
 } from './host/network.ts';
 export type { RandomSource } from './host/random.ts';
+export { eitherRegistry, serviceName } from './host/registry.ts';
 export { limits } from './limits.ts';
 export { NodeCryptography } from './node/cryptography.ts';
 export { NodeDatabases } from './node/databases.ts';
 export { endOfTurn } from './node/end-of-turn.ts';
+export { bindError } from './node/listener.ts';
 export { serviceOfRecord } from './node/log-line.ts';
 export { type NodeHostOptions, nodeHost } from './node/node-host.ts';
 export { PasswordHasher } from './node/password-hash.ts';
 export { alternativeNames } from './node/peer-identity.ts';
 export { NodeSqliteConnection } from './node/sqlite-connection.ts';
+export { connectingTls, listeningTls } from './node/tls-options.ts';
 export { replacePlaceholders, viewsNamed } from './projections/table-names.ts';
 // Rates that several processes count together.
 export type { RateClaim, RateGrant, RateStore, SharedRates } from './resilience/rate-store.ts';
+export { makeDataFolder } from './run/data-folder.ts';
 // For exporters of telemetry.
 export { bucketBoundsSeconds } from './telemetry/histogram.ts';
 

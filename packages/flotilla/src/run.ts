@@ -2,6 +2,7 @@
 
 export type { PendingMigration } from './database/migrate.ts';
 export type { FabricOptions, PeerAddress, Peers } from './discovery/peers.ts';
+export { checkingPeer } from './fabric/handlers.ts';
 export type { Address, TlsOptions } from './host/network.ts';
 export { type Endpoint, type Registry, staticRegistry } from './host/registry.ts';
 export { readWhole, writeWhole } from './host/whole-file.ts';

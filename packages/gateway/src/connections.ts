@@ -49,7 +49,10 @@ export class Connections {
 		this.#shares = new Shares(limits.connectionsPerAddress);
 		this.#stallTimeoutMs = limits.stallTimeoutMs;
 		this.#headersTimeoutMs = limits.headersTimeoutMs;
-		this.#http2 = new Http2Sessions(server, this.#clock, limits);
+		this.#http2 = new Http2Sessions(server, this.#clock, {
+			...limits,
+			connectionMs: tls?.connectionMs,
+		});
 		this.#tls = tls;
 		tls?.onSecured((socket) => {
 			this.#secured.add(socket);

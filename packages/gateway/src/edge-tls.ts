@@ -4,7 +4,7 @@ import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { FlotillaError } from 'flotilla';
 import { RateLimiter } from 'flotilla/edge';
 import type { Timer } from 'flotilla/engine';
-import type { Fleet } from 'flotilla/run';
+import type { Fleet, TlsOptions } from 'flotilla/run';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
 
 /** The certificate of a gateway. A renewed one counts for new connections within seconds, without a restart. */
@@ -15,16 +15,29 @@ export interface EdgeTlsOptions {
 	readonly privateKey: string;
 }
 
+/** The certificates of a gateway inside a mesh, which renews them in memory. */
+export interface RenewedTls {
+	/** The texts that count now, with `authority` and `onRenewal`. */
+	readonly current: () => TlsOptions;
+	/** An HTTP/2 connection takes new requests for so long. Its client then shows its renewed certificate. */
+	readonly connectionMs: number;
+	/** Whether the handshake refuses clients without a certificate of the authority. */
+	readonly isMutual: boolean;
+}
+
 interface EdgeTlsParts {
 	readonly fleet: Fleet;
 	readonly limits: GatewayLimits;
-	readonly files: EdgeTlsOptions;
+	readonly files: EdgeTlsOptions | RenewedTls;
 	/** The PEM file of the authority of client certificates; without it, clients are not asked for one. */
 	readonly authority: string | undefined;
 }
 
 /** Encrypts the connections of a gateway. */
 export class EdgeTls {
+	/** See `RenewedTls`. */
+	readonly connectionMs: number | undefined;
+	readonly #unsubscribe: (() => void) | undefined;
 	readonly #parts: EdgeTlsParts;
 	readonly #server: Server;
 	readonly #warnings = new RateLimiter({ count: 1, periodMs: 60_000 });
@@ -51,11 +64,17 @@ export class EdgeTls {
 			ALPNProtocols: ['h2', 'http/1.1'],
 			handshakeTimeout: parts.limits.headersTimeoutMs,
 			// Guests and holders of tokens have no certificate. The verifier judges the others.
-			requestCert: parts.authority !== undefined,
-			rejectUnauthorized: false,
+			requestCert: material[2] !== undefined,
+			rejectUnauthorized: 'isMutual' in parts.files && parts.files.isMutual,
 		});
 		this.#server.on('tlsClientError', (_, socket) => socket.destroy());
-		this.#lookLater();
+		const { files } = parts;
+		if ('current' in files) {
+			this.connectionMs = files.connectionMs;
+			this.#unsubscribe = files
+				.current()
+				.onRenewal?.((renewed) => this.#server.setSecureContext(contextOf(materialOf(renewed))));
+		} else this.#lookLater();
 	}
 
 	/** Sets the function that gets each connection after its handshake. */
@@ -72,6 +91,7 @@ export class EdgeTls {
 
 	close(): void {
 		this.#isClosed = true;
+		this.#unsubscribe?.();
 		this.#timer?.cancel();
 	}
 
@@ -107,8 +127,13 @@ export class EdgeTls {
 }
 
 async function read({ files, authority }: EdgeTlsParts): Promise<readonly string[]> {
+	if ('current' in files) return materialOf(files.current());
 	const paths = [files.certificate, files.privateKey, ...(authority ? [authority] : [])];
 	return Promise.all(paths.map((path) => readFile(path, 'utf8')));
+}
+
+function materialOf({ certificate = '', privateKey = '', authority = '' }: TlsOptions): string[] {
+	return [certificate, privateKey, authority];
 }
 
 function contextOf([cert, key, ca]: readonly string[]) {

@@ -10,7 +10,7 @@ import { type CorsOptions, CrossOrigin } from './cross-origin.ts';
 import type { EdgeRules } from './edge-router.ts';
 import type { EdgeRoute } from './edge-routes.ts';
 import { type EdgeOptions, EdgeServer } from './edge-server.ts';
-import { EdgeTls, type EdgeTlsOptions } from './edge-tls.ts';
+import { EdgeTls, type EdgeTlsOptions, type RenewedTls } from './edge-tls.ts';
 import type { Link } from './graphql/link.ts';
 import { completeLimits, fixedLimits, type GatewayLimits } from './limits.ts';
 import { type EdgeListener, listen } from './listener.ts';
@@ -30,7 +30,7 @@ export interface GatewayOptions {
 	/** The address to bind; `127.0.0.1` when absent. */
 	readonly host?: string;
 	/** The certificate of the gateway, which then speaks HTTPS; HTTP when absent, for a TLS proxy in front. */
-	readonly tls?: EdgeTlsOptions;
+	readonly tls?: EdgeTlsOptions | RenewedTls;
 	/** Verifies credentials. Without it, only public operations can be called. */
 	readonly auth?: Verifier;
 	/** Limits that differ from the defaults, each within its range. */

@@ -19,7 +19,7 @@ export {
 	route,
 } from './custom-route.ts';
 export type { EdgeRoute } from './edge-routes.ts';
-export type { EdgeTlsOptions } from './edge-tls.ts';
+export type { EdgeTlsOptions, RenewedTls } from './edge-tls.ts';
 export { type FoundRoute, findRoute } from './find-route.ts';
 export { type Gateway, type GatewayOptions, type GatewayRules, gateway } from './gateway.ts';
 // GraphQL.

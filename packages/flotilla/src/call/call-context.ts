@@ -33,6 +33,8 @@ export interface InvokeOptions {
 	readonly wire?: boolean;
 	/** Whether a user outside of the fleet calls, whose scopes must suffice; not its own services and programs. */
 	readonly isOutside?: boolean;
+	/** Set only in a mesh: the calling service, where no call of that service is running. */
+	readonly peer?: string | undefined;
 	/** Set only for a call from another instance: cancelled when its caller stops waiting. */
 	readonly cancellation?: Cancellation;
 	/** Set only for a call from another instance, and for a job: its place below the calls of its sender. */
@@ -89,7 +91,7 @@ export class CallContext implements Context {
 		this.deadlineMs = parts.deadlineMs;
 		this.priority = parts.parent?.priority ?? parts.priority ?? 'normal';
 		this.principal = parts.principal;
-		this.peer = parts.parent instanceof CallContext ? parts.parent.service : parts.peer;
+		this.peer = parts.peer;
 		this.isOutside = parts.isOutside;
 		this.cancellation = parts.cancellation;
 		this.consistency = parts.consistency ?? 'strong';
@@ -193,7 +195,7 @@ export interface CallContextParts {
 	readonly deadlineMs: number;
 	readonly parent: Context | undefined;
 	readonly principal: Principal | undefined;
-	/** The service that calls from another instance. */
+	/** The calling service. */
 	readonly peer: string | undefined;
 	/** See `InvokeOptions`. */
 	readonly isOutside: boolean;

@@ -9,6 +9,7 @@ import type { Checked, WireSchema } from '../contract/schema.ts';
 import { wireForm } from '../contract/wire-form.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { Mesh } from '../fabric/mesh.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
@@ -48,6 +49,8 @@ interface Registered extends LocalOperation {
  * deadline, cancellation and telemetry are the same for all.
  */
 export class CallPipeline {
+	/** Decides the calls that are served here, also those within this process. */
+	readonly mesh: Mesh | undefined;
 	readonly #host: Host;
 	readonly #telemetry: Telemetry;
 	readonly #deadlines: Deadlines;
@@ -60,7 +63,8 @@ export class CallPipeline {
 	#closing: Promise<void> | undefined;
 	#idle: (() => void) | undefined;
 
-	constructor(host: Host, telemetry: Telemetry) {
+	constructor(host: Host, telemetry: Telemetry, mesh?: Mesh) {
+		this.mesh = mesh;
 		this.#host = host;
 		this.#telemetry = telemetry;
 		this.#deadlines = new Deadlines(host.clock);
@@ -165,7 +169,7 @@ export class CallPipeline {
 			call: opened.call,
 			wire: opened.wire,
 			deadlines: this.#deadlines,
-			run: (target as Registered).run,
+			run: whileAllowed(target?.isRemote ? undefined : this.mesh, (target as Registered).run),
 			ended: (error) => {
 				this.#streams--;
 				this.#openOutside.delete(result);
@@ -246,6 +250,12 @@ export class CallPipeline {
 		const { operation } = target;
 		const principal = options?.principal ?? parent?.principal;
 		const isOutside = options?.isOutside ?? false;
+		const peer =
+			parent instanceof CallContext ? parent.service : (options?.remote?.peer ?? options?.peer);
+		const forbidden = target.isRemote
+			? undefined
+			: this.mesh?.refusal(peer, operation.service, operation.name);
+		if (forbidden !== undefined) return forbidden;
 		const unauthorized =
 			isOutside && !target.isRemote ? authorizationError(operation, principal) : undefined;
 		if (unauthorized !== undefined) return unauthorized;
@@ -275,7 +285,7 @@ export class CallPipeline {
 			principal,
 			isOutside,
 			cancellation,
-			peer: options?.remote?.peer,
+			peer,
 			priority: options?.remote?.priority,
 			depth: parent instanceof CallContext ? parent.depth + 1 : (options?.remote?.depth ?? 0),
 			input,
@@ -373,6 +383,18 @@ function levelError({ kind, address }: Operation, level: unknown): FlotillaError
 	const allowed = kind === 'query' ? "'strong', 'causal' or 'eventual'" : "'strong' for a command";
 	const message = `${address} did not run: its option 'consistency' is '${String(level)}', but must be ${allowed}.`;
 	return new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details: { operation: address } });
+}
+
+/** Ends a streaming result at its first item after the mesh has withdrawn its rule. */
+function whileAllowed(mesh: Mesh | undefined, run: LocalOperation['run']): LocalOperation['run'] {
+	if (mesh === undefined) return run;
+	return async function* (input, call: CallContext) {
+		for await (const item of (await run(input, call as never)) as AsyncIterable<unknown>) {
+			const refusal = mesh.withdrawal(call.peer, call.operation);
+			if (refusal !== undefined) throw refusal;
+			yield item;
+		}
+	};
 }
 
 function nothing(): void {}

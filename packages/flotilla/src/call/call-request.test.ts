@@ -35,6 +35,7 @@ test('a request arrives as it was sent', () => {
 			...{ to: fc.string(), timeoutMs: perhaps(duration), traceparent: fc.string() },
 			...{ tracestate: perhaps(fc.string()), principal: perhaps(principal) },
 			...{
+				principalToken: fc.option(fc.string(), { nil: undefined }),
 				from: perhaps(fc.string()),
 				internal: perhaps(fc.constant(true as const)),
 				depth: whole,

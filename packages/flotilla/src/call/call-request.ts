@@ -22,6 +22,8 @@ export interface CallRequest {
 	readonly traceparent: string;
 	readonly tracestate: string | undefined;
 	readonly principal: Principal | undefined;
+	/** Only in a mesh: the principal as the edge has signed it. */
+	readonly principalToken: string | undefined;
 	/** The calling service; `undefined` for calls from outside the fleet. */
 	readonly from: string | undefined;
 	/** Whether the fleet's own code calls. Otherwise a user does, whose scopes must suffice. */
@@ -61,6 +63,7 @@ export function decodeRequest(body: Uint8Array): CallRequest {
 		traceparent: text(fields, 'traceparent'),
 		tracestate: optional(fields, 'tracestate', text),
 		principal: optional(fields, 'principal', principal),
+		principalToken: optional(fields, 'principalToken', text),
 		from: optional(fields, 'from', text),
 		internal: fields.internal === true ? true : undefined,
 		depth: whole(fields, 'depth'),

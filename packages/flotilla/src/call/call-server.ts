@@ -6,7 +6,7 @@ import { isDeclaredError } from '../contract/declared-error.ts';
 import { checkServes } from '../discovery/check-serves.ts';
 import { type ErrorCode, errorTable } from '../errors/error-table.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
-import type { IncomingRequest } from '../fabric/incoming-request.ts';
+import type { IncomingRequest, Peer } from '../fabric/incoming-request.ts';
 import type { InvokeOptions } from './call-context.ts';
 import type { CallPipeline } from './call-pipeline.ts';
 import { type CallRequest, decodeRequest, encodeDeclaredError } from './call-request.ts';
@@ -23,15 +23,13 @@ export class CallServer {
 	/** Handles a call request. Sends exactly one answer, also after a failure. */
 	call(body: Uint8Array, incoming: IncomingRequest): void {
 		const request = decodeRequest(body);
-		if (request.from !== undefined) {
-			try {
-				checkServes(incoming.peer, request.from, 'call in its name');
-			} catch (error) {
-				incoming.error(error as FlotillaError);
-				return;
-			}
-		}
 		const operation = this.#caller.localOperation(request.to);
+		try {
+			this.#checkClaims(incoming.peer, request, operation);
+		} catch (error) {
+			incoming.error(error as FlotillaError);
+			return;
+		}
 		if (operation === undefined) {
 			const message = `${request.to} does not run in this process, or is stopping.`;
 			incoming.error(new FlotillaError('FLOTILLA_UNAVAILABLE', message));
@@ -42,6 +40,15 @@ export class CallServer {
 		incoming.onCancel = cancel;
 		if (operation.streaming) void this.#stream(operation, request, cancellation, incoming);
 		else void this.#answer(operation, request, cancellation, incoming);
+	}
+
+	#checkClaims(peer: Peer, request: CallRequest, operation: Operation | undefined): void {
+		const { from, transaction } = request;
+		if (from !== undefined) checkServes(peer, from, 'call in its name');
+		if (peer.certified === undefined || operation === undefined) return;
+		const coordinator = transaction?.split('/')[0];
+		if (coordinator !== undefined) checkServes(peer, coordinator, 'add to its transactions');
+		this.#caller.mesh?.checkClaims(peer.certified, request, operation);
 	}
 
 	async #answer(

@@ -41,7 +41,7 @@ function answer(attempts: Attempts, call: CallContext): Promise<unknown> {
 
 async function* stream(attempts: Attempts, call: CallContext): AsyncGenerator<unknown> {
 	yield* await attempts.untilAnswered(call, async (connection) => {
-		const opened = new RemoteItems(connection, requestOf(call), call, (kind, body) =>
+		const opened = new RemoteItems(connection, requestOf(call, connection), call, (kind, body) =>
 			errorOf(kind, body, call),
 		);
 		// Only a failure before the first item may be retried with another instance.
@@ -51,7 +51,7 @@ async function* stream(attempts: Attempts, call: CallContext): AsyncGenerator<un
 }
 
 /** The request of one attempt. All attempts share the idempotency key; the time left is that of the attempt. */
-function requestOf(call: CallContext): string {
+function requestOf(call: CallContext, { mesh }: ClientConnection): string {
 	const { operation, remainingMs } = call;
 	return encodeRequest({
 		to: operation.address,
@@ -60,6 +60,7 @@ function requestOf(call: CallContext): string {
 		traceparent: call.trace.traceparent,
 		tracestate: call.trace.state,
 		principal: call.principal,
+		principalToken: call.principal && mesh?.tokenOf(call.principal),
 		from: call.peer,
 		internal: call.isOutside ? undefined : true,
 		depth: call.depth,
@@ -82,7 +83,7 @@ function ask(connection: ClientConnection, call: CallContext): Promise<unknown> 
 			reject(reason);
 		};
 		const unsubscribe = (): void => call.cancellation.unsubscribe(cancel);
-		const number = connection.request(callHandler, requestOf(call), {
+		const number = connection.request(callHandler, requestOf(call, connection), {
 			frame: (kind, body) => {
 				if (kind === frameKind.seen && call.seen?.merge(textOf(body))) return;
 				const isReplay = kind === frameKind.replay;

@@ -61,10 +61,11 @@ export class MemberLinks {
 	}
 
 	#connect(address: string): Link {
-		const { host, member: instance, token, tls } = this.#parts;
+		const { host, member: instance, token, tls, mesh } = this.#parts;
 		const forget = (): void => void this.#links.delete(address);
 		const opened = ClientConnection.connect({
-			...{ host, instance, token, tls, serves: [], to: parseAddress(address) },
+			...{ host, instance, token, tls, mesh, serves: [], to: parseAddress(address) },
+			isToReplica: true,
 			ended: forget,
 			closed: () => {},
 		});

@@ -35,12 +35,12 @@ export class MemberNetwork {
 	 */
 	static async open(options: MemberOptions, sizes?: readonly number[]): Promise<MemberNetwork> {
 		checkMembers(options, sizes);
-		const { host, member, token, tls, listenHost } = options;
+		const { host, member, token, tls, mesh, listenHost } = options;
 		const network = new MemberNetwork(options);
 		const own = parseAddress(network.addressOf(member));
 		try {
 			network.#server = await FabricServer.listen({
-				...{ host, token, tls, instance: member, serves: [], handlers: network.#handlers },
+				...{ host, token, tls, mesh, instance: member, serves: [], handlers: network.#handlers },
 				listen: { host: listenHost ?? own.host, port: own.port },
 				refused: ({ message: error }, remote) =>
 					network.log('warn', 'a connection was refused', { remote, error }),

@@ -201,6 +201,9 @@ export class CalledService {
 		const details = { service, instances: targets.map(({ address }) => address) };
 		const cause =
 			failed.at(-1)?.failure ?? targets.findLast(({ link }) => link.failure)?.link.failure;
+		const hasExpired = ({ link }: Target): boolean =>
+			isFlotillaError(link.failure, 'FLOTILLA_IDENTITY_EXPIRED');
+		if (cause !== undefined && targets.every(hasExpired)) throw cause;
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', this.#reason(targets, failed), {
 			details,
 			cause,

@@ -1,5 +1,7 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Peer } from '../fabric/incoming-request.ts';
+import { type Mesh, ofEvents } from '../fabric/mesh.ts';
+import { serviceName } from '../host/registry.ts';
 
 /**
  * Refuses an action that is reserved for instances of a service. Any version of the service counts: after an update, a
@@ -13,4 +15,15 @@ export function checkServes({ instance, serves }: Peer, service: string, action:
 	if (serves.some((one) => one === service || one.startsWith(`${service}@`))) return;
 	const message = `The instance '${instance}' does not run '${service}', so it may not ${action}.`;
 	throw new FlotillaError('FLOTILLA_FORBIDDEN', message);
+}
+
+/**
+ * Refuses a reader of events that no rule of the mesh allows.
+ *
+ * @param emitter The address of the service, or of one of its events.
+ * @throws {FlotillaError} `FLOTILLA_FORBIDDEN`
+ */
+export function checkReads(mesh: Mesh | undefined, reader: string, emitter: string): void {
+	const refusal = mesh?.refusal(serviceName(reader), serviceName(emitter), ofEvents);
+	if (refusal !== undefined) throw refusal;
 }

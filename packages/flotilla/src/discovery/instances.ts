@@ -50,8 +50,11 @@ export class Instances {
 	 * @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`: no reachable instance has the name.
 	 */
 	async named(service: string, instance: string): Promise<ClientConnection> {
+		// Any instance can claim a name. In a mesh, it has to prove its services.
+		const runs = ({ serves }: ClientConnection): boolean =>
+			this.#parts.mesh === undefined || serves.has(serviceName(service));
 		const isIt = (one: ClientConnection | undefined): one is ClientConnection =>
-			one?.isOpen === true && one.peer === instance;
+			one?.isOpen === true && one.peer === instance && runs(one);
 		const links = this.service(service).targets.map(({ link }) => link);
 		const connected = links.map(({ connection }) => connection).find(isIt);
 		if (connected !== undefined) return connected;

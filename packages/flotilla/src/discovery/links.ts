@@ -7,7 +7,8 @@ import type { Endpoint } from '../host/registry.ts';
 import { limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 
-export interface LinksParts extends Pick<ConnectParts, 'token' | 'tls' | 'instance' | 'serves'> {
+export interface LinksParts
+	extends Pick<ConnectParts, 'token' | 'tls' | 'mesh' | 'instance' | 'serves'> {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 }
@@ -75,7 +76,7 @@ export class Links {
 	}
 
 	async #open(link: Link): Promise<ClientConnection> {
-		const { host, telemetry, token, tls, instance, serves } = this.#parts;
+		const { host, telemetry, token, tls, mesh, instance, serves } = this.#parts;
 		const { endpoint } = link;
 		const beganMs = host.clock.monotonicMs();
 		const ended = (connection: ClientConnection, reason?: FlotillaError): void => {
@@ -92,7 +93,7 @@ export class Links {
 		};
 		try {
 			const connection = await ClientConnection.connect({
-				...{ host, token, tls, instance, serves, ended },
+				...{ host, token, tls, mesh, instance, serves, ended },
 				to: endpoint,
 				closed: (one) => this.#connections.delete(one),
 			});

@@ -12,6 +12,7 @@ import {
 	type RequestHandler,
 } from '../fabric/handlers.ts';
 import { type AnswerSink, IncomingRequest } from '../fabric/incoming-request.ts';
+import type { Mesh } from '../fabric/mesh.ts';
 import { FabricServer } from '../fabric/server.ts';
 import type { Host } from '../host/host.ts';
 import type { Address, TlsOptions } from '../host/network.ts';
@@ -39,6 +40,8 @@ export interface FabricOptions {
 	readonly token?: string;
 	/** Certificates for mutual TLS, which encrypts. */
 	readonly tls?: TlsOptions;
+	/** The identity and the rules of a mesh, instead of `tls`. `runInMesh` of `@flotilla/mesh` sets it. */
+	readonly mesh?: Mesh;
 	/**
 	 * The name of this instance, by which others address it. When absent, the data folder keeps a generated
 	 * one.
@@ -87,9 +90,9 @@ export class Peers {
 		this.#parts = parts;
 		const { host, telemetry, fabric, instance, serves, policies } = parts;
 		if (fabric === undefined) return;
-		const { registry, token, tls, zone } = fabric;
+		const { registry, token, tls, mesh, zone } = fabric;
 		this.instances = new Instances({
-			...{ host, telemetry, registry, token, tls, instance, serves, zone, policies },
+			...{ host, telemetry, registry, token, tls, mesh, instance, serves, zone, policies },
 		});
 	}
 
@@ -100,6 +103,11 @@ export class Peers {
 	/** The address for other processes; `undefined` when it does not listen. */
 	get address(): Address | undefined {
 		return this.#server?.address;
+	}
+
+	/** `undefined` when this process is in no mesh. */
+	get mesh(): Mesh | undefined {
+		return this.#parts.fabric?.mesh;
 	}
 
 	/** Whether a service runs in this process. */
@@ -133,9 +141,9 @@ export class Peers {
 	async listen(): Promise<void> {
 		const { host, telemetry, fabric, instance, serves } = this.#parts;
 		if (fabric?.listen === undefined) return;
-		const { listen, token, tls } = fabric;
+		const { listen, token, tls, mesh } = fabric;
 		this.#server = await FabricServer.listen({
-			...{ host, listen, token, tls, instance, handlers: this.#handlers },
+			...{ host, listen, token, tls, mesh, instance, handlers: this.#handlers },
 			// Names without a version too, because events go to any version of a subscriber.
 			serves: serves.flatMap((service) => [service, serviceName(service)]),
 			refused: ({ message }, remote) =>

@@ -112,10 +112,16 @@ export const errorTable = {
 		remedy: 'Send a valid bearer token.',
 	},
 	FLOTILLA_FORBIDDEN: {
-		when: 'The principal lacks the scope that the operation requires. Or an instance acts for a service that it does not run.',
+		when: 'The principal lacks the scope that the operation requires. Or an instance acts for a service that it does not run. Or no rule of the mesh allows the call.',
 		effect: 'none',
 		status: 403,
-		remedy: 'Use a token that has the scope.',
+		remedy: 'Use a token that has the scope. In a mesh, add a rule.',
+	},
+	FLOTILLA_IDENTITY_EXPIRED: {
+		when: 'The certificate of a process in a mesh has expired, because the control plane did not renew it.',
+		effect: 'none',
+		status: 503,
+		remedy: 'Start the control plane, then restart that process with a new join token.',
 	},
 	// Idempotency keys.
 	FLOTILLA_IDEMPOTENCY_KEY_REUSED: {

@@ -14,6 +14,7 @@ import {
 	isProved,
 	proofOf,
 } from './handshake.ts';
+import { type CertifiedProcess, certifiedPeer, type Mesh } from './mesh.ts';
 import { Outgoing } from './outgoing.ts';
 import { checkTrust, type Trust } from './trust.ts';
 
@@ -37,6 +38,8 @@ export interface ConnectParts extends Trust {
 	readonly instance: string;
 	/** The services that run here, with their major versions. */
 	readonly serves: readonly string[];
+	/** In a mesh: whether the certificate of the other side must name all services of this one. */
+	readonly isToReplica?: boolean;
 	/**
 	 * Called when the connection accepts no more requests, because the other side is stopping or gone. Has a
 	 * reason when either side closed it after an error.
@@ -81,6 +84,7 @@ export class ClientConnection {
 	readonly #reader = new FrameReader(limits.handshakeBytes);
 	readonly #exchanges = new Map<number, Exchange>();
 	#opening: Opening | undefined;
+	#certified: CertifiedProcess | undefined;
 	#lastExchange = 0;
 	#receivedMs: number;
 	#pingedMs: number | undefined;
@@ -94,16 +98,20 @@ export class ClientConnection {
 	 *   `FLOTILLA_FRAME_MALFORMED`, `FLOTILLA_CONFIGURATION`
 	 */
 	static async connect(parts: ConnectParts): Promise<ClientConnection> {
-		const { host, to, tls } = parts;
+		const { host, to, mesh, tls } = parts;
 		checkTrust(to, parts);
-		const stream = await host.network.connect({
+		const used = { ...parts, tls: mesh?.tls ?? (tls && tlsFor(tls, to.serverName)) };
+		const lapse = mesh?.self.lapse();
+		if (lapse !== undefined) throw lapse;
+		const connecting = host.network.connect({
 			host: to.host,
 			port: to.port,
 			timeoutMs: limits.connectMs,
-			...(tls !== undefined && { tls: tlsFor(tls, to.serverName) }),
+			...(used.tls !== undefined && { tls: used.tls }),
 		});
+		const stream = await (mesh === undefined ? connecting : connecting.catch(explainExpiry));
 		return new Promise((resolve, reject) => {
-			new ClientConnection(parts, stream).#open(resolve, reject);
+			new ClientConnection(used, stream).#open(resolve, reject);
 		});
 	}
 
@@ -117,6 +125,11 @@ export class ClientConnection {
 	/** Whether the connection has ended. */
 	get isClosed(): boolean {
 		return this.#closed;
+	}
+
+	/** The mesh to which both sides belong. */
+	get mesh(): Mesh | undefined {
+		return this.#parts.mesh;
 	}
 
 	/** The number of requests in progress. */
@@ -172,6 +185,9 @@ export class ClientConnection {
 
 	/** Call it regularly: sends a ping after a silence, and closes the connection if no reply comes. */
 	keepAlive(nowMs: number): void {
+		const { mesh, tls } = this.#parts;
+		// The next connection shows the renewed certificates.
+		if (mesh !== undefined && (mesh.tls !== tls || this.#certified?.lapse())) this.retire();
 		if (this.#closed || this.#opening !== undefined) return;
 		if (this.#pingedMs !== undefined) {
 			if (nowMs - this.#pingedMs >= limits.pongWithinMs) this.#fail();
@@ -304,6 +320,10 @@ export class ClientConnection {
 				`${this.#where} did not prove that it knows the fleet token: all processes need the same \`fabric.token\`.`,
 			);
 		}
+		const { mesh, isToReplica } = this.#parts;
+		this.#certified =
+			mesh &&
+			certifiedPeer(mesh, this.#stream.peer, isToReplica ? mesh.self.services : welcome.serves);
 		this.serves = new Set(welcome.serves);
 		this.#reader.maxBytes = limits.frameBytes;
 		this.#opening = undefined;
@@ -354,6 +374,13 @@ export class ClientConnection {
 		const { host, port } = this.#parts.to;
 		return `${host}:${port}`;
 	}
+}
+
+function explainExpiry(error: FlotillaError): never {
+	const { cause, details } = error;
+	if ((cause as { readonly code?: string } | undefined)?.code !== 'CERT_HAS_EXPIRED') throw error;
+	const message = `The certificate of the process at ${details.host}:${details.port} has expired.`;
+	throw new FlotillaError('FLOTILLA_IDENTITY_EXPIRED', message, { cause, details });
 }
 
 function tlsFor(tls: TlsOptions, serverName: string | undefined): TlsOptions {

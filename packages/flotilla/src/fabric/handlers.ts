@@ -2,6 +2,7 @@ import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { limits } from '../limits.ts';
 import type { Body } from './frame.ts';
 import type { IncomingRequest, Peer } from './incoming-request.ts';
+import type { Mesh } from './mesh.ts';
 
 /**
  * Handles requests and messages of other instances under one name.
@@ -19,12 +20,22 @@ export type RequestHandler = (body: Uint8Array, request: IncomingRequest) => voi
 export type PeerHandler = (body: Uint8Array, peer: Peer) => Promise<Body> | Body;
 
 /**
+ * Marks a handler that checks the rights of its peer itself. In a mesh, all other handlers answer only processes whose
+ * certificate names every service of this one.
+ */
+export function checkingPeer<Handler extends PeerHandler | RequestHandler>(
+	handler: Handler,
+): Handler {
+	return Object.assign(handler, { checksPeer: true });
+}
+
+/**
  * Creates a request handler that answers with the result or the error of `handle`.
  *
  * @param failed Called with an error that is not the platform's, which the answer does not explain.
  */
 export function answering(handle: PeerHandler, failed: (error: unknown) => void): RequestHandler {
-	return async (body, request) => {
+	const handler: RequestHandler = async (body, request) => {
 		try {
 			request.reply(await handle(body, request.peer));
 		} catch (error) {
@@ -32,6 +43,7 @@ export function answering(handle: PeerHandler, failed: (error: unknown) => void)
 			request.error(platformError(error));
 		}
 	};
+	return 'checksPeer' in handle ? checkingPeer(handler) : handler;
 }
 
 function platformError(error: unknown): FlotillaError {
@@ -41,24 +53,34 @@ function platformError(error: unknown): FlotillaError {
 
 /** Hands a request to the handler with that name. Answers with `FLOTILLA_UNAVAILABLE` when there is none. */
 export function handleRequest(
-	{ instance, handlers }: HandlersOfInstance,
+	{ instance, handlers, mesh }: HandlersOfInstance,
 	name: string,
 	body: Uint8Array,
 	request: IncomingRequest,
 ): void {
 	const handler = handlers.get(name);
 	if (handler !== undefined) {
-		handler(body, request);
+		if (mesh === undefined || 'checksPeer' in handler || isReplica(request.peer, mesh)) {
+			handler(body, request);
+		} else {
+			const message = `The handler '${name}' answers only processes that may run ${mesh.self.services.join(', ')}.`;
+			request.error(new FlotillaError('FLOTILLA_FORBIDDEN', message));
+		}
 		return;
 	}
 	const message = `The instance ${instance} has no handler '${name}'.`;
 	request.error(new FlotillaError('FLOTILLA_UNAVAILABLE', message));
 }
 
+function isReplica({ certified }: Peer, { self }: Mesh): boolean {
+	return self.services.every((service) => certified?.services.includes(service));
+}
+
 export interface HandlersOfInstance {
 	/** The name of the instance. */
 	readonly instance: string;
 	readonly handlers: ReadonlyMap<string, RequestHandler>;
+	readonly mesh?: Mesh | undefined;
 }
 
 /** @throws {TypeError} A frame cannot carry the name. */

@@ -1,12 +1,15 @@
 import type { FlotillaError } from '../errors/flotilla-error.ts';
 import { encodeError } from './error-body.ts';
 import { type Body, type FrameKind, frameKind } from './frame.ts';
+import type { CertifiedProcess } from './mesh.ts';
 
 /** The instance at the other end of a connection, as it identified itself. */
 export interface Peer {
 	readonly instance: string;
 	/** The services of the instance, with their major versions. */
 	readonly serves: readonly string[];
+	/** Only in a mesh, for another process. Its certificate names all of `serves`. */
+	readonly certified?: CertifiedProcess | undefined;
 }
 
 /** Sends the answers of a request on its connection. */

@@ -17,6 +17,7 @@ import {
 import { type HandlersOfInstance, handleRequest } from './handlers.ts';
 import { decodeHello, freshNonce, isProved, proofOf, wireVersions } from './handshake.ts';
 import { type AnswerSink, IncomingRequest, type Peer } from './incoming-request.ts';
+import { certifiedPeer } from './mesh.ts';
 import { Outgoing } from './outgoing.ts';
 
 export interface ServerParts extends HandlersOfInstance {
@@ -90,9 +91,11 @@ export class ServerConnection implements AnswerSink {
 		this.#fail();
 	}
 
-	/** Call it regularly: ends the connection after `silenceMs` without a frame. */
+	/** Call it regularly: ends the connection after `silenceMs` without a frame, or with its certificate. */
 	keepAlive(nowMs: number): void {
+		const lapse = this.#peer.certified?.lapse();
 		if (nowMs - this.#receivedMs >= limits.silenceMs) this.#fail();
+		else if (lapse !== undefined) this.#breakOff(lapse);
 	}
 
 	get peer(): Peer {
@@ -198,13 +201,15 @@ export class ServerConnection implements AnswerSink {
 	}
 
 	#handle(frame: Uint8Array, request: IncomingRequest): void {
+		const lapse = this.#peer.certified?.lapse();
+		if (lapse !== undefined) throw lapse;
 		const [name, body] = splitName(frame);
 		handleRequest(this.#parts, name, body, request);
 	}
 
 	#enter(kind: FrameKind, body: Uint8Array): void {
 		if (kind !== frameKind.hello) throw malformed(`its kind is ${kind}, before the handshake`);
-		const { host, token, serves } = this.#parts;
+		const { host, token, serves, mesh } = this.#parts;
 		const hello = decodeHello(body);
 		let proof: string | undefined;
 		if (token !== undefined) {
@@ -217,7 +222,12 @@ export class ServerConnection implements AnswerSink {
 			}
 			proof = proofOf('server', token, agreed, host.crypto);
 		}
-		this.#peer = { instance: hello.instance, serves: hello.serves };
+		const certified = mesh && certifiedPeer(mesh, this.#stream.peer, hello.serves);
+		this.#peer = {
+			instance: hello.instance,
+			serves: hello.serves,
+			...(certified && { certified }),
+		};
 		this.#entering?.cancel();
 		this.#entering = undefined;
 		this.#parts.entered(this);

@@ -28,7 +28,8 @@ export class FabricServer {
 	 *   `FLOTILLA_ADDRESS_UNAVAILABLE`
 	 */
 	static async listen(parts: FabricServerParts): Promise<FabricServer> {
-		const { host, listen, tls } = parts;
+		const { host, listen } = parts;
+		const tls = parts.mesh?.tls ?? parts.tls;
 		checkTrust(listen, parts);
 		const server = new FabricServer(parts);
 		const options = { host: listen.host, port: listen.port, ...(tls !== undefined && { tls }) };

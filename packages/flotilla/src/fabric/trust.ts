@@ -1,10 +1,13 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Address, TlsOptions } from '../host/network.ts';
+import type { Mesh } from './mesh.ts';
 
 /** The credentials with which two instances authenticate. */
 export interface Trust {
 	readonly token?: string | undefined;
 	readonly tls?: TlsOptions | undefined;
+	/** Replaces `tls`. */
+	readonly mesh?: Mesh | undefined;
 }
 
 const tokenLengthMin = 16;
@@ -31,8 +34,8 @@ export function checkTrust({ host, port }: Address, trust: Trust): void {
 }
 
 /** Whether both sides of a connection can authenticate each other. */
-export function hasCredentials({ token, tls }: Trust): boolean {
-	return token !== undefined || tls?.authority !== undefined;
+export function hasCredentials({ token, tls, mesh }: Trust): boolean {
+	return token !== undefined || tls?.authority !== undefined || mesh !== undefined;
 }
 
 /** Whether only this machine can reach the address. */

@@ -49,9 +49,11 @@ export interface TlsOptions {
 	readonly authority?: string;
 	/**
 	 * The name to verify in the server's certificate; `host` when absent. A name with `://`, such as
-	 * `spiffe://shop/orders`, is compared with the URI names.
+	 * `spiffe://shop/orders`, is compared with the URI names; `spiffe://shop/` stands for all of that domain.
 	 */
 	readonly serverName?: string;
+	/** Calls `listener` with renewed texts, which a listening side then uses, until the function that it returns is called. */
+	readonly onRenewal?: (listener: (renewed: TlsOptions) => void) => () => void;
 }
 
 /** The verified identity of the other side; absent on plain connections. */
@@ -60,6 +62,8 @@ export interface PeerIdentity {
 	readonly names: readonly string[];
 	/** SHA-256 of the certificate, lower-case hexadecimal. */
 	readonly fingerprint: string;
+	/** The certificate as PEM. */
+	readonly certificate: string;
 }
 
 export interface Listener {

@@ -1,6 +1,8 @@
 import type { Peers } from '../discovery/peers.ts';
+import { ofEvents } from '../fabric/mesh.ts';
 import type { Clock, Timer } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
+import { serviceName } from '../host/registry.ts';
 import { limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import { encodeEvent } from './event-messages.ts';
@@ -10,7 +12,7 @@ import { listReaders, type Reader } from './readers.ts';
 export interface BroadcasterParts {
 	/** The database of the emitting service. */
 	readonly database: Database;
-	readonly peers: Pick<Peers, 'tellAll' | 'instances'>;
+	readonly peers: Pick<Peers, 'tellAll' | 'instances' | 'mesh'>;
 	readonly clock: Clock;
 	readonly telemetry: Telemetry;
 }
@@ -77,6 +79,7 @@ export class Broadcaster {
 
 	async #tell(subscriber: string, event: LogEvent): Promise<void> {
 		const { peers, telemetry } = this.#parts;
+		if (peers.mesh?.refusal(subscriber, serviceName(event.event), ofEvents)) return;
 		const body = encodeEvent({ subscriber, ...event });
 		this.#waitingLength += body.length;
 		const mayWait = this.#waitingLength <= limits.broadcastLengthWaiting;

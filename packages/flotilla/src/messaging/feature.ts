@@ -1,8 +1,9 @@
 import { uuidV7 } from '../context/identifiers.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { Migration } from '../database/migration.ts';
-import { checkServes } from '../discovery/check-serves.ts';
+import { checkReads, checkServes } from '../discovery/check-serves.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { checkingPeer, type PeerHandler } from '../fabric/handlers.ts';
 import type { Peer } from '../fabric/incoming-request.ts';
 import type { Database } from '../host/database.ts';
 import { serviceName } from '../host/registry.ts';
@@ -36,19 +37,21 @@ import { subscriptionsOf } from './subscriber.ts';
 /** The messaging feature: `t.emit`, subscribers, live queries. */
 export class Messaging implements Feature {
 	readonly migrations: readonly Migration[] = messagingMigrations;
-	readonly handlers = {
-		event: async (body: Uint8Array, peer: Peer): Promise<string> => {
+	readonly handlers: Readonly<Record<string, PeerHandler>> = {
+		event: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
 			const event = decodeEvent(body);
 			checkServes(peer, serviceName(event.event), 'emit its events');
 			await this.#deliverHere(event.subscriber, { ...event, position: 0 });
 			return '';
-		},
-		subscribe: async (body: Uint8Array, peer: Peer): Promise<string> => {
+		}),
+		subscribe: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
 			const subscription = decodeSubscribe(body);
-			checkServes(peer, subscription.subscriber, 'subscribe for it');
+			const { subscriber, emitter, events } = subscription;
+			checkServes(peer, subscriber, 'subscribe for it');
+			if (events.length > 0) checkReads(this.#parts.peers.mesh, subscriber, emitter);
 			await this.#renew(subscription);
 			return '';
-		},
+		}),
 	};
 	readonly operations: Readonly<Record<string, OperationsHandler>> = eventOperations(() =>
 		[...this.#emitters].map(([service, { dispatcher }]) => ({
@@ -250,7 +253,13 @@ export class Messaging implements Feature {
 			: async ({ position: _, ...event }: StoredEvent) => {
 					await peers.ask({ service }, 'event', encodeEvent({ subscriber: service, ...event }));
 				};
-		return { service, deliver };
+		if (peers.mesh === undefined) return { service, deliver };
+		// A rule may be withdrawn after the subscription. The events are parked until it is back.
+		const ifAllowed = async (event: StoredEvent): Promise<void> => {
+			checkReads(peers.mesh, service, event.event);
+			await deliver(event);
+		};
+		return { service, deliver: ifAllowed };
 	}
 
 	async #deliverHere(service: string, event: StoredEvent): Promise<void> {

@@ -26,6 +26,10 @@ export async function listen(
 			resolve();
 		});
 	});
+	const end = tls?.onRenewal?.((next) =>
+		(server as TlsServer).setSecureContext(listeningTls(next)),
+	);
+	if (end !== undefined) server.once('close', end);
 	return new NodeListener(server, { mutual: tls?.authority !== undefined, accept });
 }
 

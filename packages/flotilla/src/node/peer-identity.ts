@@ -8,6 +8,7 @@ export function peerIdentity(socket: TLSSocket): PeerIdentity | undefined {
 	return {
 		names: alternativeNames(certificate.subjectAltName),
 		fingerprint: certificate.fingerprint256.replaceAll(':', '').toLowerCase(),
+		certificate: certificate.toString(),
 	};
 }
 

@@ -58,6 +58,7 @@ function isUri(name: string): boolean {
 function checkUri(name: string, certificate: PeerCertificate): Error | undefined {
 	const names = alternativeNames(certificate.subjectaltname);
 	if (names.includes(`URI:${name}`)) return undefined;
+	if (name.endsWith('/') && names.some((one) => one.startsWith(`URI:${name}`))) return undefined;
 	return new Error(`the certificate is for ${names.join(', ') || 'no name'}, not for ${name}`);
 }
 

@@ -32,8 +32,7 @@ export async function openDataFolder(
 	path: string,
 	app: string,
 ): Promise<DataFolder> {
-	await disk.makeFolder(path);
-	await disk.protectFolder(path, descriptionFile);
+	await makeDataFolder(disk, path);
 	const lock = await lockFolder(disk, path);
 	try {
 		const text = await readWhole(disk, path, descriptionFile);
@@ -56,6 +55,12 @@ export async function openDataFolder(
 		await lock.release();
 		throw error;
 	}
+}
+
+/** Creates a data folder, or takes an existing one, and closes it to other users. */
+export async function makeDataFolder(disk: Disk, path: string): Promise<void> {
+	await disk.makeFolder(path);
+	await disk.protectFolder(path, descriptionFile);
 }
 
 async function lockFolder(disk: Disk, path: string): Promise<DiskLock> {

@@ -64,6 +64,8 @@ export interface Fleet extends AsyncDisposable {
 export interface CallOrigin {
 	/** The authenticated principal; absent for anonymous calls. */
 	readonly principal?: Principal | undefined;
+	/** The calling service, if its certificate has proved it. It needs a rule of the mesh instead of a scope. */
+	readonly peer?: string | undefined;
 	/** The span that causes the call. */
 	readonly trace?: TraceContext | undefined;
 	/** The idempotency key of a command: 1 to 255 printable ASCII characters. Generated when absent. */

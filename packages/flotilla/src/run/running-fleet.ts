@@ -11,6 +11,8 @@ import type { Migration } from '../database/migration.ts';
 import type { DatabaseRegistry } from '../discovery/database-registry.ts';
 import { type FabricOptions, Peers } from '../discovery/peers.ts';
 import type { Policy } from '../discovery/policy.ts';
+import { checkingPeer } from '../fabric/handlers.ts';
+import type { IncomingRequest } from '../fabric/incoming-request.ts';
 import type { Broker } from '../host/broker.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
@@ -85,7 +87,7 @@ export class RunningFleet implements Fleet {
 		this.telemetry = telemetry;
 		this.#folder = folder;
 		this.#databases = databases;
-		this.#calls = new CallPipeline(host, telemetry);
+		this.#calls = new CallPipeline(host, telemetry, fabric?.mesh);
 		this.#registry = parts.registry;
 		this.#member = parts.member;
 		const registry = eitherRegistry(fabric?.registry, parts.registry ?? parts.member?.roster);
@@ -177,11 +179,11 @@ export class RunningFleet implements Fleet {
 	}
 
 	invoke(operation: Operation, input: unknown, caller: CallOrigin): Promise<unknown> {
-		return this.#calls.invoke(operation, input, { ...caller, wire: true, isOutside: true });
+		return this.#calls.invoke(operation, input, { ...caller, wire: true, isOutside: !caller.peer });
 	}
 
 	stream(operation: Operation, input: unknown, caller: CallOrigin): AsyncIterable<unknown> {
-		return this.#calls.stream(operation, input, { ...caller, wire: true, isOutside: true });
+		return this.#calls.stream(operation, input, { ...caller, wire: true, isOutside: !caller.peer });
 	}
 
 	async health(): Promise<Health> {
@@ -201,7 +203,8 @@ export class RunningFleet implements Fleet {
 	/** Answers calls of other instances, and sends them the calls of services that do not run here. */
 	#serveCalls(): void {
 		const server = new CallServer(this.#calls);
-		this.#peers.handleRequests(callHandler, (body, request) => server.call(body, request));
+		const call = (body: Uint8Array, request: IncomingRequest): void => server.call(body, request);
+		this.#peers.handleRequests(callHandler, checkingPeer(call));
 		const { instances } = this.#peers;
 		if (instances === undefined) return;
 		this.#calls.callElsewhere((operation) => ({

@@ -3,8 +3,10 @@ import type { Schema } from '../contract/schema.ts';
 import { Membership } from '../database/membership.ts';
 import type { Migration } from '../database/migration.ts';
 import { fieldsOf, text, texts } from '../fabric/fields.ts';
-import type { PeerHandler } from '../fabric/handlers.ts';
+import { checkingPeer, type PeerHandler } from '../fabric/handlers.ts';
+import type { Peer } from '../fabric/incoming-request.ts';
 import { limits } from '../limits.ts';
+import { checkNeeded } from '../service/check-needed.ts';
 import type { Feature, FeatureParts, OperationsHandler } from '../service/feature.ts';
 import { loggerOf } from '../service/running-service.ts';
 import type { Saga } from '../service/saga.ts';
@@ -47,14 +49,15 @@ export class SagasFeature implements Feature {
 		})),
 	);
 	readonly handlers: Readonly<Record<string, PeerHandler>> = {
-		[livingSagasHandler]: async (body: Uint8Array): Promise<string> => {
+		[livingSagasHandler]: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
 			const fields = fieldsOf(body);
 			const service = text(fields, 'service');
+			checkNeeded(peer, this.#parts.app, service);
 			const { database } = requireDatabase(this.#sagas.get(service)?.unit, service);
 			const ids = texts(fields, 'sagas').map((saga) => saga.slice(service.length + 1));
 			const living = await database.snapshot((session) => findLiving(session, ids));
 			return JSON.stringify(living.map((id) => `${service}/${id}`));
-		},
+		}),
 	};
 	readonly #parts: FeatureParts;
 	readonly #sagas = new Map<string, Sagas>();

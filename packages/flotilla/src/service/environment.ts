@@ -140,7 +140,10 @@ export interface Call<D extends OperationDefinition = OperationDefinition> {
 	readonly commandId: string;
 	/** The authenticated caller; `undefined` for an anonymous one. */
 	readonly principal: Principal | undefined;
-	/** The calling service; `undefined` for calls from outside the fleet. */
+	/**
+	 * The calling service; `undefined` for calls from outside the fleet. In a mesh, a certificate proves it. Without one,
+	 * any process with the credentials of the fleet can claim it.
+	 */
 	readonly peer: string | undefined;
 	/** The time until the caller stops waiting, in milliseconds; `Infinity` without a deadline. */
 	readonly remainingMs: number;

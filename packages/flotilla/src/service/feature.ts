@@ -20,7 +20,7 @@ import type { AnyImplementation, Service } from './service.ts';
 export interface Feature {
 	/** Migrations for the database of each service. Never change their names or texts after a release. */
 	readonly migrations?: readonly Migration[];
-	/** Handlers for requests of other instances, by name: `peers.ask(to, name, body)`. */
+	/** Handlers for requests of other instances, by name: `peers.ask(to, name, body)`. For a mesh, see `checkingPeer`. */
 	readonly handlers?: Readonly<Record<string, PeerHandler>>;
 	/**
 	 * Handlers for requests of operators, by method and path: `GET /events`. The operations port of the

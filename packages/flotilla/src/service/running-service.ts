@@ -2,7 +2,7 @@ import { sessionTables } from '../authentication/session-tables.ts';
 import type { SessionOptions } from '../authentication/sessions.ts';
 import { StoredSessions } from '../authentication/stored-sessions.ts';
 import type { CallPipeline } from '../call/call-pipeline.ts';
-import { createClient } from '../call/client.ts';
+import { createClient, type Invoker } from '../call/client.ts';
 import { Guards } from '../call/guards.ts';
 import type { Logger } from '../call/logger.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
@@ -74,7 +74,10 @@ function environmentOf(
 	const call = Object.fromEntries(
 		Object.entries(service.needs).map(([need, contract]) => {
 			const added = features.map((one) => one.clientOf?.(service, contract));
-			return [need, Object.freeze(Object.assign({}, ...added, createClient(contract, calls)))];
+			return [
+				need,
+				Object.freeze(Object.assign({}, ...added, createClient(contract, invokerOf(name, calls)))),
+			];
 		}),
 	);
 	const guards = new Guards({ host, log });
@@ -102,6 +105,15 @@ function environmentOf(
 	};
 	const added = features.map((one) => one.environmentOf?.(service, commands));
 	return Object.assign(environment, ...added);
+}
+
+/** A mesh must know the caller also where no call is running, as in a subscriber. */
+function invokerOf(peer: string, calls: CallPipeline): Invoker {
+	if (calls.mesh === undefined) return calls;
+	return {
+		invoke: (operation, input, options) => calls.invoke(operation, input, { ...options, peer }),
+		stream: (operation, input, options) => calls.stream(operation, input, { ...options, peer }),
+	};
 }
 
 /** Finds missing handlers in plain JavaScript, where the compiler does not. */

@@ -2,6 +2,7 @@ import type { Crdt } from '@flotilla/protocols/crdt';
 import { checkServes } from '../discovery/check-serves.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { type Fields, fieldsOf, text } from '../fabric/fields.ts';
+import { checkingPeer, type PeerHandler } from '../fabric/handlers.ts';
 import type { Peer } from '../fabric/incoming-request.ts';
 import { limits } from '../limits.ts';
 import type { Feature, FeatureParts } from '../service/feature.ts';
@@ -41,16 +42,16 @@ export function sharedValues(parts: FeatureParts): Feature {
 
 	return {
 		handlers: {
-			[differenceHandler]: async (body, peer) => {
+			[differenceHandler]: checkingPeer<PeerHandler>(async (body, peer) => {
 				if (peer.instance === parts.peers.instance) return '';
 				const message = fieldsOf(body);
 				await exchangeOf(message, peer).take(message);
 				return '';
-			},
-			[digestsHandler]: (body, peer) => {
+			}),
+			[digestsHandler]: checkingPeer<PeerHandler>((body, peer) => {
 				const request = fieldsOf(body);
 				return exchangeOf(request, peer).compare(request);
-			},
+			}),
 		},
 		environmentOf: ({ contract }) => ({
 			shared: (name: string, type: Crdt<unknown>) => declare(contract.name, name, type),

@@ -1,10 +1,10 @@
 import { Cancellation } from '../context/cancellation.ts';
 import { currentContext } from '../context/current.ts';
 import type { Contract } from '../contract/contract.ts';
-import { checkServes } from '../discovery/check-serves.ts';
+import { checkReads, checkServes } from '../discovery/check-serves.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { type Fields, fieldsOf, number, optional, text, texts, whole } from '../fabric/fields.ts';
-import type { PeerHandler } from '../fabric/handlers.ts';
+import { checkingPeer, type PeerHandler } from '../fabric/handlers.ts';
 import type { EventStreamOptions, StreamedEvent } from '../service/event-stream.ts';
 import type { Feature, FeatureParts } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
@@ -94,13 +94,14 @@ export class Streams implements Feature {
 	}
 
 	#handler(answer: (log: ServedLog, fields: Fields) => Promise<object>): PeerHandler {
-		return async (body, peer) => {
+		return checkingPeer<PeerHandler>(async (body, peer) => {
 			const fields = fieldsOf(body);
 			checkServes(peer, text(fields, 'reader'), 'read events for it');
+			checkReads(this.#parts.peers.mesh, text(fields, 'reader'), text(fields, 'emitter'));
 			const log = this.#logs.get(text(fields, 'emitter'));
 			if (log !== undefined) return JSON.stringify(await answer(log, fields));
 			const message = `${fields.emitter} does not run in this process, or has no log.`;
 			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
-		};
+		});
 	}
 }

@@ -1,8 +1,9 @@
 import type { Migration } from '../database/migration.ts';
 import { checkServes } from '../discovery/check-serves.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { PeerHandler } from '../fabric/handlers.ts';
+import { checkingPeer, type PeerHandler } from '../fabric/handlers.ts';
 import type { Peer } from '../fabric/incoming-request.ts';
+import { checkNeeded } from '../service/check-needed.ts';
 import type { Feature, FeatureParts, OperationsHandler } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
 import { callingCommand, requireDatabase } from '../work/calling-context.ts';
@@ -18,16 +19,17 @@ import { Participant, questionHandler } from './participant.ts';
 export class TwoPhaseCommit implements Feature {
 	readonly migrations: readonly Migration[] = [decisionsMigration];
 	readonly handlers: Readonly<Record<string, PeerHandler>> = {
-		[outcomeHandler]: async (body: Uint8Array, peer: Peer): Promise<string> => {
+		[outcomeHandler]: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
 			const { transaction, participant, outcome } = decodeOutcome(body);
 			checkServes(peer, coordinatorOf(transaction), 'decide about its transactions');
 			await memberOf(this.#participants, participant).end(transaction, outcome);
 			return '';
-		},
-		[questionHandler]: async (body: Uint8Array): Promise<string> => {
+		}),
+		[questionHandler]: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
 			const { transaction } = decodeQuestion(body);
+			checkNeeded(peer, this.#parts.app, coordinatorOf(transaction));
 			return memberOf(this.#coordinators, coordinatorOf(transaction)).answer(transaction);
-		},
+		}),
 	};
 	readonly operations: Readonly<Record<string, OperationsHandler>> = transactionOperations(
 		() => this.#participants,

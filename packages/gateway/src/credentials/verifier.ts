@@ -35,8 +35,8 @@ export interface Verifier {
 
 /** Verifies the certificates of clients. */
 export interface CertificateVerifier {
-	/** The PEM file of the authority that signs them. */
-	readonly authority: string;
+	/** The PEM file of the authority that signs them; absent when `tls` has the authority. */
+	readonly authority?: string;
 	/** Returns the client of a connection; `undefined` if it has shown no certificate. */
 	readonly clientOf: (socket: TLSSocket) => CertifiedClient | undefined;
 }

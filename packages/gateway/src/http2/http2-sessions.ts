@@ -13,6 +13,9 @@ import { RateLimiter } from 'flotilla/edge';
 import type { Clock, Timer } from 'flotilla/engine';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 
+/** A connection takes new requests for `connectionMs`, or for ever. */
+type SessionLimits = GatewayLimits & { readonly connectionMs?: number | undefined };
+
 const PING_FRAME_BYTES = 17;
 
 /**
@@ -22,11 +25,11 @@ const PING_FRAME_BYTES = 17;
 export class Http2Sessions {
 	readonly #server: Http2Server;
 	readonly #clock: Clock;
-	readonly #limits: GatewayLimits;
+	readonly #limits: SessionLimits;
 	readonly #open = new Set<ServerHttp2Session>();
 
 	/** @param target Receives the requests, as the events of node:http. */
-	constructor(target: Server, clock: Clock, limits: GatewayLimits) {
+	constructor(target: Server, clock: Clock, limits: SessionLimits) {
 		this.#clock = clock;
 		this.#limits = limits;
 		this.#server = createServer({
@@ -73,6 +76,11 @@ export class Http2Sessions {
 	#watch(session: ServerHttp2Session): void {
 		this.#open.add(session);
 		const idle = new IdleTimer(this.#clock, this.#limits.keepAliveTimeoutMs, () => session.close());
+		const { connectionMs } = this.#limits;
+		const age =
+			connectionMs === undefined
+				? undefined
+				: this.#clock.setTimer(connectionMs, () => session.close());
 		const frames = new RateLimiter({ count: fixedLimits.controlFrames, periodMs: 10_000 });
 		const count = (): void => {
 			if (session.destroyed || frames.take('', this.#clock.monotonicMs()) === 0) return;
@@ -96,6 +104,7 @@ export class Http2Sessions {
 		});
 		session.once('close', () => {
 			idle.stop();
+			age?.cancel();
 			this.#open.delete(session);
 		});
 	}

@@ -4,6 +4,7 @@ import { costsBySize } from './event-store/log-size.ts';
 import { emmett, ofEventStores, onPostgres } from './event-store/systems.ts';
 import { raceWriters } from './event-store/writers.ts';
 import { runWithEngines } from './harness/with-engines.ts';
+import { shopInMesh } from './mesh/shop-in-mesh.ts';
 import { killSagas } from './saga/kill.ts';
 import { bench as sagaBench, systems } from './saga.ts';
 import { autoscaling } from './scaling/autoscaling.ts';
@@ -24,6 +25,8 @@ npm run evidence -- kubernetes [--postgres]
     Needs \`npm run engines -- kubernetes etcd\` first.
 npm run evidence -- log-size [--postgres] [--short]
     Costs and memory with 10,000, 1 million and (unless --short) 10 million events. Needs 7 GB of disk.
+npm run evidence -- mesh
+    Counts failed calls of the shop while its authority is replaced, its control plane is dead for 10 minutes, and a rule is withdrawn.
 npm run evidence -- sagas
     Kills 100 sagas halfway. Counts lost sagas and repeated steps, also on Restate and DBOS.`;
 
@@ -57,6 +60,12 @@ async function sagas(): Promise<void> {
 	}
 }
 
+async function mesh(): Promise<void> {
+	const counts = await shopInMesh({ certificateSeconds: 1_500, outageMs: 600_000, pauseMs: 250 });
+	console.log(JSON.stringify(counts));
+	if (counts.failures.length > 0) process.exitCode = 1;
+}
+
 const flag = { type: 'boolean', default: false } as const;
 const { values, positionals } = parseArgs({
 	allowPositionals: true,
@@ -75,6 +84,7 @@ const experiment = new Map([
 		},
 	],
 	['log-size', { run: logSize, engines: values.postgres ? ofEventStores.engines : [] }],
+	['mesh', { run: mesh, engines: [] }],
 	['sagas', { run: sagas, engines: sagaBench.engines ?? [] }],
 ]).get(positionals.join(' '));
 if (experiment === undefined) {

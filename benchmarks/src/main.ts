@@ -17,6 +17,7 @@ import { figuresTable, observationsTable, plainText, ratiosTable } from './harne
 import { runWithEngines } from './harness/with-engines.ts';
 import { bench as localCall } from './local-call.ts';
 import { bench as locks } from './locks.ts';
+import { bench as mesh } from './mesh.ts';
 import { bench as policies } from './policies.ts';
 import { bench as projection } from './projection.ts';
 import { bench as proxy } from './proxy.ts';
@@ -33,6 +34,7 @@ const benches: readonly Bench[] = [
 	remoteCall,
 	policies,
 	balancing,
+	mesh,
 	edge,
 	proxy,
 	graphql,

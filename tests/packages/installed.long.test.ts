@@ -65,6 +65,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/conformance',
 		'@flotilla/etcd',
 		'@flotilla/gateway',
+		'@flotilla/mesh',
 		'@flotilla/nats',
 		'@flotilla/opentelemetry',
 		'@flotilla/postgres',

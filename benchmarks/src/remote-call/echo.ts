@@ -24,24 +24,29 @@ export interface EchoClient {
 
 /** The exports of a system's module: `serve` runs in one process, `connect` in another. */
 export interface EchoModule extends ServerModule {
-	connect(port: number): Promise<EchoClient>;
+	connect(port: number, option?: string): Promise<EchoClient>;
 }
 
 export interface EchoOptions {
 	/** The URL of the system's module. */
 	readonly module: string;
 	readonly textBytes: number;
+	/** For both `serve` and `connect`. */
+	readonly option?: string;
 	/** Whether the server must refuse a message that does not match its schema. */
 	readonly validates?: true;
 }
 
 /** Starts a server in its own process, and calls it from this one. Both count. */
 export async function echoSubject(options: EchoOptions): Promise<Subject<Message>> {
-	const { module, textBytes, validates } = options;
+	const { module, textBytes, validates, option } = options;
 	await using opened = new AsyncDisposableStack();
-	const server = await ServerChild.start(module);
+	const server = await ServerChild.start(module, option);
 	opened.defer(() => server.stop());
-	const client = await ((await import(module)) as EchoModule).connect(server.port);
+	const client = await ((await import(module)) as EchoModule).connect(
+		server.port,
+		...(option ? [option] : []),
+	);
 	opened.defer(() => client.close());
 	const text = 'All work and no play makes Jack. '.repeat(textBytes).slice(0, textBytes);
 	const close = opened.move();

@@ -8,16 +8,16 @@ import { type Fleet, type RunOptions, run, staticRegistry } from 'flotilla/run';
 import type { MeasuredServer } from '../load/measured-server.ts';
 import { Echo, type EchoClient, Message } from './echo.ts';
 
-const EchoService = contract('echo', {
+export const EchoService = contract('echo', {
 	version: 1,
 	queries: { echo: { input: Message, output: Message } },
 });
 
-const echo = new Echo();
+export const echo = new Echo();
 /** How long the handler waits before it answers. */
 let delayMs = 0;
 
-const echoes = app('bench', [
+export const echoes = app('bench', [
 	service(EchoService, () => ({
 		queries: {
 			echo: async (message) => {

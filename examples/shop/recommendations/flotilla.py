@@ -9,6 +9,7 @@ import random
 import re
 import secrets
 import signal
+import ssl
 import struct
 
 GREETING, HELLO, WELCOME, CLOSING, PING, PONG, DRAINING = range(1, 8)
@@ -67,18 +68,20 @@ def error_of(body):
 
 
 class Member:
-    """The identity of this process in its fleet."""
+    """The identity of this process in its fleet: a token, or the certificates of a mesh."""
 
-    def __init__(self, token, serves=()):
-        self.token, self.serves = token, list(serves)
+    def __init__(self, token, serves=(), mesh=None):
+        self.token, self.serves, self.mesh = token, list(serves), mesh
         self.instance = f"python-{secrets.token_hex(4)}"
 
     def proof(self, role, offered, server_nonce, client_nonce):
+        if self.mesh:
+            return ""
         text = f"flotilla fabric {offered} 1 {role} {server_nonce} {client_nonce}"
         return hmac.new(self.token.encode(), text.encode(), hashlib.sha256).hexdigest()
 
     def check(self, given, *proved):
-        if not hmac.compare_digest(str(given).encode(), self.proof(*proved).encode()):
+        if not self.mesh and not hmac.compare_digest(str(given).encode(), self.proof(*proved).encode()):
             raise FlotillaError("FLOTILLA_UNAUTHENTICATED", "The other side did not prove the fleet token.")
 
 
@@ -123,7 +126,8 @@ class Connection:
     @classmethod
     async def open(cls, host, port, member):
         async with asyncio.timeout(CONNECT_SECONDS):
-            frames = Frames(*await asyncio.open_connection(host, port))
+            context = member.mesh and member.mesh.context(ssl.PROTOCOL_TLS_CLIENT)
+            frames = Frames(*await asyncio.open_connection(host, port, ssl=context))
             try:
                 greeting = await frames.expect(GREETING, "wire", "nonce")
                 offered, nonce = greeting["wire"], secrets.token_hex(32)
@@ -134,6 +138,8 @@ class Connection:
                 frames.write(HELLO, 0, {**hello, "proof": member.proof("client", offered, *nonces)})
                 welcome = await frames.expect(WELCOME, "serves")
                 member.check(welcome.get("proof"), "server", offered, *nonces)
+                if member.mesh:
+                    member.mesh.certified(frames.writer, welcome["serves"])
                 return cls(frames, welcome["serves"])
             except BaseException:
                 frames.writer.close()
@@ -183,6 +189,13 @@ class Connection:
             await asyncio.sleep(PING_SECONDS)
             self.frames.write(PING)
 
+    def retire_if_renewed(self, mesh):
+        """Lets running requests end. The next connection shows the renewed certificate."""
+        if self.frames.writer.get_extra_info("sslcontext") is not mesh.context(ssl.PROTOCOL_TLS_CLIENT):
+            self.is_open = False
+            if not self.waiting:
+                self.close()
+
     def close(self):
         self.is_open = False
         self.tasks[1].cancel()
@@ -231,7 +244,11 @@ class Fleet:
 
     async def _connection(self, *address):
         def is_usable(opening):
-            return not opening.done() or (opening.exception() is None and opening.result().is_open)
+            if not opening.done() or opening.exception():
+                return not opening.done()
+            if self.member.mesh and opening.result().is_open:
+                opening.result().retire_if_renewed(self.member.mesh)
+            return opening.result().is_open
 
         self.connections = {to: opening for to, opening in self.connections.items() if is_usable(opening)}
         if address not in self.connections:
@@ -254,7 +271,8 @@ class Call:
     async def __call__(self, address, value):
         """Calls `products@1/get`. Raises `Refusal` for a declared error, and `FlotillaError`."""
         seconds = self.ends_at - asyncio.get_running_loop().time()
-        passed_on = {name: self.request[name] for name in ("principal", "priority") if name in self.request}
+        names = ("principal", "principalToken", "priority")
+        passed_on = {name: self.request[name] for name in names if name in self.request}
         trace = re.fullmatch(r"(00-[0-9a-f]{32}-)[0-9a-f]{16}(-[0-9a-f]{2})", self.request["traceparent"])
         before, after = trace.groups() if trace else (f"00-{secrets.token_hex(16)}-", "-01")
         content = {
@@ -287,21 +305,21 @@ class Service:
         """Registers `(event) -> None` for `orders@1/placed`. It must commit before it returns, and ignore known ids."""
         return lambda subscriber: self.subscribers.setdefault(event, subscriber)
 
-    async def start(self, host, port, registry, token):
+    async def start(self, host, port, registry, token, mesh=None):
         """Returns the server, which accepts connections."""
-        self.member = Member(token, [self.name, f"{self.name}@{self.version}"])
+        self.member = Member(token, [self.name, f"{self.name}@{self.version}"], mesh)
         self.fleet = Fleet(registry, self.member)
         server = await asyncio.start_server(self._serve, host, port)
         emitters = {event.split("/")[0] for event in self.subscribers}
         self.renewals = [asyncio.create_task(self._subscribe(emitter)) for emitter in emitters]
         return server
 
-    async def run(self, host, port, registry, token):
+    async def run(self, host, port, registry, token, mesh=None):
         """Serves until SIGTERM or SIGINT, then lets running requests end."""
         stopped = asyncio.Event()
         for number in (signal.SIGTERM, signal.SIGINT):
             asyncio.get_running_loop().add_signal_handler(number, stopped.set)
-        server = await self.start(host, port, registry, token)
+        server = await self.start(host, port, registry, token, mesh)
         host, port = server.sockets[0].getsockname()[:2]
         print(f"{self.name}@{self.version} listens at {host}:{port}", flush=True)
         await stopped.wait()
@@ -328,6 +346,8 @@ class Service:
         frames = Frames(reader, writer)
         try:
             async with asyncio.timeout(CONNECT_SECONDS):
+                if self.member.mesh:
+                    await writer.start_tls(self.member.mesh.context(ssl.PROTOCOL_TLS_SERVER))
                 peer = await self._welcome(frames)
             self.connections[frames] = {}
             while True:
@@ -358,6 +378,8 @@ class Service:
 
     def _take(self, frames, peer, kind, number, body):
         requests = self.connections[frames]
+        if self.member.mesh:
+            peer["certified"] = self.member.mesh.certified(frames.writer, peer.get("serves", []))
         if kind == PING:
             frames.write(PONG)
         elif kind == CANCEL:
@@ -396,6 +418,8 @@ class Service:
 
     async def _call(self, request, peer):
         check_serves(peer, request.get("from"))
+        if self.member.mesh:
+            self.member.mesh.check_call(peer["certified"], request)
         if request["to"] not in self.queries:
             raise FlotillaError("FLOTILLA_UNAVAILABLE", f"{request['to']} does not run here.")
         handler, auth = self.queries[request["to"]]

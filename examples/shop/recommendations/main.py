@@ -12,6 +12,7 @@ import time
 from pathlib import Path
 
 from flotilla import FlotillaError, Refusal, Service
+from mesh import Mesh
 
 parser = argparse.ArgumentParser(description="Serves recommendations to the shop.")
 parser.add_argument("--listen", default="127.0.0.1:7450", help="where the shop reaches it")
@@ -97,4 +98,8 @@ if __name__ == "__main__":
     given = parser.parse_args()
     host, port = given.listen.rsplit(":", 1)
     database = open_database(given.data)
-    asyncio.run(recommendations.run(host, int(port), given.registry, fleet_token()))
+    if "FLOTILLA_MESH_FOLDER" in os.environ:
+        mesh = Mesh(os.environ["FLOTILLA_MESH_FOLDER"])
+        asyncio.run(recommendations.run(host, int(port), mesh.registry, None, mesh))
+    else:
+        asyncio.run(recommendations.run(host, int(port), given.registry, fleet_token()))

@@ -19,6 +19,7 @@ import { addLoad } from './load/command.ts';
 import { addMaelstrom } from './maelstrom/command.ts';
 import { addMembers } from './members/command.ts';
 import { addMigrate } from './migrate/command.ts';
+import { addMesh } from './mesh/command.ts';
 import { addNew } from './new/command.ts';
 import { addRoute } from './route/command.ts';
 import { addRun } from './run/command.ts';
@@ -107,6 +108,7 @@ export function commands(programArguments: readonly string[] = []): Command {
 	addImage(program);
 	addDeploy(program);
 	addMigrate(program);
+	addMesh(program);
 	addCall(program);
 	addRoute(program);
 	addEvents(program);

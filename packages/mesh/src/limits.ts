@@ -18,6 +18,10 @@ export const meshLimits = {
 	xdsRequestBytes: 262_144,
 	/** The joins in a minute, and the attempts of one address. Further ones get `FLOTILLA_RATE_LIMITED`. */
 	joinsPerMinute: 600,
+	/** The requests of one process to the control plane in a minute. Further ones get `FLOTILLA_RATE_LIMITED`. */
+	requestsPerMinute: 600,
+	/** The characters that are kept of the reason of an xDS client. */
+	nackLength: 1_000,
 	/** The life of a join token. */
 	joinTokenMs: 600_000,
 	/** The longest life of a certificate, which is also the default. */

@@ -5,18 +5,26 @@ import { listen, loadProto } from './server.mjs';
 
 const { Echo: EchoService } = loadProto('echo');
 
-/** @type {import('../../remote-call/echo.ts').EchoModule['serve']} */
-export async function serve() {
+/** Without `security`, both sides speak in clear text. */
+export async function serve(_option, security) {
 	const echo = new Echo();
-	const port = await listen(EchoService, {
-		echo: ({ request }, answer) => answer(null, echo.answer(request)),
-	});
+	const port = await listen(
+		EchoService,
+		{
+			echo: ({ request }, answer) => answer(null, echo.answer(request)),
+		},
+		security,
+	);
 	return { port, handlerRuns: () => echo.runs };
 }
 
-/** @type {import('../../remote-call/echo.ts').EchoModule['connect']} */
-export async function connect(port) {
-	const client = new EchoService(`127.0.0.1:${port}`, credentials.createInsecure());
+export async function connect(
+	port,
+	_option,
+	security = credentials.createInsecure(),
+	options = {},
+) {
+	const client = new EchoService(`127.0.0.1:${port}`, security, options);
 	return {
 		echo: (message) =>
 			new Promise((resolve, reject) => {

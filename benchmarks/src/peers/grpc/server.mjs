@@ -9,11 +9,11 @@ export function loadProto(name) {
 }
 
 /** Serves a service on a free port, which it returns. */
-export function listen({ service }, handlers) {
+export function listen({ service }, handlers, security = ServerCredentials.createInsecure()) {
 	const server = new Server();
 	server.addService(service, handlers);
 	return new Promise((resolve, reject) => {
-		server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
+		server.bindAsync('127.0.0.1:0', security, (error, bound) =>
 			error ? reject(error) : resolve(bound),
 		);
 	});

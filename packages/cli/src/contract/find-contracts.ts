@@ -1,4 +1,4 @@
-import { subscribe } from 'node:diagnostics_channel';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { pathToFileURL } from 'node:url';
 import type { App, Contract, Service } from 'flotilla';
 import { programChannel } from 'flotilla/run';
@@ -27,8 +27,10 @@ export async function findContracts(path: string | undefined): Promise<FoundCont
 	const configured =
 		project.module === undefined ? (await readSettings(project, {})).app : undefined;
 	const module = moduleOf(project, configured);
-	subscribe(programChannel, () => refuseProgram(module));
+	const refuse = (): void => refuseProgram(module);
+	subscribe(programChannel, refuse);
 	const exported: Readonly<Record<string, unknown>> = await import(pathToFileURL(module).href);
+	unsubscribe(programChannel, refuse);
 	const apps = Object.values(exported).filter((one) => hasBrand<App>(one, 'app'));
 	const found = Object.values(exported).flatMap(contractsIn);
 	const contracts = new Map<string, Contract>();

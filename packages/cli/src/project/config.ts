@@ -73,6 +73,14 @@ export interface Config {
 	readonly processes?: Readonly<Record<string, ProcessConfig>>;
 	/** The secret that all processes of the fleet share. Needed beyond this machine. */
 	readonly fleetToken?: string;
+	/** The control plane of a mesh, such as `https://10.0.0.3:7401`. It replaces `fleetToken` and `registry`. */
+	readonly mesh?: string;
+	/** The token for the first start in a mesh, or the absolute path of a file with it. */
+	readonly joinToken?: string;
+	/** The PEM file with the authorities of the mesh, for a pod that joins with its service account. */
+	readonly meshAuthorities?: string;
+	/** The port for gRPC inside a mesh, at the address of `listen`; a free one when absent. */
+	readonly meshPort?: number;
 	/** The lowest level that is logged; `info` when absent. */
 	readonly logLevel?: 'debug' | 'info' | 'warn' | 'error';
 	/**

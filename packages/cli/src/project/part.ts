@@ -14,7 +14,11 @@ export function partOf(settings: Settings): Part {
 	const services = servicesOf(serve);
 	const hasEdge = services === undefined || services.length === 0;
 	const serving = services !== undefined && { serve: services };
-	if (registry === undefined && services === undefined && settings.member === undefined)
+	if (
+		registry === undefined &&
+		services === undefined &&
+		(settings.member ?? settings.mesh) === undefined
+	)
 		return { options: {}, hasEdge };
 	const listenAt = addressOf(listen);
 	const fabric = {

@@ -78,7 +78,7 @@ export async function startApp(
 	const operations = addressOf(settings.operations ?? '127.0.0.1:0');
 	const telemetry = await telemetryOf(settings, data);
 	const fleet = opened.use(
-		await run(app, {
+		await runnerOf(settings, options.project)(app, {
 			...{ dataDir: data, logLevel, ...part.options },
 			...(databases && { databases }),
 			...(settings.broker && { broker: settings.broker }),
@@ -112,6 +112,20 @@ export async function startApp(
 	const close = opened.move();
 	const consoleUrl = telemetry?.collector?.url;
 	return { fleet, edge, data, consoleUrl, [Symbol.asyncDispose]: () => close.disposeAsync() };
+}
+
+/** Imports the mesh only where it is used. */
+function runnerOf(settings: Settings, { folder }: Project): typeof run {
+	const {
+		mesh: url,
+		joinToken: token,
+		meshAuthorities: authorities,
+		meshPort: grpcPort,
+	} = settings;
+	if (url === undefined) return run;
+	const mesh = { url, token, authorities, grpcPort, lock: readLock(lockPath(folder)) };
+	return async (app, options) =>
+		(await import('@flotilla/mesh')).runInMesh(app, { ...options, mesh });
 }
 
 interface EdgeParts {

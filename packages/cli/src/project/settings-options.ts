@@ -15,6 +15,7 @@ export const partSettings = [
 	'zone',
 	'release',
 	'weight',
+	'mesh',
 	'cpus',
 ] as const;
 

@@ -37,7 +37,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		json: { type: 'integer' },
 		default: 8080,
 		wanted: 'a whole number from 0 to 65535',
-		accepts: (value) => Number.isInteger(value) && Number(value) >= 0 && Number(value) <= 65_535,
+		accepts: isPort,
 	},
 	host: {
 		description: 'the address that it listens on',
@@ -145,6 +145,31 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		json: { type: 'string' },
 		wanted: 'a text of at least 16 characters',
 		accepts: (value) => typeof value === 'string' && value.length >= 16,
+	},
+	mesh: {
+		description: 'the control plane of a mesh, which this process joins',
+		placeholder: 'URL',
+		json: { type: 'string' },
+		wanted: 'a URL that begins with https://',
+		accepts: (value) => typeof value === 'string' && value.startsWith('https://'),
+	},
+	joinToken: {
+		description: 'the token for the first start in a mesh, from FLOTILLA_JOIN_TOKEN',
+		json: { type: 'string' },
+		wanted: 'the output of flotilla mesh token, or the absolute path of a file',
+		accepts: isText,
+	},
+	meshAuthorities: {
+		description: 'the authorities of the mesh, for a pod that joins with its service account',
+		json: { type: 'string' },
+		wanted: 'the path of a PEM file',
+		accepts: isText,
+	},
+	meshPort: {
+		description: 'the port for gRPC inside a mesh; a free one when absent',
+		json: { type: 'integer' },
+		wanted: 'a whole number from 0 to 65535',
+		accepts: isPort,
 	},
 	logLevel: {
 		description: 'the least important log lines that are written',
@@ -330,6 +355,10 @@ function isDatabases(value: unknown): boolean {
 /** Whether each value of an object is an object, too. */
 function isTable(value: unknown): boolean {
 	return isObject(value) && Object.values(value as object).every(isObject);
+}
+
+function isPort(value: unknown): boolean {
+	return Number.isInteger(value) && Number(value) >= 0 && Number(value) <= 65_535;
 }
 
 function isText(value: unknown): boolean {

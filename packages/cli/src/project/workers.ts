@@ -75,8 +75,8 @@ function checkWorkers(app: App, settings: Settings, cpus: number): void {
 	if (hasEdge && !CAN_SHARE_PORTS)
 		refuse('Only Linux lets several edges share a port. Set it to 1.');
 	if (settings.member !== undefined) refuse('A member has one copy of the data. Set it to 1.');
-	if (settings.member !== undefined)
-		refuse('A member of replicated databases is one instance. Set it to 1.');
+	if (settings.mesh !== undefined)
+		refuse('A join token admits one instance to a mesh. Set it to 1.');
 	if (settings.database !== undefined) return;
 	const group = groupOf(app, app.name, { cpus, ...(options.serve && { serve: options.serve }) });
 	checkSqlite(group, (_, problem) => refuse(problem));

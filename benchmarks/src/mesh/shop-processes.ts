@@ -1,0 +1,133 @@
+import { once } from 'node:events';
+import { readFile, writeFile } from 'node:fs/promises';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import type { MeshPolicy, MeshStatus } from '@flotilla/mesh';
+import { freePorts } from '../load/ports.ts';
+import { openScratch } from '../load/scratch.ts';
+import { spawnWithUs } from '../load/spawn-with-us.ts';
+
+const root = fileURLToPath(new URL('../../../', import.meta.url));
+const shop = `${root}examples/shop/app/src`;
+const flotilla = [
+	process.execPath,
+	'--conditions=flotilla-src',
+	`${root}packages/flotilla/bin/flotilla.js`,
+];
+
+/** The shop as five processes and the one in Python, with a control plane. The real commands start them. */
+export class ShopProcesses extends AsyncDisposableStack {
+	/** The URL of the edge. */
+	url = '';
+	/** The end of all logs. */
+	log = '';
+	killControlPlane = async (): Promise<void> => {};
+	#folder = '';
+	#serve: readonly string[] = [];
+
+	async start(certificateSeconds: number): Promise<void> {
+		const { folder } = (await openScratch(this, false)).scratch;
+		this.#folder = folder;
+		const [control = '', python = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+		await this.changePolicy((policy) => policy);
+		// Without the rates, which would refuse the load, and with the registry of the mesh.
+		const config = `import c from '${shop}/fleet.config.ts'; export default { app: '${shop}/fleet.ts', auth: c.auth, docs: false, logLevel: 'warn', port: 0 };`;
+		await writeFile(`${folder}/config.mjs`, config);
+		this.#serve = [
+			`${folder}/mesh.mjs`,
+			`--app=${shop}/fleet.ts`,
+			`--data=${folder}/control`,
+			`--listen=${control}`,
+			`--certificate-seconds=${certificateSeconds}`,
+		];
+		await this.startControlPlane();
+		const join = async (services: string, args: readonly string[]) => {
+			const { token } = await this.ask<{ token: string }>(
+				'POST',
+				`/mesh/tokens?services=${services}`,
+			);
+			const { line } = await this.#spawn(
+				[...flotilla, ...args, `--mesh=https://${control}`, '--json'],
+				{ FLOTILLA_JOIN_TOKEN: token },
+			);
+			return JSON.parse(line);
+		};
+		const run = (serve: string) => [
+			'run',
+			`--config=${folder}/config.mjs`,
+			`--serve=${serve}`,
+			`--data=${folder}/${serve}`,
+		];
+		const [{ environment }] = await Promise.all([
+			join('recommendations', [
+				'mesh',
+				'join',
+				'recommendations',
+				'--foreground',
+				`--out=${folder}/agent`,
+				`--listen=${python}`,
+			]),
+			...['users,wallets,cards', 'products', 'orders', 'payments'].map((services) =>
+				join(services, run(services)),
+			),
+		]);
+		await this.#spawn(
+			[
+				'python3',
+				'-B',
+				`${root}examples/shop/recommendations/main.py`,
+				`--listen=${python}`,
+				`--data=${folder}/python.sqlite`,
+			],
+			environment,
+		);
+		this.url = (await join('gateway', run('none'))).url;
+	}
+
+	async startControlPlane(): Promise<void> {
+		this.killControlPlane = (
+			await this.#spawn([...flotilla, 'mesh', 'serve', ...this.#serve])
+		).kill;
+	}
+
+	/** Writes a changed copy of the shop's `mesh.ts`, which the control plane follows. */
+	async changePolicy(change: (policy: MeshPolicy) => MeshPolicy): Promise<void> {
+		const { default: policy } = await import(`${shop}/mesh.ts`);
+		await writeFile(
+			`${this.#folder}/mesh.mjs`,
+			`export default ${JSON.stringify(change(policy))};`,
+		);
+	}
+
+	/** Asks the operations port of the control plane. */
+	async ask<Answer = MeshStatus>(method: string, path: string): Promise<Answer> {
+		const { url, token } = JSON.parse(
+			await readFile(`${this.#folder}/control/operations.json`, 'utf8'),
+		);
+		const response = await fetch(url + path, {
+			method,
+			headers: { authorization: `Bearer ${token}` },
+		});
+		return (await response.json()) as Answer;
+	}
+
+	async #spawn(command: readonly string[], environment: object = {}) {
+		const child = spawnWithUs(command, {
+			env: { ...process.env, ...environment },
+			stdio: ['ignore', 'pipe', 'pipe'],
+		});
+		const ended = once(child, 'close');
+		const kill = async (): Promise<void> => {
+			child.kill('SIGKILL');
+			await ended;
+		};
+		this.defer(kill);
+		child.stderr?.on('data', (text) => {
+			this.log = (this.log + text).slice(-6_000);
+		});
+		for await (const line of createInterface(child.stdout as Readable)) return { line, kill };
+		await ended;
+		throw new Error(`${command.join(' ')} did not start:\n${this.log}`);
+	}
+}

@@ -1,0 +1,13 @@
+import { pathToFileURL } from 'node:url';
+import type { MeshPolicy } from '@flotilla/mesh';
+import { fileVersion } from '../project/file-version.ts';
+import { UsageError } from '../usage-error.ts';
+
+/** Imports the present content of a `mesh.ts`. Errors of the module pass through. */
+export async function loadPolicy(file: string): Promise<MeshPolicy> {
+	const version = fileVersion(file);
+	if (version === '') throw new UsageError(`There is no file ${file}.`);
+	const { default: policy } = await import(`${pathToFileURL(file).href}?${version}`);
+	if (Array.isArray(policy?.allow)) return policy;
+	throw new UsageError(`${file} exports no mesh({ ... }) by default.`);
+}

@@ -1,0 +1,144 @@
+import { gateway, listen } from '@flotilla/gateway';
+import { app, type Contract, FlotillaError } from 'flotilla';
+import { makeDataFolder, nodeHost } from 'flotilla/engine';
+import { type Address, type Feature, type RunOptions, run } from 'flotilla/run';
+import { certifiedClients } from '../identity/certified-clients.ts';
+import { meshLimits } from '../limits.ts';
+import { checkedServices } from '../policy/names.ts';
+import type { MeshPolicy } from '../policy/policy.ts';
+import { controlService } from './control-service.ts';
+import { ControlStore } from './control-store.ts';
+import type { KubernetesOptions } from './kubernetes.ts';
+import type { MeshStatus } from './messages.ts';
+
+/** The options of a control plane. */
+export interface ControlPlaneOptions extends Pick<RunOptions, 'dataDir' | 'logLevel'> {
+	/** The contracts of all services, with which the names of each policy are compared. */
+	readonly contracts: readonly Contract[];
+	readonly listen: Address;
+	/** The life of certificates, 30 seconds to 24 hours; 24 hours when absent. */
+	readonly certificateMs?: number | undefined;
+	readonly kubernetes?: KubernetesOptions | undefined;
+}
+
+/** A running control plane. A change is on its disk when the promise resolves. */
+export interface ControlPlane extends AsyncDisposable {
+	/** `https://10.0.0.3:7401` */
+	readonly url: string;
+	status(): MeshStatus;
+	/** Makes a token with which one process of these services can join, within 10 minutes. */
+	token(services: readonly string[]): Promise<string>;
+	/** Replaces the policy. If it has a mistake, or its promise rejects, the last one holds: this rejects, and `status` shows why. */
+	setPolicy(policy: MeshPolicy | Promise<MeshPolicy>): Promise<void>;
+	/** Begins to replace the authority. Each step waits for every process whose certificate may be valid. */
+	rotate(): Promise<void>;
+	/** Takes a process out of the registry and ends its renewals. Its certificate counts until it expires, or until a rotation. */
+	remove(process: string): Promise<void>;
+}
+
+/**
+ * Starts the authority and control plane of a mesh. The first start creates the authority in the data folder.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the policy has a mistake. Or an error of the address or the folder.
+ */
+export async function serveMesh(
+	policy: MeshPolicy,
+	options: ControlPlaneOptions,
+): Promise<ControlPlane> {
+	const { dataDir, contracts, kubernetes, logLevel = 'info' } = options;
+	const certificateMs = checkedLife(options);
+	checkedServices(policy, contracts);
+	await using opened = new AsyncDisposableStack();
+	const listener = opened.use(
+		await listen({ ...options.listen, limits: { connections: limits.connections } }),
+	);
+	const parts = { host: nodeHost(), policy, contracts, certificateMs };
+	await makeDataFolder(parts.host.disk, dataDir);
+	const store = opened.use(await ControlStore.open(`${dataDir}/authority`, parts));
+	const actions = actionsOf(store);
+	const features = [(): Feature => ({ operations: operationsOf(actions) })];
+	const own = app('mesh', [controlService(store, kubernetes)], { features });
+	// Each process reports every ten seconds, which must not fill the log.
+	const fleet = opened.use(
+		await run(own, { dataDir, logLevel: logLevel === 'info' ? 'warn' : logLevel }),
+	);
+	const edge = await gateway(fleet, {
+		...{ listener, limits, docs: false, auth: certifiedClients(store.trust) },
+		tls: { current: () => store.tls.current, connectionMs: certificateMs, isMutual: false },
+		rates: [
+			{
+				by: 'address',
+				requests: meshLimits.joinsPerMinute,
+				perSeconds: 60,
+				operations: ['mesh.join'],
+			},
+			{
+				by: 'principal',
+				requests: meshLimits.requestsPerMinute,
+				perSeconds: 60,
+				operations: ['mesh.renew', 'mesh.report', 'mesh.follow'],
+			},
+			{
+				by: 'principal',
+				requests: meshLimits.requestsPerMinute,
+				perSeconds: 60,
+				operations: ['mesh.status'],
+			},
+		],
+	});
+	opened.use(edge);
+	const running = opened.move();
+	return { url: edge.url, ...actions, [Symbol.asyncDispose]: () => running.disposeAsync() };
+}
+
+const limits = {
+	connections: 3 * meshLimits.processes,
+	streams: meshLimits.processes,
+	streamsPerAddress: 500,
+	bodyBytes: 200 * meshLimits.countedPairs,
+	jsonEntries: 7 * meshLimits.countedPairs,
+};
+
+type Actions = Omit<ControlPlane, 'url' | typeof Symbol.asyncDispose>;
+
+function actionsOf(store: ControlStore): Actions {
+	const { state } = store;
+	return {
+		status: () => structuredClone(state.status),
+		token: async (services) => store.saved(state.newToken(services)),
+		rotate: async () => store.saved(state.rotate()),
+		remove: async (process) => store.saved(state.remove(process)),
+		setPolicy: async (policy) => {
+			try {
+				state.setPolicy(await policy);
+			} catch (error) {
+				state.policyError = String((error as Error).message);
+				throw error;
+			}
+			await store.saved(undefined);
+		},
+	};
+}
+
+function operationsOf({
+	status,
+	token,
+	rotate,
+	remove,
+}: Actions): NonNullable<Feature['operations']> {
+	return {
+		'GET /mesh': async () => status(),
+		'POST /mesh/tokens': async ({ query }) => ({
+			token: await token(query.get('services')?.split(',') ?? []),
+		}),
+		'POST /mesh/rotations': () => rotate().then(status),
+		'POST /mesh/removals': ({ query }) => remove(query.get('process') ?? '').then(status),
+	};
+}
+
+function checkedLife({ certificateMs = meshLimits.certificateMs }: ControlPlaneOptions): number {
+	if (certificateMs >= meshLimits.certificateMinMs && certificateMs <= meshLimits.certificateMs)
+		return certificateMs;
+	const message = `The life of certificates is ${certificateMs / 1_000} seconds, but must be 30 seconds to 24 hours.`;
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+}

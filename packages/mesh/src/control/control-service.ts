@@ -1,0 +1,60 @@
+import { isDeepStrictEqual } from 'node:util';
+import { type Call, FlotillaError, isFlotillaError, type Service, service } from 'flotilla';
+import { bareMessage } from 'flotilla/engine';
+import { authoritiesIn } from '../identity/join-token.ts';
+import { Control } from './contract.ts';
+import type { ControlStore } from './control-store.ts';
+import { accountOf, type KubernetesOptions } from './kubernetes.ts';
+
+/** Answers the processes of a mesh. The schemas of the contract check each answer. */
+export function controlService(
+	store: ControlStore,
+	kubernetes: KubernetesOptions | undefined,
+): Service {
+	const { state, snapshots } = store;
+	const join = async (token: string, publicKey: string): Promise<string> => {
+		if (kubernetes === undefined || authoritiesIn(token) !== undefined)
+			return state.join(token, publicKey);
+		return state.admit(
+			[await accountOf(token, snapshots.latest.policy.domain, kubernetes)],
+			publicKey,
+		);
+	};
+	return service(Control, () => ({
+		queries: {
+			follow: (_, { signal }) => snapshots.follow(signal) as never,
+			status: () => state.status as never,
+		},
+		commands: {
+			join: ({ token, publicKey }) =>
+				answer('join', async () => {
+					const certificate = await store.saved(await join(token, publicKey));
+					return { certificate, snapshot: snapshots.latest as never };
+				}),
+			renew: ({ publicKey }, call) =>
+				answer('renew', () => ({ certificate: state.renew(processOf(call), publicKey) })),
+			report: (report, call) =>
+				answer('report', () => {
+					const isKnown = isDeepStrictEqual(state.instanceOf(processOf(call)), report.instance);
+					const result = state.report(processOf(call), report);
+					// Only a change of the registry is urgent. The next tick stores the rest.
+					return isKnown ? result : store.saved(result);
+				}),
+		},
+	}));
+}
+
+function processOf({ principal }: Pick<Call, 'principal'>): string {
+	return principal?.subject ?? '';
+}
+
+/** Gives a refusal the name of its operation. Without it, the caller would only learn that a handler failed. */
+async function answer<T>(name: string, work: () => T | Promise<T>): Promise<T> {
+	try {
+		return await work();
+	} catch (error) {
+		if (!isFlotillaError(error)) throw error;
+		const details = { ...error.details, operation: `mesh@1/${name}` };
+		throw new FlotillaError(error.code, bareMessage(error), { details, cause: error });
+	}
+}

@@ -1,0 +1,126 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { nodeHost } from 'flotilla/engine';
+import { newAuthority, newPrivateKey, publicKeyOf, signLeaf } from '../identity/certificates.ts';
+import { TrustStore } from '../identity/trust-store.ts';
+import { ControlState } from './control-state.ts';
+import { accountIn } from './kubernetes.ts';
+import { Roster } from './roster.ts';
+
+const policy = { domain: 'shop.internal', allow: [], foreign: ['orders', 'products'] };
+const publicKey = publicKeyOf(newPrivateKey());
+
+function open() {
+	const time = { nowMs: 0 };
+	const host = nodeHost();
+	const clock = { ...host.clock, monotonicMs: () => time.nowMs, wallMs: () => 1.8e12 + time.nowMs };
+	const state = new ControlState({
+		host: { ...host, clock },
+		policy,
+		contracts: [],
+		certificateMs: 86_400_000,
+	});
+	const trust = new TrustStore(policy.domain, clock);
+	trust.trustOnly(state.snapshot.authorities);
+	return { state, time, trust };
+}
+
+test('a join token gives one key a certificate for its services, within ten minutes', () => {
+	const { state, time, trust } = open();
+	const [token, late] = [state.newToken(['orders', 'products']), state.newToken(['orders'])];
+	time.nowMs = 599_000;
+	assert.throws(() => state.join(token, 'no key'), { code: 'FLOTILLA_INPUT_INVALID' });
+	const certificate = state.join(token, publicKey);
+	const { uri, services, issuedAtMs, expiresAtMs } = trust.identify(certificate);
+	assert.match(uri, /^spiffe:\/\/shop\.internal\/orders-[0-9a-f]+$/);
+	assert.deepEqual([services, expiresAtMs - issuedAtMs], [['orders', 'products'], 86_400_000]);
+	assert.equal(state.join(token, publicKey), certificate);
+	assert.throws(() => state.join(token, publicKeyOf(newPrivateKey())), /used by another process/);
+	time.nowMs = 600_000;
+	assert.throws(() => state.join(late, publicKey), /older than 10 minutes/);
+	assert.throws(() => state.newToken(['order']), /Did you mean 'orders'/);
+	assert.throws(() => state.setPolicy({ ...policy, domain: 'other' }), /signs for shop.internal/);
+});
+
+test('600 processes may join in a minute, and strangers do not count', () => {
+	const { state } = open();
+	const token = state.newToken(['orders']);
+	for (let count = 0; count < 599; count++) {
+		assert.throws(() => state.join('guessed', publicKey), /unknown/);
+		assert.throws(() => state.join(token, 'no key'), /P-256/);
+	}
+	state.admit(['orders'], publicKey);
+	assert.throws(() => state.join(token, publicKey), { code: 'FLOTILLA_RATE_LIMITED' });
+});
+
+test('a silent process delays a rotation until it is removed, and is then shut out', () => {
+	const { state, time, trust } = open();
+	const leaf = trust.identify(state.admit(['orders'], publicKey));
+	const wait = (): void => {
+		for (let minute = 0; minute < 10; minute++, time.nowMs += 60_000) state.tick();
+		trust.trustOnly(state.snapshot.authorities);
+	};
+	state.rotate();
+	wait();
+	assert.equal(leaf.lapse(), undefined);
+	state.remove(leaf.name);
+	assert.throws(() => state.renew(leaf.name, publicKey), /was removed/);
+	wait();
+	assert.match(String(leaf.lapse()), /was replaced/);
+});
+
+test('a certificate needs a trusted authority, one URI, and only names of the domain', () => {
+	const { state, trust } = open();
+	const { signing } = state.stored.authorities;
+	const uri = 'spiffe://shop.internal/a';
+	const good = { publicKey, uris: [uri], dnsNames: [], nowMs: 1.8e12, lifeMs: 60_000 };
+	for (const [change, message] of [
+		[{ uris: [uri, `${uri}2`] }, /2 URIs/],
+		[{ uris: ['spiffe://shop.internal.evil/a'] }, /outside of/],
+		[{ dnsNames: ['orders.other.internal'] }, /outside of/],
+		[{ dnsNames: ['*.shop.internal'] }, /outside of/],
+		[{ nowMs: 1.9e12 }, /not valid yet/],
+		[{ lifeMs: 0 }, /FLOTILLA_IDENTITY_EXPIRED/],
+	] as const) {
+		assert.throws(() => trust.identify(signLeaf(signing, { ...good, ...change })), message);
+	}
+	assert.throws(
+		() => trust.identify(signLeaf(newAuthority(policy.domain, 1.8e12), good)),
+		/no leaf/,
+	);
+	assert.throws(() => trust.identify(signing.certificate), /no leaf/);
+});
+
+test('a service has 1,000 instances, and silent ones stay only while it has no other', () => {
+	const roster = new Roster();
+	const process = (port: number) => ({
+		...{
+			name: `orders-${port}`,
+			services: ['orders'],
+			instance: { serves: ['orders@1'], host: '::1', port },
+		},
+		...{ revision: 1, trusts: [], authority: '', issuedAtMs: 0, expiresAtMs: 0, nack: null },
+	});
+	for (let port = 1; port <= 1_000; port++) roster.heard(process(port), 0);
+	assert.throws(() => roster.heard(process(1_001), 0), { code: 'FLOTILLA_OVERLOADED' });
+	assert.equal(roster.instances(30_000).length, 1_000);
+	roster.heard(process(1_001), 30_000);
+	assert.deepEqual(roster.instances(30_000), [process(1_001).instance]);
+});
+
+test('a pod needs the namespace and the audience of the mesh', () => {
+	const good = {
+		authenticated: true,
+		audiences: ['shop.internal'],
+		user: { username: 'system:serviceaccount:shop:orders' },
+	};
+	const account = (change: object) => accountIn({ ...good, ...change }, 'shop.internal', 'shop');
+	assert.equal(account({}), 'orders');
+	for (const change of [
+		{ authenticated: false },
+		{ audiences: ['api'] },
+		{ user: { username: 'system:serviceaccount:shop2:orders' } },
+	]) {
+		assert.throws(() => account(change), { code: 'FLOTILLA_UNAUTHENTICATED' });
+	}
+});

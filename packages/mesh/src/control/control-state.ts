@@ -1,0 +1,304 @@
+import { hash, X509Certificate } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { type Contract, FlotillaError } from 'flotilla';
+import { RateLimiter } from 'flotilla/edge';
+import type { Host } from 'flotilla/engine';
+import {
+	authorityId,
+	type Identity,
+	newAuthority,
+	newPrivateKey,
+	publicKeyOf,
+	signLeaf,
+} from '../identity/certificates.ts';
+import { encodeJoinToken } from '../identity/join-token.ts';
+import { isDue } from '../identity/trust-store.ts';
+import { meshLimits } from '../limits.ts';
+import { checkedServices } from '../policy/names.ts';
+import { edgeName, type MeshPolicy, policyError, unknownName } from '../policy/policy.ts';
+import { CallCounts } from './call-counts.ts';
+import {
+	controlPlaneName,
+	type MeshStatus,
+	type Report,
+	type ReportAnswer,
+	type Snapshot,
+	settleMs,
+} from './messages.ts';
+import { type Joined, Roster } from './roster.ts';
+import { type Authorities, nextStep, trusted } from './rotation.ts';
+
+interface Token {
+	readonly services: readonly string[];
+	readonly expiresAtMs: number;
+	/** A process that has lost the answer to its join gets it again. Only its key can use that certificate. */
+	readonly used?: { readonly publicKey: string; readonly certificate: string };
+}
+
+/** The part of a control plane that survives a restart. */
+export interface StoredControl {
+	readonly revision: number;
+	readonly policy: MeshPolicy;
+	readonly authorities: Authorities;
+	/** By their digests. */
+	readonly tokens: readonly (readonly [string, Token])[];
+	readonly processes: readonly Joined[];
+}
+
+export interface ControlParts {
+	readonly host: Pick<Host, 'clock' | 'crypto'>;
+	readonly policy: MeshPolicy;
+	readonly contracts: readonly Contract[];
+	readonly certificateMs: number;
+}
+
+/** The decisions of a control plane, without I/O. Store `stored` before you send an answer or a snapshot. */
+export class ControlState {
+	/** The reason why the latest policy was refused. */
+	policyError: string | null = null;
+	readonly #parts: ControlParts;
+	readonly #roster = new Roster();
+	readonly #tokens: Map<string, Token>;
+	readonly #calls = new CallCounts();
+	readonly #joins = new RateLimiter({ count: meshLimits.joinsPerMinute, periodMs: 60_000 });
+	/** The time of the mesh when the monotonic clock was 0. */
+	#epochMs: number | undefined;
+	#revision: number;
+	#policy: MeshPolicy;
+	#services: readonly string[] = [];
+	#authorities: Authorities;
+	/** Since when all processes are ready for the next step of a rotation. */
+	#readyAtMs: number | undefined;
+
+	/** Throws like `setPolicy`. */
+	constructor(parts: ControlParts, stored?: StoredControl) {
+		this.#parts = parts;
+		this.#revision = stored?.revision ?? 1;
+		this.#policy = stored?.policy ?? parts.policy;
+		this.setPolicy(parts.policy);
+		this.#authorities = stored?.authorities ?? {
+			signing: newAuthority(parts.policy.domain, this.#wallMs),
+		};
+		this.#tokens = new Map(stored?.tokens);
+		for (const process of stored?.processes ?? []) this.#roster.restore(process, this.#nowMs);
+	}
+
+	get stored(): StoredControl {
+		return {
+			revision: this.#revision,
+			policy: this.#policy,
+			authorities: this.#authorities,
+			tokens: [...this.#tokens],
+			processes: this.#roster.all,
+		};
+	}
+
+	get snapshot(): Snapshot {
+		return {
+			revision: this.#revision,
+			policy: this.#policy,
+			authorities: trusted(this.#authorities).map(({ certificate }) => certificate),
+			instances: this.#roster.instances(this.#nowMs),
+		};
+	}
+
+	get status(): MeshStatus {
+		const { domain, allow, enforce = true } = this.#policy;
+		const processes = this.#roster.all.map((process) => {
+			const { instance: _instance, trusts: _trusts, ...shown } = process;
+			return { ...shown, silentMs: Math.round(this.#roster.silentMs(process, this.#nowMs)) };
+		});
+		return {
+			...{ domain, revision: this.#revision, enforce, policyError: this.policyError },
+			...{ services: this.#services, allow, calls: this.#calls.list },
+			authorities: trusted(this.#authorities).map((one) => ({
+				id: authorityId(one.certificate),
+				expiresAtMs: new X509Certificate(one.certificate).validToDate.getTime(),
+				signs: one === this.#authorities.signing,
+			})),
+			processes: processes.sort((one, other) => one.expiresAtMs - other.expiresAtMs),
+		};
+	}
+
+	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the last policy holds. */
+	setPolicy(policy: MeshPolicy): void {
+		const services = checkedServices(policy, this.#parts.contracts);
+		const { domain } = this.#policy;
+		if (policy.domain !== domain) {
+			throw policyError([
+				`domain: this authority signs for ${domain}. Another domain needs another data folder.`,
+			]);
+		}
+		if (!isDeepStrictEqual(policy, this.#policy)) this.#revision++;
+		this.#policy = policy;
+		this.#services = services;
+		this.policyError = null;
+	}
+
+	/** @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: a service is unknown. `FLOTILLA_OVERLOADED` */
+	newToken(services: readonly string[]): string {
+		this.#checkServices(services);
+		if (this.#tokens.size >= meshLimits.processes) {
+			throw new FlotillaError(
+				'FLOTILLA_OVERLOADED',
+				`${meshLimits.processes} join tokens have not expired yet.`,
+			);
+		}
+		const token = encodeJoinToken(this.#randomHex(32), this.snapshot.authorities);
+		const expiresAtMs = this.#wallMs + meshLimits.joinTokenMs;
+		this.#tokens.set(hash('sha256', token), { services: [...new Set(services)], expiresAtMs });
+		return token;
+	}
+
+	/** Exchanges a token for a certificate. Throws `FLOTILLA_UNAUTHENTICATED`, or like `admit`. */
+	join(text: string, publicKey: string): string {
+		const digest = hash('sha256', text);
+		const token = this.#tokens.get(digest);
+		if (token === undefined || this.#wallMs >= token.expiresAtMs)
+			throw refusedToken('is unknown, or older than 10 minutes');
+		if (token.used?.publicKey === publicKey) return token.used.certificate;
+		if (token.used !== undefined) throw refusedToken('was used by another process');
+		const certificate = this.admit(token.services, publicKey);
+		this.#tokens.set(digest, { ...token, used: { publicKey, certificate } });
+		return certificate;
+	}
+
+	/**
+	 * Signs the first certificate of a process that has proved its right. Strangers cannot use up the rate of joins.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`, `FLOTILLA_RATE_LIMITED`, `FLOTILLA_OVERLOADED`
+	 */
+	admit(services: readonly string[], publicKey: string): string {
+		this.#checkServices(services);
+		const retryAfterMs = this.#joins.take('', this.#nowMs);
+		if (retryAfterMs > 0) {
+			const message = `${meshLimits.joinsPerMinute} processes have joined within a minute.`;
+			throw new FlotillaError('FLOTILLA_RATE_LIMITED', message, { details: { retryAfterMs } });
+		}
+		const process = { name: `${services[0]}-${this.#randomHex(6)}`, services };
+		const certificate = this.#sign(process, publicKey);
+		const issuedAtMs = Math.floor(this.#wallMs);
+		const leaf = {
+			authority: this.#signerId,
+			issuedAtMs,
+			expiresAtMs: issuedAtMs + this.#parts.certificateMs,
+		};
+		// It stores the snapshot of the answer together with its certificate.
+		const trusts = this.snapshot.authorities.map(authorityId);
+		this.#roster.heard(
+			{ ...process, ...leaf, trusts, revision: 0, instance: null, nack: null },
+			this.#nowMs,
+		);
+		return certificate;
+	}
+
+	/** The entry of a process in the registry. */
+	instanceOf(name: string): Joined['instance'] {
+		return this.#roster.get(name).instance;
+	}
+
+	renew(name: string, publicKey: string): string {
+		return this.#sign(this.#roster.get(name), publicKey);
+	}
+
+	report(name: string, { calls, meshTimeMs, ...report }: Report): ReportAnswer {
+		const { services } = this.#roster.get(name);
+		this.#roster.heard({ ...report, name, services }, this.#nowMs);
+		this.#calls.add(
+			calls.filter(({ from, to }) => services.includes(to) && this.#services.includes(from)),
+		);
+		const mustRenew = report.authority !== this.#signerId || isDue(report, this.#wallMs);
+		// Another process could turn the time back, and use expired tokens.
+		if (services.includes(edgeName)) this.#epochMs ??= meshTimeMs - this.#nowMs;
+		return {
+			mustRenew,
+			meshTimeMs: this.#epochMs === undefined ? null : this.#epochMs + this.#nowMs,
+		};
+	}
+
+	/** Begins to replace the authority, unless that is under way. */
+	rotate(): void {
+		const { signing, previous, next } = this.#authorities;
+		if ((previous ?? next) !== undefined) return;
+		this.#authorities = { signing, next: newAuthority(this.#policy.domain, this.#wallMs) };
+	}
+
+	/** @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: there is no such process. */
+	remove(name: string): void {
+		const names = this.#roster.all.map((process) => process.name);
+		if (!names.includes(name))
+			invalid(`Nothing was removed: ${unknownName('process', name, names)}`);
+		this.#roster.remove(name);
+	}
+
+	/** Call it regularly: forgets expired tokens and processes, and continues a rotation. */
+	tick(): void {
+		const { certificateMs } = this.#parts;
+		for (const [digest, { expiresAtMs }] of this.#tokens) {
+			if (this.#wallMs >= expiresAtMs) this.#tokens.delete(digest);
+		}
+		for (const process of this.#roster.all) {
+			const lifeMs = Math.min(process.expiresAtMs - process.issuedAtMs, meshLimits.certificateMs);
+			if (this.#roster.silentMs(process, this.#nowMs) > Math.max(lifeMs, certificateMs))
+				this.#roster.remove(process.name);
+		}
+		const next = nextStep(this.#authorities, this.#roster.all);
+		const readyAtMs = this.#readyAtMs ?? this.#nowMs;
+		this.#readyAtMs = next && readyAtMs;
+		if (next === undefined || this.#nowMs - readyAtMs < settleMs(certificateMs)) return;
+		this.#authorities = next;
+		this.#readyAtMs = undefined;
+	}
+
+	/** Makes a certificate for the control plane itself. */
+	ownIdentity(): Identity {
+		const privateKey = newPrivateKey();
+		const own = { name: controlPlaneName, services: [] };
+		return { privateKey, certificate: this.#sign(own, publicKeyOf(privateKey)) };
+	}
+
+	#sign({ name, services }: Pick<Joined, 'name' | 'services'>, publicKey: string): string {
+		const { domain } = this.#policy;
+		return signLeaf(this.#authorities.signing, {
+			uris: [`spiffe://${domain}/${name}`],
+			dnsNames: services.map((service) => `${service}.${domain}`),
+			...{ publicKey, nowMs: this.#wallMs, lifeMs: this.#parts.certificateMs },
+		});
+	}
+
+	#checkServices(services: readonly string[]): void {
+		if (services.length === 0 || services.length > meshLimits.servicesOfProcess) {
+			invalid(
+				`A process runs 1 to ${meshLimits.servicesOfProcess} services, not ${services.length}.`,
+			);
+		}
+		const unknown = services.find((service) => !this.#services.includes(service));
+		if (unknown !== undefined)
+			invalid(`In this mesh ${unknownName('service', unknown, this.#services)}`);
+	}
+
+	#randomHex(sizeBytes: number): string {
+		return Buffer.from(this.#parts.host.crypto.randomBytes(sizeBytes)).toString('hex');
+	}
+
+	get #signerId(): string {
+		return authorityId(this.#authorities.signing.certificate);
+	}
+
+	get #nowMs(): number {
+		return this.#parts.host.clock.monotonicMs();
+	}
+
+	get #wallMs(): number {
+		return this.#parts.host.clock.wallMs();
+	}
+}
+
+function invalid(message: string): never {
+	throw new FlotillaError('FLOTILLA_INPUT_INVALID', message);
+}
+
+function refusedToken(reason: string): FlotillaError {
+	const message = `The join token ${reason}. Make a new one with \`flotilla mesh token\`.`;
+	return new FlotillaError('FLOTILLA_UNAUTHENTICATED', message);
+}

@@ -1,0 +1,92 @@
+import { resolve } from 'node:path';
+import { FlotillaError } from 'flotilla';
+import { nodeHost } from 'flotilla/engine';
+import { type Address, writeWhole } from 'flotilla/run';
+import { inTurn } from '../in-turn.ts';
+import type { DataPlane } from '../member/data-plane.ts';
+import { type JoinOptions, joinMesh } from '../member/join.ts';
+import { checkListed, endpointsIn } from '../member/registry.ts';
+import { providerName } from '../xds/resources.ts';
+import { XdsServer } from '../xds/xds-server.ts';
+
+/** The options of an agent. */
+export interface AgentOptions extends JoinOptions {
+	/** The folder for the certificates and the socket. Only its owner can read it. */
+	readonly folder: string;
+	/** Where the program serves the protocol of the fabric; absent if it only calls. */
+	readonly listen?: Address | undefined;
+	readonly release?: string | undefined;
+}
+
+/** A running agent. */
+export interface MeshAgent extends AsyncDisposable {
+	/** The variables for its program: `GRPC_XDS_BOOTSTRAP` and `FLOTILLA_MESH_FOLDER`. */
+	readonly environment: Readonly<Record<string, string>>;
+}
+
+/** The longest path of a Unix socket on macOS; Linux allows four bytes more. */
+const SOCKET_PATH_BYTES = 103;
+
+/**
+ * Joins a mesh for a program in another language: keeps its certificates fresh in a folder, and serves xDS there. No call
+ * passes through the agent. Throws like `runInMesh`.
+ */
+export async function meshAgent(service: string, options: AgentOptions): Promise<MeshAgent> {
+	const { listen, release } = options;
+	const folder = resolve(options.folder);
+	const socket = `${folder}/xds.sock`;
+	if (Buffer.byteLength(socket) > SOCKET_PATH_BYTES) {
+		throw new FlotillaError(
+			'FLOTILLA_CONFIGURATION',
+			`The path ${socket} is too long for a socket. Choose a shorter folder.`,
+		);
+	}
+	checkListed(listen?.host, release);
+	const { disk } = nodeHost();
+	await using opened = new AsyncDisposableStack();
+	const member = opened.use(await joinMesh({ ...options, folder, services: [service] }));
+	const written = new Map<string, string>();
+	const write = inTurn(async () => {
+		for (const [name, text] of Object.entries(filesOf(member.plane, folder))) {
+			if (written.get(name) !== text) await writeWhole(disk, folder, name, text, 0o600);
+			written.set(name, text);
+		}
+	});
+	await write();
+	member.alsoStore(write);
+	await disk.remove(socket);
+	await opened.use(new XdsServer(member)).listen(socket);
+	if (listen !== undefined) await member.register({ serves: [service], ...listen, release });
+	const running = opened.move();
+	return {
+		environment: { GRPC_XDS_BOOTSTRAP: `${folder}/bootstrap.json`, FLOTILLA_MESH_FOLDER: folder },
+		[Symbol.asyncDispose]: () => running.disposeAsync(),
+	};
+}
+
+function filesOf({ identity, snapshot, self }: DataPlane, folder: string): Record<string, string> {
+	const config = {
+		certificate_file: `${folder}/identity.pem`,
+		private_key_file: `${folder}/identity.pem`,
+		ca_certificate_file: `${folder}/authorities.pem`,
+		refresh_interval: '1s',
+	};
+	return {
+		'authorities.pem': snapshot.authorities.join(''),
+		// One file, so that a renewal replaces both at once.
+		'identity.pem': identity.certificate + identity.privateKey,
+		'policy.json': JSON.stringify(snapshot.policy),
+		'instances.json': JSON.stringify(Object.fromEntries(endpointsIn(snapshot, 'port'))),
+		'bootstrap.json': JSON.stringify({
+			xds_servers: [
+				{
+					server_uri: `unix://${folder}/xds.sock`,
+					channel_creds: [{ type: 'insecure' }],
+					server_features: ['xds_v3'],
+				},
+			],
+			node: { id: self.uri, locality: {} },
+			certificate_providers: { [providerName]: { plugin_name: 'file_watcher', config } },
+		}),
+	};
+}

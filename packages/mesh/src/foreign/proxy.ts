@@ -1,0 +1,179 @@
+import { once } from 'node:events';
+import * as http from 'node:http';
+import * as https from 'node:https';
+import type { AddressInfo } from 'node:net';
+import type { TLSSocket } from 'node:tls';
+import { FlotillaError } from 'flotilla';
+import { bindError, limits, listeningTls } from 'flotilla/engine';
+import type { Address, Endpoint, TlsOptions } from 'flotilla/run';
+import { clientsOf } from '../identity/certified-clients.ts';
+import { meshLimits } from '../limits.ts';
+import type { DataPlane } from '../member/data-plane.ts';
+import { type JoinOptions, joinMesh } from '../member/join.ts';
+import { checkListed, endpointsIn, weighted } from '../member/registry.ts';
+import { connected, passedOn, peerHeader, relay } from './relay.ts';
+
+/** The options of a proxy. */
+export interface MeshProxyOptions extends JoinOptions {
+	/** The folder for its certificate. */
+	readonly folder: string;
+	/** Where the program serves plain HTTP; absent if it only calls. */
+	readonly to?: Address | undefined;
+	/** Where the mesh reaches the proxy. */
+	readonly listen: Address;
+	/** The port of 127.0.0.1 for the calls of the program; 0 for a free one. Every local user can call in its name there. */
+	readonly localPort: number;
+	readonly release?: string | undefined;
+}
+
+/** A running proxy. */
+export interface MeshProxy extends AsyncDisposable {
+	/** The address for calls out: `URL/SERVICE/PATH`. */
+	readonly localUrl: string;
+}
+
+/** The instances that one request tries to connect to. */
+const CONNECT_ATTEMPTS = 3;
+
+/** Speaks mutual TLS for a program that speaks plain HTTP/1.1, and applies the rules. Throws like `runInMesh`. */
+export async function meshProxy(service: string, options: MeshProxyOptions): Promise<MeshProxy> {
+	const { to, listen, release } = options;
+	checkListed(listen.host, release);
+	await using opened = new AsyncDisposableStack();
+	const member = opened.use(await joinMesh({ ...options, services: [service] }));
+	const local = await bind(
+		outbound(member.plane, opened),
+		{ host: '127.0.0.1', port: options.localPort },
+		opened,
+	);
+	if (to !== undefined) {
+		const httpsPort = await bind(inbound(member.plane, service, to), listen, opened);
+		await member.register({ serves: [service], host: listen.host, httpsPort, release });
+		opened.defer(() => member.register(null));
+	}
+	const running = opened.move();
+	return {
+		localUrl: `http://127.0.0.1:${local}`,
+		[Symbol.asyncDispose]: () => running.disposeAsync(),
+	};
+}
+
+function inbound(plane: DataPlane, service: string, to: Address): http.Server {
+	const clientOf = clientsOf(plane);
+	const server = https.createServer(
+		listeningTls(plane.tls),
+		relay((request) => {
+			const from = plane.callerAmong(
+				clientOf(request.socket as TLSSocket)?.services ?? [],
+				service,
+				'*',
+			);
+			const refusal = plane.refusal(from, service, '*');
+			if (refusal !== undefined) throw refusal;
+			const headers = { ...passedOn(request), [peerHeader]: from };
+			// A connection for each request: a program that reads one wrongly cannot mix up two callers.
+			const outgoing = http.request({
+				...to,
+				method: request.method,
+				path: request.url,
+				headers,
+				agent: false,
+			});
+			return connected(outgoing, limits.connectMs);
+		}),
+	);
+	plane.tls.onRenewal?.((renewed) => server.setSecureContext(listeningTls(renewed)));
+	return server;
+}
+
+function outbound(plane: DataPlane, opened: AsyncDisposableStack): http.Server {
+	let agent = agentOf(plane.tls);
+	let endpoints = endpointsIn(plane.snapshot, 'httpsPort');
+	plane.tls.onRenewal?.((renewed) => {
+		agent = agentOf(renewed);
+	});
+	plane.onChange(() => {
+		endpoints = endpointsIn(plane.snapshot, 'httpsPort');
+	});
+	opened.defer(() => agent.destroy());
+	return http.createServer(
+		relay(async (request) => {
+			const refusal = refusalOfPages(request) ?? plane.self.lapse();
+			if (refusal !== undefined) throw refusal;
+			const [, service = '', rest = ''] = /^\/([^/?]*)\/?(.*)$/.exec(request.url ?? '') ?? [];
+			const { policy } = plane.snapshot;
+			const servername = `${service}.${policy.domain}`;
+			const head = {
+				method: request.method,
+				path: `/${rest}`,
+				headers: { ...passedOn(request), host: servername },
+			};
+			let failure: unknown = new FlotillaError(
+				'FLOTILLA_UNAVAILABLE',
+				`The mesh lists no instance of '${service}'. Call /SERVICE/PATH.`,
+			);
+			for (const { host, port } of drawn(weighted(policy, service, endpoints.get(service) ?? []))) {
+				try {
+					return await connected(
+						https.request({ ...head, host, port, servername, agent }),
+						limits.connectMs,
+					);
+				} catch (error) {
+					failure = error;
+				}
+			}
+			throw failure;
+		}),
+	);
+}
+
+/** A page in a browser on this machine must not call in the name of the program. */
+function refusalOfPages({ headers }: http.IncomingMessage): FlotillaError | undefined {
+	const isLocal = /^(?:127\.0\.0\.1|localhost)(?::\d+)?$/.test(headers.host ?? '');
+	if (isLocal && (headers.origin ?? headers['sec-fetch-site']) === undefined) return undefined;
+	return new FlotillaError(
+		'FLOTILLA_FORBIDDEN',
+		'The proxy takes requests for 127.0.0.1, and none of browsers.',
+	);
+}
+
+/** Idle connections close before the server would close them. A resumed session would skip the check of the name. */
+function agentOf({ certificate: cert, privateKey: key, authority: ca }: TlsOptions): https.Agent {
+	return new https.Agent({
+		cert,
+		key,
+		ca,
+		rejectUnauthorized: true,
+		keepAlive: true,
+		timeout: 4_000,
+		maxCachedSessions: 0,
+	});
+}
+
+/** A random sample by weight (Efraimidis and Spirakis, 2006). */
+function drawn(endpoints: readonly Endpoint[]): Endpoint[] {
+	return endpoints
+		.map((endpoint) => ({ endpoint, key: Math.random() ** (1 / (endpoint.weight ?? 1)) }))
+		.sort((one, other) => other.key - one.key)
+		.slice(0, CONNECT_ATTEMPTS)
+		.map(({ endpoint }) => endpoint);
+}
+
+async function bind(
+	server: http.Server,
+	address: Address,
+	opened: AsyncDisposableStack,
+): Promise<number> {
+	server.maxConnections = meshLimits.proxyConnections;
+	await once(server.listen(address), 'listening').catch((error) =>
+		Promise.reject(bindError(error, address)),
+	);
+	// Too many open files cost one connection, not the process.
+	server.on('error', () => {});
+	opened.defer(async () => {
+		const late = setTimeout(() => server.closeAllConnections(), limits.drainMs);
+		await server[Symbol.asyncDispose]();
+		clearTimeout(late);
+	});
+	return (server.address() as AddressInfo).port;
+}

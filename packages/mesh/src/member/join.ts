@@ -1,0 +1,126 @@
+import { readFile } from 'node:fs/promises';
+import { isAbsolute } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errorTable, FlotillaError, isFlotillaError } from 'flotilla';
+import { type Host, nodeHost } from 'flotilla/engine';
+import { controlClient } from '../control/control-client.ts';
+import { newPrivateKey, publicKeyOf } from '../identity/certificates.ts';
+import { authoritiesIn } from '../identity/join-token.ts';
+import { StateFile } from '../state-file.ts';
+import { DataPlane } from './data-plane.ts';
+import { Member, type StoredMember } from './member.ts';
+
+/** The way of a process into a mesh. */
+export interface JoinOptions {
+	/** The control plane: `https://10.0.0.3:7401`. */
+	readonly url: string;
+	/** A join token, or the absolute path of a file with one or with the token of a pod. Unused while a valid certificate is stored. */
+	readonly token?: string | undefined;
+	/** The PEM file with the authorities of the mesh, for the token of a pod. A join token contains them. */
+	readonly authorities?: string | undefined;
+}
+
+interface Joining extends JoinOptions {
+	/** Keeps the key, the certificate and the last snapshot. It is locked. */
+	readonly folder: string;
+	/** The certificate must name them. */
+	readonly services: readonly string[];
+	readonly host?: Host | undefined;
+}
+
+const JOIN_ATTEMPTS = 3;
+
+/** Starts a member with its stored identity, or joins with a token. */
+export async function joinMesh(options: Joining): Promise<Member> {
+	const { url, folder, host = nodeHost() } = options;
+	if (URL.parse(url)?.protocol !== 'https:')
+		misconfigured('The control plane needs a URL such as https://10.0.0.3:7401.');
+	await host.disk.makeFolder(folder);
+	await host.disk.protectFolder(folder, 'member.json');
+	const lock = await host.disk.lock(`${folder}/lock`);
+	try {
+		const file = new StateFile<StoredMember>(host.disk, folder, 'member.json');
+		const member = new Member({
+			host,
+			plane: await openPlane(file, host, options),
+			connect: (tls) => controlClient(url, tls),
+			store: (stored) => file.write(stored),
+			release: () => lock.release(),
+		});
+		await member.start();
+		return member;
+	} catch (error) {
+		await lock.release();
+		throw error;
+	}
+}
+
+async function openPlane(
+	file: StateFile<StoredMember>,
+	{ clock }: Host,
+	options: Joining,
+): Promise<DataPlane> {
+	const planeOf = ({ identity, snapshot }: StoredMember): DataPlane => {
+		const plane = new DataPlane(identity, snapshot, clock);
+		const { services } = plane.self;
+		if (options.services.every((service) => services.includes(service))) return plane;
+		misconfigured(
+			`The certificate of this process names only ${services.join(', ')}. Join with \`flotilla mesh token ${options.services}\`.`,
+		);
+	};
+	const stored = await file.read();
+	let unusable: unknown;
+	try {
+		if (stored !== undefined) return planeOf(stored);
+	} catch (error) {
+		if (options.token === undefined) throw error;
+		unusable = error;
+	}
+	const joined = await join(options).catch((error: unknown) => {
+		// The environment may still have the token of the first start, which would hide the reason.
+		throw isFlotillaError(error, 'FLOTILLA_UNAUTHENTICATED') ? (unusable ?? error) : error;
+	});
+	await file.write(joined);
+	return planeOf(joined);
+}
+
+async function join({ url, token: given, authorities, services }: Joining): Promise<StoredMember> {
+	if (given === undefined) {
+		misconfigured(
+			`This process has no certificate yet. Set FLOTILLA_JOIN_TOKEN to the output of \`flotilla mesh token ${services}\`.`,
+		);
+	}
+	const token = (isAbsolute(given) ? await read(given) : given).trim();
+	const authority = authoritiesIn(token) ?? (authorities && (await read(authorities)));
+	if (!authority?.includes('BEGIN CERTIFICATE')) {
+		misconfigured(
+			'The join token is incomplete. The token of a pod also needs a PEM file in FLOTILLA_MESH_AUTHORITIES.',
+		);
+	}
+	const privateKey = newPrivateKey();
+	using opened = new DisposableStack();
+	const client = opened.adopt(controlClient(url, { authority }), ({ close }) => close());
+	for (let attempt = 1; ; attempt++) {
+		try {
+			const { certificate, snapshot } = await client.join({
+				token,
+				publicKey: publicKeyOf(privateKey),
+			});
+			return { identity: { certificate, privateKey }, snapshot };
+		} catch (error) {
+			const mayPass = isFlotillaError(error) && errorTable[error.code].status >= 429;
+			if (!mayPass || attempt === JOIN_ATTEMPTS) throw error;
+			await sleep(250 * attempt);
+		}
+	}
+}
+
+function read(path: string): Promise<string> {
+	return readFile(path, 'utf8').catch(({ code }) =>
+		misconfigured(`${path} cannot be read: ${code}.`),
+	);
+}
+
+function misconfigured(message: string): never {
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+}

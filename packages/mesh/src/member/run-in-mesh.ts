@@ -1,0 +1,107 @@
+import type { Gateway } from '@flotilla/gateway';
+import type { App } from 'flotilla';
+import type { ContractsLock } from 'flotilla/edge';
+import { makeDataFolder, nodeHost } from 'flotilla/engine';
+import {
+	checkOptions,
+	type Feature,
+	type FeatureParts,
+	type Fleet,
+	type RunOptions,
+	run,
+	staticRegistry,
+} from 'flotilla/run';
+import { edgeName } from '../policy/policy.ts';
+import type { DataPlane } from './data-plane.ts';
+import { serveGrpc } from './grpc-server.ts';
+import { type JoinOptions, joinMesh } from './join.ts';
+import { checkListed, isReachable, meshRegistry } from './registry.ts';
+
+/** The options of a process in a mesh. */
+export interface MeshRunOptions extends RunOptions {
+	readonly mesh: JoinOptions & {
+		/** The port for gRPC and proxies, beside `fabric.listen`; a free one when absent. */
+		readonly grpcPort?: number | undefined;
+		/** The content of `contracts.lock.json`, which keeps the numbers of fields in gRPC. */
+		readonly lock?: ContractsLock | undefined;
+	};
+}
+
+/**
+ * Like `run`, with the certificates, the rules and the registry of a mesh. Calls of the program itself count as calls of
+ * `gateway`. A process with all services or with none needs that name in its certificate.
+ *
+ * @throws {FlotillaError} Like `run`. `FLOTILLA_UNAUTHENTICATED`: the join token is refused; `FLOTILLA_UNAVAILABLE`: a first
+ *   start needs the control plane; `FLOTILLA_IDENTITY_EXPIRED`
+ */
+export async function runInMesh(app: App, { mesh, ...options }: MeshRunOptions): Promise<Fleet> {
+	const { fabric = {}, serve, dataDir, host = nodeHost() } = options;
+	const { listen, release, zone, weight } = fabric;
+	// A mistake must not use up the join token.
+	await checkOptions(app, { ...options, fabric: { ...fabric, registry: staticRegistry({}) } });
+	checkListed(fabric.registry === undefined ? listen?.host : undefined, release);
+	const here = app.services
+		.map(({ contract }) => contract.name)
+		.filter((name) => serve?.includes(name) ?? true);
+	const services = serve?.length ? here : [edgeName, ...here];
+	await makeDataFolder(host.disk, dataDir);
+	await using opened = new AsyncDisposableStack();
+	const member = opened.use(await joinMesh({ ...mesh, folder: `${dataDir}/mesh`, services, host }));
+	const { plane } = member;
+	let grpc: Gateway | undefined;
+	const feature = (parts: FeatureParts): Feature => {
+		measure(plane, parts);
+		return {
+			operations: { 'GET /mesh': () => member.status() },
+			drain: () => member.register(null).then(() => grpc?.close()),
+			close: () => member[Symbol.asyncDispose](),
+		};
+	};
+	const registry = meshRegistry(plane, fabric.registry);
+	const fleet = opened.use(
+		await run(
+			{ ...app, features: [...app.features, feature] },
+			{ ...options, fabric: { ...fabric, registry, mesh: plane } },
+		),
+	);
+	const { address } = fleet;
+	if (address !== undefined && isReachable(address.host)) {
+		const { lock, grpcPort: port = 0 } = mesh;
+		const contracts = fleet.contracts.filter(({ name }) => here.includes(name));
+		grpc = await serveGrpc(fleet, {
+			plane,
+			contracts,
+			...address,
+			port,
+			grpc: lock ? { lock } : true,
+		});
+		const serves = contracts.map(({ name, version }) => `${name}@${version}`);
+		await member.register({
+			serves,
+			...address,
+			httpsPort: grpc.address.port,
+			release,
+			zone,
+			weight,
+		});
+	}
+	opened.move();
+	return fleet;
+}
+
+function measure(plane: DataPlane, { telemetry: { metrics } }: FeatureParts): void {
+	plane.onRefusal = (from, to, decision) => {
+		const help = 'Calls that no rule of the mesh allows.';
+		metrics.counter('flotilla.mesh.refusals', help, { from, to, decision }).value++;
+	};
+	const expiry = metrics.gauge(
+		'flotilla.mesh.certificate.expiry[s]',
+		'When the certificate of this process expires, since 1970.',
+		{},
+	);
+	const update = (): void => {
+		expiry.value = plane.self.expiresAtMs / 1_000;
+	};
+	plane.onChange(update);
+	update();
+}

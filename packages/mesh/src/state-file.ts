@@ -1,0 +1,36 @@
+import { FlotillaError } from 'flotilla';
+import type { Disk } from 'flotilla/engine';
+import { readWhole, writeWhole } from 'flotilla/run';
+
+const FORMAT = 1;
+
+/** A JSON file that only its owner can read, and that is replaced whole. One write may run at a time. */
+export class StateFile<State> {
+	readonly #place: readonly [disk: Disk, folder: string, name: string];
+	#written: string | undefined;
+
+	constructor(disk: Disk, folder: string, name: string) {
+		this.#place = [disk, folder, name];
+	}
+
+	/** @throws {FlotillaError} `FLOTILLA_DATA_FOREIGN`: the file is damaged, or a newer version wrote it. */
+	async read(): Promise<State | undefined> {
+		const text = await readWhole(...this.#place);
+		if (text === undefined) return undefined;
+		// The message of a syntax error would quote a private key.
+		const content = await Promise.try(() => JSON.parse(text)).catch(() => undefined);
+		if (content?.format === FORMAT) return content.state;
+		const [, folder, name] = this.#place;
+		const message = `The file ${folder}/${name} is damaged, or a newer version wrote it.`;
+		throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
+	}
+
+	/** Writes and syncs the state as it is now, if it has changed. */
+	async write(state: State): Promise<void> {
+		const text = JSON.stringify({ format: FORMAT, state });
+		if (text === this.#written) return;
+		this.#written = undefined;
+		await writeWhole(...this.#place, text, 0o600);
+		this.#written = text;
+	}
+}

@@ -1,0 +1,187 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { statSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { meshProxy } from '@flotilla/mesh';
+import { staticRegistry } from 'flotilla/run';
+import {
+	newPrivateKey,
+	publicKeyOf,
+	signLeaf,
+} from '../../packages/mesh/src/identity/certificates.ts';
+import { loopback, Orders, outcome, Products, policy, TestMesh, until } from './testing-mesh.ts';
+
+const ofEdge = policy.allow.slice(0, 1);
+
+for (const processes of [['products', 'orders'], ['products,orders']]) {
+	test(`a withdrawn rule stops calls, events and streams, with the processes ${processes.join(' and ')}`, async () => {
+		await using mesh = await TestMesh.open();
+		for (const name of processes) await (await mesh.run(name)).ready();
+		const edge = await mesh.run('gateway');
+		const orders = edge.client(Orders, {
+			principal: { subject: 'ada', issuer: 'shop', scopes: [] },
+		});
+		const products = edge.client(Products);
+		assert.equal(await outcome(orders.ask()), 'orders for ada');
+		await products.change({ text: 'a' });
+		await until(() => mesh.heard.length === 2);
+		assert.deepEqual(mesh.heard.splice(0).sort(), ['changed a', 'flashed a, orders for undefined']);
+
+		await mesh.change({ allow: ofEdge, enforce: false });
+		assert.equal(await outcome(orders.ask()), 'orders for ada');
+		await mesh.change({ allow: ofEdge });
+		await assert.rejects(orders.ask(), { effect: 'none' });
+		await mesh.change({ allow: ofEdge, enforce: true });
+		const counted = () => mesh.control.status().calls.find(({ from }) => from === 'orders');
+		assert.partialDeepStrictEqual(counted(), { to: 'products', refused: 1, wouldRefuse: 1 });
+
+		await products.change({ text: 'b' });
+		await until(() =>
+			mesh.logs.some(({ fields }) => /read the events of products/.test(String(fields.error))),
+		);
+		assert.equal(mesh.heard.length, 0);
+		await assert.rejects(
+			async () => {
+				for await (const _ of products.ticks()) await mesh.change({ allow: policy.allow.slice(1) });
+			},
+			{ code: 'FLOTILLA_FORBIDDEN' },
+		);
+		await assert.rejects(products.change({ text: 'c' }), {
+			code: 'FLOTILLA_FORBIDDEN',
+			effect: 'none',
+		});
+		await until(() => mesh.heard.length > 0);
+		assert.deepEqual(mesh.heard, ['changed b']);
+	});
+}
+
+test('calls follow the split, whatever the number of instances', async () => {
+	await using mesh = await TestMesh.open();
+	await mesh.change({ split: { products: { stable: 95, next: 5 } } });
+	for (const [index, release] of ['stable', 'next', 'next', 'old'].entries())
+		await mesh.run(`products-${release}${index}`, { fabric: { release } });
+	const products = (await mesh.run('gateway')).client(Products);
+	await until(async () => /stable/.test(await outcome(products.where())));
+	await until(async () => /next/.test(await outcome(products.where())));
+	const answers: string[] = [];
+	while (answers.length < 2_000)
+		answers.push(
+			...(await Promise.all(Array.from({ length: 20 }, () => outcome(products.where())))),
+		);
+	assert.ok(Math.abs(answers.filter((one) => one.includes('stable')).length - 1_900) <= 60);
+});
+
+test('without the control plane a process starts from its disk, and no new one joins', async () => {
+	await using mesh = await TestMesh.open();
+	await mesh.run('products');
+	const used = await mesh.joining('gateway');
+	const unused = await mesh.joining('gateway');
+	await (await mesh.run('gateway', { mesh: used })).close();
+	await assert.rejects(mesh.control.setPolicy({ ...policy, allow: [{ from: 'order', to: '*' }] }));
+	assert.match(String(mesh.control.status().policyError), /Did you mean 'orders'/);
+	assert.equal(mesh.control.status().revision, 1);
+	await mesh.control[Symbol.asyncDispose]();
+
+	const edge = await mesh.run('gateway', { mesh: { url: used.url } });
+	assert.equal(await outcome(edge.client(Products).where()), 'products');
+	await assert.rejects(
+		mesh.run('gateway-2', { mesh: unused }),
+		/control plane .* cannot be reached/,
+	);
+
+	await mesh.serve(Number(new URL(used.url).port));
+	await assert.rejects(mesh.run('gateway-2', { mesh: used }), /used by another process/);
+	await assert.rejects(mesh.run('orders', { mesh: unused }), /names only gateway/);
+	for (const file of ['control/authority/state.json', 'gateway/mesh/member.json']) {
+		assert.equal(statSync(`${mesh.folder}/${file}`).mode & 0o777, 0o600);
+	}
+});
+
+test('an expired certificate opens no connection, from its process or to it', async () => {
+	await using mesh = await TestMesh.open();
+	await mesh.run('products');
+	const { clock, network } = mesh.host;
+	const { state } = (
+		await import(`${mesh.folder}/control/authority/state.json`, { with: { type: 'json' } })
+	).default;
+	const privateKey = newPrivateKey();
+	const names = { uris: ['spiffe://shop.internal/orders-1'], dnsNames: ['orders.shop.internal'] };
+	const certificate = signLeaf(state.authorities.signing, {
+		...names,
+		publicKey: publicKeyOf(privateKey),
+		nowMs: Date.now(),
+		lifeMs: -5_000,
+	});
+	const expired = await network.listen({ ...loopback, tls: { certificate, privateKey } }, () => {});
+	mesh.defer(() => expired.close());
+	const edge = await mesh.run('gateway', {
+		fabric: { registry: staticRegistry({ orders: [expired.address] }) },
+	});
+	const connected = (await mesh.run('gateway-2')).client(Products);
+	await connected.where();
+	const code = 'FLOTILLA_IDENTITY_EXPIRED';
+	await assert.rejects(edge.client(Orders).ask(), {
+		code,
+		message: new RegExp(`:${expired.address.port}`),
+	});
+	clock.wallMs = () => Date.now() + 90_000_000;
+	await assert.rejects(edge.client(Products).where(), {
+		code,
+		message: /spiffe:\/\/shop.internal\/gateway-/,
+	});
+	await assert.rejects(connected.where(), { code });
+});
+
+test('a proxy speaks mutual TLS for a plain program, in both directions', async () => {
+	await using mesh = await TestMesh.open();
+	await mesh.run('products');
+	const program = mesh.use(
+		createServer(async (request, response) => {
+			const { url, headers } = request;
+			response.end(
+				`${url} ${headers['flotilla-peer']} ${headers.flotilla_peer} ${await text(request)}`,
+			);
+		}),
+	);
+	await once(program.listen(loopback), 'listening');
+	const proxy = async (service: string, to?: typeof loopback) =>
+		mesh.use(
+			await meshProxy(service, {
+				...(await mesh.joining(service)),
+				to,
+				listen: loopback,
+				localPort: 0,
+			}),
+		).localUrl;
+	const erp = await proxy('erp', { ...loopback, port: (program.address() as AddressInfo).port });
+	const [edge, orders] = [await proxy('gateway'), await proxy('orders')];
+	const post = async (url: string, headers = {}): Promise<string> => {
+		const response = await fetch(url, {
+			method: 'POST',
+			body: '{}',
+			headers: { 'content-type': 'application/json', ...headers },
+		});
+		return `${response.status} ${await response.text()}`;
+	};
+	assert.equal(
+		await post(`${edge}/erp/a?b`, { 'flotilla-peer': 'x', flotilla_peer: 'x' }),
+		'200 /a?b gateway undefined {}',
+	);
+	assert.match(await post(`${orders}/erp/a`), /^403 .*allows orders/);
+	assert.match(await post(`${edge}/erp/a`, { origin: 'https://evil.example' }), /^403 .*browsers/);
+	assert.match(
+		await post(`${erp}/products/products.v1.Products/Quote`),
+		/^200 .*erp for undefined/,
+	);
+	assert.match(await post(`${erp}/products/products.v1.Products/Find`), /^403/);
+	assert.match(await post(`${erp}/products/orders.v1.Orders/Ask`), /^404/);
+	assert.match(await post(`${erp}/nothing/`), /^503 .*no instance/);
+
+	const liar = await mesh.member('payments');
+	const { httpsPort } = liar.plane.snapshot.instances[0] ?? {};
+	await liar.register({ serves: ['payments'], host: '127.0.0.1', httpsPort });
+	await until(async () => /^503 .*altnames/.test(await post(`${edge}/payments/`)));
+});

@@ -67,7 +67,7 @@ async function impostor(plane: Mesh, ...serves: string[]): Promise<FabricServer>
 test('orders cannot pass for another service, nor for the edge', async () => {
 	assert.match(await call({}), /orders for undefined/);
 	for (const from of ['erp', 'products', 'gateway', 'orders@1', undefined])
-		assert.match(await call({ from }), forbidden, from);
+		assert.match(await call({ from }), forbidden, `${from}`);
 	assert.match(await call({ transaction: `payments/${randomUUID()}` }), forbidden);
 	assert.match(
 		await ask(orders, 'call', {}, { serves: ['orders@1', 'payments@1'] }),

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type { MeshPolicy } from '@flotilla/mesh';
 import { exitCodes } from '../exit-codes.ts';
+import { loadPolicy } from '../mesh/load-policy.ts';
 import { type OpenProject, openProject } from '../project/open-project.ts';
 import type { Storage } from '../project/process-groups.ts';
 import { moduleOf } from '../project/project.ts';
@@ -80,8 +80,5 @@ function argumentsOf({ project }: OpenProject, config: string | undefined): read
 async function meshOf({ project, settings }: OpenProject): Promise<MeshPolicy | undefined> {
 	const folders = [project.folder, dirname(moduleOf(project, settings.app))];
 	const file = folders.map((folder) => join(folder, 'mesh.ts')).find(existsSync);
-	if (file === undefined) return undefined;
-	const { default: policy } = await import(pathToFileURL(file).href);
-	if (Array.isArray(policy?.allow)) return policy;
-	throw new UsageError(`${file} exports no mesh({ ... }) by default.`);
+	return file === undefined ? undefined : loadPolicy(file);
 }

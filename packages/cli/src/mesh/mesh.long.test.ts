@@ -28,7 +28,7 @@ test('an agent outlives its command, and a control plane outlives a mistake in i
 	);
 	opened.defer(() => control.kill('SIGKILL'));
 	const { url } = JSON.parse(
-		(await createInterface(control.stdout)[Symbol.asyncIterator]().next()).value,
+		(await createInterface(control.stdout)[Symbol.asyncIterator]().next()).value ?? '',
 	);
 
 	const join = `eval "$(${flotilla} mesh join erp --mesh ${url} --out "it's")" && cat "$GRPC_XDS_BOOTSTRAP"`;

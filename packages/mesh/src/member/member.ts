@@ -107,7 +107,11 @@ export class Member implements AsyncDisposable {
 		this.#timer?.cancel();
 		this.#link?.client.close();
 		await this.#sync();
-		await this.#store().finally(this.#parts.release);
+		try {
+			await this.#store();
+		} finally {
+			await this.#parts.release();
+		}
 	}
 
 	async #step(): Promise<void> {
@@ -117,7 +121,8 @@ export class Member implements AsyncDisposable {
 		try {
 			// The own clock counts too, because a full registry refuses the report.
 			if (isDue(this.plane.self, clock.wallMs()) || (await this.#report()).mustRenew) {
-				await this.#renew().finally(() => this.#report());
+				await this.#renew().catch((error: Error) => this.#failed(error));
+				await this.#report();
 			}
 		} catch (error) {
 			this.#failed(error as Error);

@@ -7,6 +7,7 @@ export {
 	clientCertificates,
 } from './credentials/client-certificates.ts';
 export { type JwtAlgorithm, type JwtOptions, jwt } from './credentials/jwt.ts';
+export { loopback } from './credentials/loopback.ts';
 export { bearerToken, credentials, type Verified, type Verifier } from './credentials/verifier.ts';
 // Browsers.
 export type { CorsOptions } from './cross-origin.ts';

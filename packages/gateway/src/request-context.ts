@@ -182,6 +182,7 @@ function credentialsOf({ headers, socket, url = '' }: IncomingMessage): Credenti
 		authorization: headers.authorization,
 		apiKey: headers['x-api-key'] as string | undefined,
 		socket,
+		headers,
 		hasKeyInUrl: /[?&](?:x-)?api[-_]?key=/i.test(url),
 	});
 }

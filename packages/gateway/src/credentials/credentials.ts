@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { FlotillaError, isFlotillaError, type Principal } from 'flotilla';
 import { fixedLimits } from '../limits.ts';
-import type { Verified, Verifier } from './verifier.ts';
+import type { GuestRequest, Verified, Verifier } from './verifier.ts';
 
 /** The credentials of a request, as its protocol transports them. */
 interface Given {
@@ -15,6 +15,7 @@ interface Given {
 	readonly hasKeyInUrl?: boolean;
 	/** The connection, whose handshake may have shown a certificate. */
 	readonly socket?: Socket;
+	readonly headers?: GuestRequest['headers'];
 }
 
 /** The authenticated sender of a request. */
@@ -64,7 +65,7 @@ export class Credentials {
 	async #verified(verify: Verifier | undefined): Promise<Sender | undefined> {
 		// An edge without a verifier knows no principals, whatever a proxy adds to the request.
 		if (verify === undefined) return undefined;
-		const { authorization = '', apiKey, hasKeyInUrl, socket } = this.#given;
+		const { authorization = '', apiKey, hasKeyInUrl, socket, headers = {} } = this.#given;
 		const hasToken = /^bearer\b/i.test(authorization);
 		const hasKey = verify.apiKey !== undefined && apiKey !== undefined;
 		if (verify.apiKey !== undefined && hasKeyInUrl) {
@@ -81,7 +82,9 @@ export class Credentials {
 			return senderOf(principal, {});
 		}
 		if (hasToken) return senderOfToken(authorization, verify);
-		return hasKey ? senderOfKey(apiKey, verify) : undefined;
+		if (hasKey) return senderOfKey(apiKey, verify);
+		const principal = verify.guest?.({ address: socket?.remoteAddress ?? '', headers });
+		return principal && senderOf(principal, {});
 	}
 }
 

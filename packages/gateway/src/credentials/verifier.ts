@@ -31,6 +31,16 @@ export interface Verifier {
 	readonly apiKey?: (digest: string) => Promise<Verified | undefined>;
 	/** Verifies the certificates of clients; made by `clientCertificates`. */
 	readonly certificate?: CertificateVerifier;
+	/** Returns the principal of a request without credentials; `undefined` if it stays a guest. Made by `loopback`. */
+	readonly guest?: (request: GuestRequest) => Verified | undefined;
+}
+
+/** A request without credentials. */
+export interface GuestRequest {
+	/** The IP address at the other end of its connection. */
+	readonly address: string;
+	/** By names in lower case. */
+	readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
 }
 
 /** Verifies the certificates of clients. */
@@ -81,6 +91,7 @@ export function credentials(...verifiers: readonly Verifier[]): Verifier {
 	const expired = verifiers.flatMap((verify) => verify.expired ?? []);
 	const apiKey = verifiers.flatMap((verify) => verify.apiKey ?? []);
 	const [certificate, another] = verifiers.flatMap((verify) => verify.certificate ?? []);
+	const [guest] = verifiers.flatMap((verify) => verify.guest ?? []);
 	// With two authorities, one could sign the names of the other.
 	if (another !== undefined)
 		throw new TypeError('Only one authority can sign client certificates.');
@@ -88,6 +99,7 @@ export function credentials(...verifiers: readonly Verifier[]): Verifier {
 		expired: firstOf(expired),
 		...(apiKey.length > 0 && { apiKey: firstOf(apiKey) }),
 		...(certificate && { certificate }),
+		...(guest && { guest }),
 	});
 }
 

@@ -37,6 +37,7 @@ async function findSaga(session: SqlSession, id: string): Promise<readonly objec
 		...described(row),
 		input: row.input === '' ? undefined : JSON.parse(String(row.input)),
 		principal: JSON.parse(String(row.context)).principal,
+		traceId: JSON.parse(String(row.context)).traceparent.split('-')[1],
 		steps: steps.rows.map((step) => {
 			const { step: name, state, value } = toEntry(step);
 			return {
@@ -52,6 +53,7 @@ function described(row: SqlRow): object {
 		id: String(row.id),
 		command: String(row.operation),
 		state: stateOf(row),
+		isOpen: row.state !== 'ended',
 		wakeAtMs: Number(row.wake_at_ms) || undefined,
 		attempts: Number(row.attempts),
 		error: String(row.error),

@@ -124,6 +124,7 @@ export class SagasFeature implements Feature {
 		const runner = new SagaRunner({
 			...{ unit, owner, owners, host, log, count, commands },
 			released: wake,
+			spans: telemetry.spans,
 		});
 		const parts = { database, owner, owners, runner, count, commands, clock: host.clock, log };
 		const keeper = new SagaKeeper(parts);

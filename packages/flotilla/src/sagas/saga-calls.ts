@@ -11,12 +11,14 @@ import { DeclaredError } from '../contract/declared-error.ts';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { AnyHandler } from '../service/service.ts';
+import type { SpanRing } from '../telemetry/spans.ts';
 import { recordOfAnswer, recordOfRefusal } from '../work/command.ts';
 import { commandKey } from '../work/idempotency-key.ts';
 import type { IdempotencyRecord, RecordKey } from '../work/idempotency-store.ts';
 import { answeredLater, undone } from '../work/later-answers.ts';
 import type { Refusal } from './saga.ts';
 import type { BegunSaga } from './saga-store.ts';
+import { stepShape } from './step-span.ts';
 
 /** A command of this version of the service. */
 export interface SagaCommand {
@@ -36,14 +38,20 @@ export class SagaCalls {
 	readonly #command: SagaCommand;
 	readonly #host: Host;
 	readonly #logger: Logger;
+	readonly #spans: SpanRing;
 	readonly #partCalls = new Map<string, CallContext>();
 	#digest: string | undefined;
 
-	constructor(saga: BegunSaga, command: SagaCommand, host: Host, logger: Logger) {
+	constructor(
+		saga: BegunSaga,
+		command: SagaCommand,
+		{ host, log, spans }: { readonly host: Host; readonly log: Logger; readonly spans: SpanRing },
+	) {
 		this.#saga = saga;
 		this.#command = command;
 		this.#host = host;
-		this.#logger = logger;
+		this.#logger = log;
+		this.#spans = spans;
 		this.call = this.#callWith(saga.input === '' ? undefined : JSON.parse(saga.input));
 	}
 
@@ -65,13 +73,37 @@ export class SagaCalls {
 
 	/** Runs a part of a step. */
 	readonly within = <T>(part: string, work: () => T): T =>
-		runInContext(this.partOf(part), work, undefined, undefined);
+		this.inPart(part, (call) => runInContext(call, work, undefined, undefined));
 
-	/** The call of a part of a step. */
-	partOf(part: string): CallContext {
+	/** Gives a part of a step its call, and records a span for it: the parent of its calls and its transaction. */
+	inPart<T>(part: string, work: (call: CallContext) => T): T {
 		const call = this.#callWith([this.#saga.id, part]);
 		this.#partCalls.set(part, call);
-		return call;
+		const { clock } = this.#host;
+		const startMs = clock.monotonicMs();
+		const ended = (failure?: { readonly error: unknown }): void => {
+			const endMs = clock.monotonicMs();
+			this.#spans.add(
+				stepShape({ saga: this.#saga.id, service: call.service, part }, failure),
+				call.trace,
+				endMs,
+				endMs - startMs,
+			);
+		};
+		try {
+			const result = work(call);
+			// Only a real promise: the `then` of another object may start its work again.
+			if (result instanceof Promise)
+				result.then(
+					() => ended(),
+					(error) => ended({ error }),
+				);
+			else ended();
+			return result;
+		} catch (error) {
+			ended({ error });
+			throw error;
+		}
 	}
 
 	/** Whether a part that has failed changed nothing in the services that it called. */

@@ -6,6 +6,7 @@ import type { Sql } from '../database/sql.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
+import type { SpanRing } from '../telemetry/spans.ts';
 import type { CommandRunner } from '../work/command.ts';
 import type { UnitOfWork } from '../work/unit-of-work.ts';
 import { Attempt } from './attempt.ts';
@@ -28,6 +29,7 @@ export interface SagaRunnerParts {
 	readonly released: () => void;
 	readonly host: Host;
 	readonly log: Logger;
+	readonly spans: SpanRing;
 }
 
 /** Runs the sagas that this instance owns, each until it ends, fails or waits. */
@@ -150,7 +152,7 @@ export class SagaRunner {
 
 	/** Returns whether the saga has ended. */
 	async #drive(saga: OwnedSaga, journal: Journal, command: SagaCommand): Promise<boolean> {
-		const calls = new SagaCalls(saga, command, this.#parts.host, this.#parts.log);
+		const calls = new SagaCalls(saga, command, this.#parts);
 		const ending = await this.#attempt(saga, journal, calls);
 		if (this.#isClosed) return false;
 		const decision = decide(saga, journal, ending);
@@ -181,12 +183,14 @@ export class SagaRunner {
 			},
 			write: (changes) => this.#recorder.write(saga, changes),
 			transact: async (part, work, changesOf) => {
-				const outcome = await unit.transaction(calls.partOf(part), undefined, async (t) => {
-					const changes = changesOf(await work(t));
-					const changing = { query: (statement: Sql) => t.run`${statement}` };
-					await writeSaga(changing, saga, { ...changes, now: this.#recorder.now });
-					return changes;
-				});
+				const outcome = await calls.inPart(part, (call) =>
+					unit.transaction(call, undefined, async (t) => {
+						const changes = changesOf(await work(t));
+						const changing = { query: (statement: Sql) => t.run`${statement}` };
+						await writeSaga(changing, saga, { ...changes, now: this.#recorder.now });
+						return changes;
+					}),
+				);
 				// Without an idempotency key there is no earlier result.
 				return (outcome as { readonly result: Changes }).result;
 			},

@@ -29,7 +29,9 @@ export function eventOperations(
 	const change =
 		(work: (session: SqlSession, reader: Reader, query: URLSearchParams) => Promise<object[]>) =>
 		({ query }: { readonly query: URLSearchParams }) =>
-			ofEach(logs(), async ({ database, retry }) => {
+			ofEach(logs(), async ({ service, database, retry }) => {
+				// A reader may have parked the same key in the logs of several services.
+				if (service !== (query.get('service') ?? service)) return [];
 				const changed = await database.transaction(async (session) => {
 					const readers = await listReaders(session);
 					const reader = readers.find((one) => one.reader === query.get('reader'));

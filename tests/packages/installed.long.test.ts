@@ -63,6 +63,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/checkers',
 		'@flotilla/cli',
 		'@flotilla/conformance',
+		'@flotilla/console',
 		'@flotilla/etcd',
 		'@flotilla/gateway',
 		'@flotilla/mesh',

@@ -5,6 +5,7 @@ import { addCall } from './call/command.ts';
 import { addCapacity } from './capacity/command.ts';
 import { addCollect } from './collect/command.ts';
 import { addCompletion } from './completion/command.ts';
+import { addConsoleCommands } from './console/command.ts';
 import { addContract } from './contract/command.ts';
 import { addDeploy } from './deploy/command.ts';
 import { addDev } from './dev/command.ts';
@@ -102,6 +103,7 @@ export function commands(programArguments: readonly string[] = []): Command {
 	addUp(program);
 	addCollect(program);
 	addStatus(program);
+	addConsoleCommands(program);
 	addDrill(program);
 	addLoad(program);
 	addCapacity(program);

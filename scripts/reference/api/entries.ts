@@ -46,7 +46,10 @@ export function compileEntries(root: string, folder: string): Entry[] {
 		// All files by name: those that are reached through node_modules would count as external.
 		files: manifests
 			.flatMap((path) => globSync(`${dirname(path)}/src/**/*.ts`, { cwd: root }))
-			.filter((path) => !/\.test\.ts$|(?:^|\/)testing-[^/]+\.ts$|^packages\/api-page\//.test(path))
+			.filter(
+				(path) =>
+					!/\.test\.ts$|(?:^|\/)testing-[^/]+\.ts$|^packages\/api-page\/|\/src\/page\//.test(path),
+			)
 			.map((path) => join(up, path)),
 	};
 	writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(config));

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { openConsole } from '@flotilla/console';
 import { bearerToken, credentials, type EdgeListener, gateway, listen } from '@flotilla/gateway';
 import { type EmbeddedCollector, embeddedCollector } from '@flotilla/opentelemetry/collector';
 import { fallback, folder as storefront } from '@shop/storefront';
@@ -77,6 +78,17 @@ export async function openShop(settings: Settings, processId: number): Promise<O
 			trustedProxies: settings.trustedProxies.split(',').filter((proxy) => proxy !== ''),
 		}),
 	);
+	if (telemetry?.collector) {
+		opened.use(
+			openConsole({
+				...{ collector: telemetry.collector, folder: join(folder, 'telemetry'), auth },
+				// Once other machines can reach the shop, its console asks for the operator's token.
+				isDevelopment: listener.address.host === '127.0.0.1' && settings.trustedProxies === '',
+				dataFolders: () => [folder],
+				warn: (message) => fleet.telemetry.log('warn', message),
+			}),
+		);
+	}
 	const close = opened.move();
 	return {
 		url: edge.url,

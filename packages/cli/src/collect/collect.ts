@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { openCollector } from '@flotilla/opentelemetry/collector';
 import { main } from 'flotilla/run';
+import { serveConsole } from '../console/serve.ts';
 import { isLoopback } from '../dev/developer.ts';
 import { telemetryFolder, warn } from '../project/telemetry.ts';
 
@@ -8,6 +9,7 @@ export interface CollectRequest {
 	readonly data: string;
 	readonly host: string;
 	readonly port: number;
+	readonly processes?: string;
 	readonly alertWebhook?: string;
 	readonly json?: boolean;
 }
@@ -26,8 +28,12 @@ export async function collect(request: CollectRequest): Promise<void> {
 				`Every machine that reaches ${host} can add telemetry. To require a token, set FLOTILLA_TELEMETRY_TOKEN.`,
 			);
 		}
+		const opened = new AsyncDisposableStack();
+		const isDevelopment = token === undefined && isLoopback(listener.address.host);
+		opened.use(collector);
+		opened.use(serveConsole(collector, { data, processes: [request.processes], isDevelopment }));
 		const text = `The collector runs in process ${processId}, data in ${data}\n\n  OTLP     ${url}\n  Console  ${url}\n`;
 		print(json ? JSON.stringify({ url, processId, data }) : text);
-		return collector;
+		return opened;
 	});
 }

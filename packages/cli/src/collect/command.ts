@@ -10,6 +10,10 @@ export function addCollect(program: Command): void {
 		.option('--data <DIR>', 'the folder that keeps the data', '.flotilla/collector')
 		.option('--host <ADDRESS>', 'the address that it listens on', '127.0.0.1')
 		.option('--port <PORT>', 'for OTLP and the console; 0 for any', wholeNumber(0, 65_535), 4318)
+		.option(
+			'--processes <DIR>',
+			'the data folder of a process or a fleet whose work it shows (default: all that run here)',
+		)
 		.addOption(
 			new Option('--alert-webhook <URL>', 'gets each alert as JSON').env('FLOTILLA_ALERT_WEBHOOK'),
 		)

@@ -14,6 +14,7 @@ export function addDrill(program: Command): void {
 				'kill',
 				'freeze',
 				'cut',
+				'delay',
 				'slow',
 				'full-disk',
 				'restart',
@@ -25,7 +26,7 @@ export function addDrill(program: Command): void {
 		.option('--rate <NUMBER>', 'calls a second (default: 100)', wholeNumber(1, RATE_MAX))
 		.option(
 			'--for <DURATION>',
-			'how long freeze, cut, slow and full-disk last (default: 10s)',
+			'how long freeze, cut, delay, slow and full-disk last (default: 10s)',
 			parseDuration,
 		)
 		.option('--data <DIR>', 'the data folder of the fleet (default: the one that runs here)')

@@ -11,7 +11,7 @@ import { UsageError } from '../usage-error.ts';
 const SLOW_RUNS_MS = 10;
 const SLOW_STOPS_MS = 90;
 
-export type FaultName = 'kill' | 'freeze' | 'cut' | 'slow' | 'full-disk' | 'restart';
+export type FaultName = 'kill' | 'freeze' | 'cut' | 'delay' | 'slow' | 'full-disk' | 'restart';
 
 /** A fault of a process. Resolves when it is over. */
 type Fault = (
@@ -19,25 +19,20 @@ type Fault = (
 	processes: readonly [FleetProcess, ...FleetProcess[]],
 	/** How long the fault lasts, unless it ends by itself. */
 	forMs: number,
+	/** Ends `freeze`, `cut` and `delay` early, and the wait after `kill`. */
+	signal?: AbortSignal,
 ) => Promise<void>;
 
 export const faults: Readonly<Record<FaultName, Fault>> = {
-	kill: async ([first]) => {
-		await replace(first, 'SIGKILL');
+	kill: async ([first], _, signal) => {
+		await replace(first, 'SIGKILL', signal);
 	},
-	freeze: async ([first], forMs) => {
+	freeze: async ([first], forMs, signal) => {
 		await using _ = finallyRun('kill', '-CONT', `${first.processId}`);
-		await stop(first, forMs);
+		await stop(first, forMs, signal);
 	},
-	cut: async ([{ data }], forMs) => {
-		const ports = findOperationsPorts(data).slice(0, 1);
-		const spare = URL.parse(ports[0]?.url ?? '')?.port;
-		for (const endMs = performance.now() + forMs; performance.now() < endMs; ) {
-			await askOperations(ports, 'POST /drill/cut', { spare });
-			await setTimeout(Math.max(0, Math.min(CUT_LASTS_MS / 4, endMs - performance.now())));
-		}
-		await askOperations(ports, 'DELETE /drill/cut');
-	},
+	cut: renewed('cut'),
+	delay: renewed('delay'),
 	slow: async ([first], forMs) => {
 		await using _ = finallyRun('kill', '-CONT', `${first.processId}`);
 		for (const endMs = performance.now() + forMs; performance.now() < endMs; ) {
@@ -61,9 +56,26 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
 	},
 };
 
-async function stop({ processId }: FleetProcess, forMs: number): Promise<void> {
+/** A fault that the process causes itself, as long as it is asked again and again. */
+function renewed(name: 'cut' | 'delay'): Fault {
+	return async ([{ data }], forMs, signal) => {
+		const ports = findOperationsPorts(data).slice(0, 1);
+		const spare = URL.parse(ports[0]?.url ?? '')?.port;
+		for (const endMs = performance.now() + forMs; performance.now() < endMs && !signal?.aborted; ) {
+			await askOperations(ports, `POST /drill/${name}`, { spare });
+			await setTimeout(Math.max(0, Math.min(CUT_LASTS_MS / 4, endMs - performance.now())));
+		}
+		await askOperations(ports, `DELETE /drill/${name}`);
+	};
+}
+
+async function stop(
+	{ processId }: FleetProcess,
+	forMs: number,
+	signal?: AbortSignal,
+): Promise<void> {
 	if (isOwnProcess(processId)) process.kill(processId, 'SIGSTOP');
-	await setTimeout(forMs);
+	await setTimeout(forMs, undefined, { signal }).catch(() => {});
 	// It may have ended meanwhile.
 	if (isOwnProcess(processId)) process.kill(processId, 'SIGCONT');
 }

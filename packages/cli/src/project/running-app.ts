@@ -11,6 +11,7 @@ import {
 } from '@flotilla/gateway';
 import { type App, FlotillaError } from 'flotilla';
 import { type Fleet, type RunOptions, replicated, run, writeWhole } from 'flotilla/run';
+import { serveConsole } from '../console/serve.ts';
 import { lockPath, readLock, requireLocked } from '../contract/lock-file.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { followConfiguration } from './follow-configuration.ts';
@@ -109,8 +110,11 @@ export async function startApp(
 	const { disk } = fleet.host;
 	await writeWhole(disk, data, RUNNING_FILE, description, 0o600);
 	opened.defer(() => disk.remove(join(data, RUNNING_FILE)));
+	const collector = telemetry?.collector;
+	const isDevelopment = extra !== undefined;
+	opened.use(collector && serveConsole(collector, { data, processes: [data], isDevelopment }));
 	const close = opened.move();
-	const consoleUrl = telemetry?.collector?.url;
+	const consoleUrl = collector?.url;
 	return { fleet, edge, data, consoleUrl, [Symbol.asyncDispose]: () => close.disposeAsync() };
 }
 

@@ -6,6 +6,7 @@ import { runProject } from '../project/run-project.ts';
 import { configNamed } from '../project/settings-options.ts';
 import { startInstances } from '../project/workers.ts';
 import { edgeAddresses } from '../run/addresses.ts';
+import { callDelay } from './call-delay.ts';
 import type { MemberMessage, MemberRequest } from './messages.ts';
 import { NetworkCut } from './network-cut.ts';
 
@@ -16,7 +17,7 @@ const project = projectOf(path, configNamed(typed));
 await runProject({
 	...{ project, typed, arguments: [] },
 	start: async (app, settings) => {
-		const features = [...app.features, cut.feature];
+		const features = [...app.features, cut.feature, callDelay];
 		const running = await startInstances({ ...app, features }, settings, {
 			project,
 			typed,

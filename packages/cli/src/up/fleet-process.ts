@@ -53,11 +53,12 @@ export async function processesOf(
 export async function replace(
 	{ processId: before, data, fleet }: FleetProcess,
 	signal: 'SIGTERM' | 'SIGKILL',
+	impatience?: AbortSignal,
 ): Promise<number> {
 	process.kill(before, signal);
 	const lateMs = performance.now() + LATE_MS;
 	while (performance.now() < lateMs) {
-		await setTimeout(LOOK_EVERY_MS);
+		await setTimeout(LOOK_EVERY_MS, undefined, { signal: impatience });
 		try {
 			const [port] = findOperationsPorts(data) as readonly [OperationsPort];
 			const successor = await processAt(port);

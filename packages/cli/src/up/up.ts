@@ -1,5 +1,8 @@
 import { join } from 'node:path';
 import type { App } from 'flotilla';
+import { serveConsole } from '../console/serve.ts';
+import { isLoopback } from '../dev/developer.ts';
+import { faults } from '../drill/faults.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { openProject } from '../project/open-project.ts';
 import { serveOf } from '../project/process-groups.ts';
@@ -52,10 +55,17 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 			});
 	const dataOf = ({ name }: Planned): string =>
 		settings.data === undefined ? join(root, `${app.name}-${name}`) : join(settings.data, name);
-	await using collector = await fleetCollector(
-		settings,
-		settings.data ?? join(root, `${app.name}.fleet`),
-	);
+	const fleetData = settings.data ?? join(root, `${app.name}.fleet`);
+	await using collector = await fleetCollector(settings, fleetData);
+	await using served =
+		collector &&
+		serveConsole(collector, {
+			data: fleetData,
+			processes: plan.map(dataOf),
+			isDevelopment: isLoopback(settings.host),
+			injectFault: ({ kind, forMs, signal, ...victim }) =>
+				faults[kind]([{ ...victim, fleet: settings.data ?? root }], forMs, signal),
+		});
 	const telemetry = settings.telemetry ?? collector?.url ?? 'off';
 	const always = plan.filter(({ isSpare }) => !isSpare);
 	const edges = always.filter(({ group }) => group.hasEdge);
@@ -113,6 +123,8 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 	startEdge();
 	await Promise.race([interruption.requested(), services.then(() => edge)]);
 	scaling.dispose();
+	// Ends all faults: a frozen process could not stop.
+	await served?.[Symbol.asyncDispose]();
 	// The last calls of the edge may still need any service.
 	await Promise.all(plan.filter(({ group }) => group.hasEdge).map((one) => processes.stop(one)));
 	await processes.stopAll();

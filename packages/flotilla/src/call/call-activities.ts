@@ -80,6 +80,7 @@ export class CallActivities {
 			attributes: {
 				...(way === 'fabric' ? { 'flotilla.remote': true } : promised),
 				...(way === 'job' && { 'flotilla.job': true }),
+				...(this.#operation.streaming && { 'flotilla.stream': true }),
 			},
 			message: 'call',
 		});

@@ -1,0 +1,53 @@
+import { type Command, Option } from 'commander';
+import { parseDuration, wholeNumber } from '../terminal/arguments.ts';
+
+const ROWS_MAX = 10_000;
+
+/** `flotilla traces`, `logs` and `top`: ask the API of the console. */
+export function addConsoleCommands(program: Command): void {
+	const add = (
+		name: 'traces' | 'logs' | 'top',
+		description: string,
+		...examples: string[]
+	): Command =>
+		program
+			.command(name)
+			.description(description)
+			.option('--service <NAME>', 'only this service')
+			.option('--since <DURATION>', 'how far back, such as 10m', parseDuration)
+			.option('--count <NUMBER>', 'the most rows', wholeNumber(1, ROWS_MAX), 50)
+			.option(
+				'--url <URL>',
+				'the console, with its token in FLOTILLA_TOKEN (default: the one that runs here)',
+			)
+			.option('--data <DIR>', 'the data folder of an app, a fleet or a collector')
+			.option('--json', 'JSON: an object in each line')
+			.addHelpText(
+				'after',
+				`\nExamples:\n${examples.map((one) => `  flotilla ${name} ${one}`).join('\n')}`,
+			)
+			.action(async (options) => (await import('./queries.ts'))[name](options));
+	add(
+		'traces',
+		'Searches the kept traces, or prints one',
+		'--failed --since 10m',
+		'--trace 4bf92f35…',
+	)
+		.option('--operation <NAME>', 'only traces with this operation, such as orders@1/place')
+		.option('--failed', 'only traces in which something failed')
+		.option('--slower <DURATION>', 'only traces that took at least this long', parseDuration)
+		.option('--trace <ID>', 'print the spans of this trace');
+	add('logs', 'Searches the logs of all processes', '--trace 4bf92f35…', '--level warn --follow')
+		.option('--text <WORDS>', 'only lines with these words')
+		.addOption(
+			new Option('--level <LEVEL>', 'the lowest level').choices(['debug', 'info', 'warn', 'error']),
+		)
+		.option('--trace <ID>', 'only the lines of this trace')
+		.option('--follow', 'go on printing new lines');
+	add(
+		'top',
+		'Lists the busiest operations with rate, errors and duration',
+		'--since 5m',
+		'--service orders',
+	);
+}

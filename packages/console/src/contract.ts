@@ -1,0 +1,169 @@
+/**
+ * The contract of the console's API. The page, the commands and scripts all use it.
+ *
+ * @example
+ * const api = httpClient(Console, { baseUrl: 'http://127.0.0.1:4318' });
+ * const { rows } = await api.traces({ failed: true });
+ * @module
+ */
+
+import { type QueryName, queries, Trace } from '@flotilla/opentelemetry/queries';
+import { type Contract, contract, error } from 'flotilla/client';
+import { z } from 'zod';
+import { limits } from './limits.ts';
+import { Mesh } from './mesh.ts';
+import { SagaJournal, Work } from './work.ts';
+
+const auth = 'operator';
+const name = z.string().min(1).max(limits.nameLength);
+
+/** The ways to break a process. */
+export const FaultKind = z.enum(['delay', 'cut', 'freeze', 'kill']);
+export type FaultKind = z.infer<typeof FaultKind>;
+
+/** A change that an operator asked for. */
+export const AuditEntry = z.object({
+	id: z.int(),
+	timeMs: z.number(),
+	subject: z.string().describe('The principal.'),
+	action: z.string(),
+	target: z.string(),
+	outcome: z.enum(['done', 'refused', 'unknown']).describe('A refusal has changed nothing.'),
+	reason: z.string().describe('Empty when it is done.'),
+});
+export type AuditEntry = z.infer<typeof AuditEntry>;
+
+const get = (path: string, description: string) =>
+	({ description, auth, http: `GET /${path}` }) as const;
+
+const stored = <Name extends QueryName>(query: Name, description: string) => ({
+	...get(query, description),
+	input: queries[query].input as (typeof queries)[Name]['input'],
+	output: queries[query].output as (typeof queries)[Name]['output'],
+});
+
+const change = <Fields extends z.ZodRawShape>(path: string, description: string, fields: Fields) =>
+	({
+		description,
+		auth,
+		http: `POST /${path}`,
+		input: z
+			.object({
+				process: name.describe('As `work` or `faults` names it.'),
+				confirm: z.literal(true).describe('States that you mean it.'),
+			})
+			.extend(fields),
+		output: AuditEntry,
+		errors: {
+			refused: error(AuditEntry, { status: 409 }),
+			unknown: error(AuditEntry, { status: 424 }),
+		},
+		timeoutMs: 2 * limits.changeMs,
+	}) as const;
+
+/** Moves all routes below `/api`: on the port of a collector, `/v1` belongs to OTLP. */
+function belowApi<C extends Contract>(plain: C): C {
+	const moved = [...plain.operations].map(
+		([key, { http, ...operation }]) =>
+			[key, { ...operation, http: http && { ...http, path: `/api${http.path}` } }] as const,
+	);
+	return { ...plain, operations: new Map(moved) };
+}
+
+/** Each operation has the route `/api/v1/` and its name. Times are milliseconds since 1970. */
+export const Console = belowApi(
+	contract('console', {
+		version: 1,
+		description: 'Kept telemetry, waiting work, and the changes of operators.',
+		queries: {
+			map: stored(
+				'map',
+				'Lists services, foreign processes, databases and the calls between them.',
+			),
+			traces: stored('traces', 'Searches the kept traces, newest first.'),
+			trace: {
+				...get('trace', 'Returns a trace with its spans and log lines, if it is kept.'),
+				input: queries.trace.input,
+				output: z.object({ trace: Trace.nullable() }),
+			},
+			logs: stored('logs', 'Searches the logs, newest first.'),
+			operations: stored('operations', 'Lists rate, errors and duration of each operation.'),
+			history: stored('history', 'Returns rate, errors and duration over time.'),
+			metrics: stored('metrics', 'Lists the metrics.'),
+			metric: stored('metric', 'Returns the series of a metric.'),
+			processes: stored('processes', 'Lists the processes that have sent telemetry.'),
+			runs: stored('runs', 'Lists the starts of apps.'),
+			marks: stored('marks', 'Lists deploys and faults.'),
+			objectives: stored('objectives', 'Lists the objectives of operations.'),
+			alerts: stored('alerts', 'Lists missed objectives.'),
+			status: stored('status', 'Returns the size of the store and its warnings.'),
+			work: {
+				...get('work', 'Lists waiting events, jobs, sagas, transactions, locks and members.'),
+				input: z.object({}),
+				output: Work,
+			},
+			saga: {
+				...get('saga', 'Returns a saga with its journal, if a process has it.'),
+				input: z.object({ id: name }),
+				output: z.object({ saga: SagaJournal.nullable() }),
+			},
+			mesh: {
+				...get('mesh', 'Returns the rules, calls and certificates of the mesh, if there is one.'),
+				input: z.object({}),
+				output: z.object({ mesh: Mesh.nullable(), unreachable: z.array(z.string()) }),
+			},
+			faults: {
+				...get('faults', 'Lists the processes that can be broken, each with its present fault.'),
+				input: z.object({}),
+				output: z.object({
+					rows: z.array(
+						z.object({
+							process: z.string(),
+							processId: z.int(),
+							fault: z.object({ kind: FaultKind, untilMs: z.number() }).optional(),
+						}),
+					),
+				}),
+			},
+			audit: {
+				...get('audit', 'Lists the changes of operators, newest first.'),
+				input: z.object({
+					cursor: z
+						.string()
+						.regex(/^\d{1,15}$/)
+						.optional(),
+				}),
+				output: z.object({ rows: z.array(AuditEntry), next: z.string().optional() }),
+			},
+		},
+		commands: {
+			decideEvent: change(
+				'decide-event',
+				'Delivers a parked key again, or drops its first event.',
+				{
+					service: name.describe('The emitter.'),
+					reader: name,
+					key: z.string().max(limits.nameLength),
+					action: z.enum(['again', 'drop']),
+				},
+			),
+			decideJob: change('decide-job', 'Runs a job again now, or deletes it.', {
+				id: name,
+				action: z.enum(['again', 'drop']),
+			}),
+			decideSaga: change('decide-saga', 'Lets a saga go on now, or undoes it.', {
+				id: name,
+				action: z.enum(['again', 'undo']),
+			}),
+			beginFault: change('begin-fault', 'Breaks a process for a while.', {
+				kind: FaultKind,
+				forSeconds: z
+					.int()
+					.min(1)
+					.max(limits.faultSeconds)
+					.describe('A kill lasts until the successor is ready.'),
+			}),
+			endFault: change('end-fault', 'Ends the fault of a process early.', {}),
+		},
+	}),
+);

@@ -1,0 +1,15 @@
+/** The bounds of the console. */
+export const limits = {
+	/** The rows of each list in an answer. Lists of work have the urgent ones first. */
+	answerRows: 200,
+	/** A process that answers a question later counts as unreachable. */
+	questionMs: 2_000,
+	/** If a process answers a change later, its outcome is unknown. */
+	changeMs: 8_000,
+	/** The longest fault. */
+	faultSeconds: 300,
+	/** The entries of the audit log; the oldest go. */
+	auditEntries: 100_000,
+	/** The characters of an id, a key or a name in a request. */
+	nameLength: 1_024,
+} as const;

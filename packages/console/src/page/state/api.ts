@@ -1,0 +1,132 @@
+// Takes only the types of the contract: the server has checked each answer, and a trace may have 10,000 spans.
+import { signal } from '@preact/signals';
+import type { InputOf, OutputOf } from 'flotilla/client';
+import { useEffect, useState } from 'preact/hooks';
+import type { Console } from '../../contract.ts';
+import { parameters, queryString } from './location.ts';
+import { keep, recall } from './preferences.ts';
+import { isLive, timeRange } from './time.ts';
+
+type Queries = (typeof Console)['definition']['queries'];
+export type Commands = (typeof Console)['definition']['commands'];
+export type Answer<Name extends keyof Queries> = OutputOf<Queries[Name]['output']>;
+
+/** The fields of an input, also as texts from the address. The server checks them. */
+type Question<Name extends keyof Queries> = {
+	readonly [Field in keyof InputOf<Queries[Name]['input']>]:
+		| InputOf<Queries[Name]['input']>[Field]
+		| string
+		| undefined;
+};
+
+/** The last answer, and the error of a later try. Both are absent while the first one loads. */
+export interface Loading<Value> {
+	readonly value?: Value;
+	readonly error?: string;
+}
+
+const TOKEN_NAME = 'flotilla-console-token';
+const ANSWER_MS = 20_000;
+
+export const token = signal(recall('sessionStorage', TOKEN_NAME) ?? '');
+export const isLockedOut = signal(false);
+const changesMade = signal(0);
+
+export function signIn(given: string): void {
+	keep('sessionStorage', TOKEN_NAME, given);
+	token.value = given;
+	isLockedOut.value = false;
+}
+
+async function request(target: string, init: RequestInit): Promise<unknown> {
+	const headers = {
+		...init.headers,
+		...(token.value && { authorization: `Bearer ${token.value}` }),
+	};
+	const response = await fetch(`api/v1/${target}`, { ...init, headers }).catch(() => {
+		throw new Error('The collector does not answer.');
+	});
+	if (response.ok) return response.json();
+	if (response.status === 401 || response.status === 403) isLockedOut.value = true;
+	const problem = await response.json().catch(() => ({}));
+	throw new Error(
+		problem.data?.reason ?? problem.detail ?? `The answer has status ${response.status}.`,
+	);
+}
+
+/** Sends a confirmed command, and refreshes all views. */
+export async function send(
+	name: keyof Commands,
+	input: object,
+	idempotencyKey: string,
+): Promise<void> {
+	try {
+		await request(
+			name.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`),
+			{
+				method: 'POST',
+				headers: { 'content-type': 'application/json', 'idempotency-key': idempotencyKey },
+				body: JSON.stringify({ ...input, confirm: true }),
+			},
+		);
+	} finally {
+		changesMade.value++;
+	}
+}
+
+interface QueryOptions<Value> {
+	/** Adds the chosen time range to the input. */
+	readonly inRange?: boolean;
+	readonly everyMs?: number;
+	/** New rows push the others down, so it waits while the user points at one or reads it. */
+	readonly isList?: boolean;
+	/** Ends the refreshing after an answer. */
+	readonly isFinal?: (value: Value) => boolean;
+}
+
+/** Asks a query, and again and again while the page is live and visible. */
+export function useQuery<Name extends keyof Queries>(
+	name: Name,
+	input: Question<Name>,
+	{ inRange = false, everyMs = 3_000, isList, isFinal }: QueryOptions<Answer<Name>> = {},
+): Loading<Answer<Name>> {
+	const { minutes, fromMs, toMs } = parameters.value;
+	const key = JSON.stringify([name, input, inRange && [minutes, fromMs, toMs]]);
+	const [state, setState] = useState<Loading<Answer<Name>> & { readonly key?: string }>({});
+	useEffect(() => {
+		const left = new AbortController();
+		let isLoading = false;
+		const load = async (): Promise<void> => {
+			isLoading = true;
+			const signal = AbortSignal.any([left.signal, AbortSignal.timeout(ANSWER_MS)]);
+			try {
+				const value = (await request(
+					name + queryString({ ...(inRange && timeRange()), ...input }),
+					{ signal },
+				)) as Answer<Name>;
+				setState({ key, value });
+				if (isFinal?.(value)) clearInterval(timer);
+			} catch (error) {
+				if (left.signal.aborted) return;
+				setState((last) => ({
+					...(last.key === key && last),
+					key,
+					error: (error as Error).message,
+				}));
+			}
+			isLoading = false;
+		};
+		const refresh = (): void => {
+			const isHeld =
+				isList && document.querySelector('tbody:hover, tbody:focus-within, .log-line[open]');
+			if (isLive.value && !document.hidden && !isLoading && !isHeld) void load();
+		};
+		void load();
+		const timer = setInterval(refresh, everyMs);
+		return () => {
+			left.abort();
+			clearInterval(timer);
+		};
+	}, [key, changesMade.value]);
+	return state.key === key ? state : {};
+}

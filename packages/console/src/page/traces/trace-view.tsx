@@ -1,0 +1,201 @@
+import type { Trace } from '@flotilla/opentelemetry/queries';
+import { useMemo, useState } from 'preact/hooks';
+import { LogLines } from '../logs/log-lines.tsx';
+import { useQuery } from '../state/api.ts';
+import { linkTo } from '../state/location.ts';
+import { Badge, Card, ErrorText, Facts, Loaded, Notice, ServiceName } from '../view/elements.tsx';
+import { count, counted, duration, exactTime } from '../view/format.ts';
+import {
+	causeOf,
+	criticalMs,
+	endOf,
+	extentOf,
+	type Interval,
+	type SpanNode,
+	treeOf,
+} from './span-tree.ts';
+import { Waterfall } from './waterfall.tsx';
+
+/** A trace grows while its deliveries arrive. Loading a larger one again would interrupt scrolling. */
+const REFRESHED_SPANS = 500;
+
+export function TraceView({ traceId }: { readonly traceId: string }) {
+	const loading = useQuery(
+		'trace',
+		{ traceId },
+		{ isFinal: ({ trace }) => (trace?.spanCount ?? 0) > REFRESHED_SPANS },
+	);
+	return (
+		<Loaded from={loading}>
+			{({ trace }) =>
+				trace ? (
+					<WholeTrace trace={trace} />
+				) : (
+					<p class="card empty">
+						This trace has not arrived, or was not kept.{' '}
+						<a href={linkTo('logs', { traceId })}>Look for its log lines.</a>
+					</p>
+				)
+			}
+		</Loaded>
+	);
+}
+
+function WholeTrace({ trace }: { readonly trace: Trace }) {
+	const nodes = useMemo(() => treeOf(trace), [trace]);
+	const cause = useMemo(() => causeOf(nodes), [nodes]);
+	const whole = useMemo(() => extentOf(trace.spans), [trace]);
+	const [selectedId, setSelectedId] = useState<string>();
+	const [zoom, setZoom] = useState(() => firstZoom(trace, cause, whole));
+	if (cause === undefined) return null;
+	const selected = nodes.find(({ span }) => span.spanId === selectedId) ?? cause;
+	const toggleZoom = (): void => setZoom(zoom ? undefined : extentOf([selected.span]));
+	const legend = (
+		<>
+			<span class="line-key critical-key">critical path</span>
+			<span class="line-key message">waits in a queue</span>
+			<button type="button" onClick={toggleZoom}>
+				{zoom ? `Show all ${duration(whole[1] - whole[0])}` : 'Zoom to span'}
+			</button>
+		</>
+	);
+	return (
+		<>
+			<Summary trace={trace} cause={cause} wholeMs={whole[1] - whole[0]} />
+			<div class="trace">
+				<Card title="Waterfall" note={legend}>
+					<Waterfall
+						{...{ nodes, selected, toggleZoom }}
+						view={zoom ?? whole}
+						zeroMs={whole[0]}
+						select={({ span }) => setSelectedId(span.spanId)}
+					/>
+				</Card>
+				<SpanDetails node={selected} zeroMs={whole[0]} />
+			</div>
+		</>
+	);
+}
+
+/** A late retry or job would squeeze the request into a line. Shows the request first, if the cause lies within it. */
+function firstZoom(
+	{ startMs, durationMs }: Trace,
+	cause: SpanNode | undefined,
+	[fromMs, toMs]: Interval,
+): Interval | undefined {
+	const endMs = startMs + durationMs;
+	const isSqueezed = durationMs < (toMs - fromMs) / 5;
+	return isSqueezed && cause && endOf(cause.span) <= endMs ? [startMs, endMs] : undefined;
+}
+
+function Summary({
+	trace,
+	cause,
+	wholeMs,
+}: {
+	readonly trace: Trace;
+	readonly cause: SpanNode;
+	readonly wholeMs: number;
+}) {
+	const { name, traceId, startMs, durationMs, spanCount, services, clockSkewMs, droppedSpans } =
+		trace;
+	const { span, logs } = cause;
+	const place = (
+		<>
+			<b>{span.name}</b>
+			{!span.name.startsWith(span.service) && (
+				<>
+					{span.kind === 'client' ? ', called by' : ' of'} <b>{span.service}</b>
+				</>
+			)}
+		</>
+	);
+	const error =
+		logs.find(({ fields }) => 'stack' in fields)?.fields.stack ?? span.attributes['error.message'];
+	return (
+		<>
+			<div class="subject">
+				<h2>{name}</h2>
+				<code class="quiet">{traceId}</code>
+				<a class="button" href={linkTo('logs', { traceId })}>
+					Logs of this trace
+				</a>
+			</div>
+			<Facts
+				look="tiles"
+				of={{
+					Began: exactTime(startMs),
+					'Answered after': duration(durationMs),
+					'Last span ended after': duration(wholeMs),
+					Spans: count(spanCount),
+					Services: services.length,
+				}}
+			/>
+			{span.failed ? (
+				<Notice tone="bad">
+					The failure began in {place}: {String(error ?? span.outcome).split('\n')[0]}
+				</Notice>
+			) : (
+				<Notice tone="plain">
+					Most time went to {place}: {duration(criticalMs(cause))} on the critical path.
+				</Notice>
+			)}
+			{clockSkewMs !== 0 && (
+				<Notice tone="warn">
+					The clocks of these processes differ by up to {duration(Math.abs(clockSkewMs))}. Spans are
+					moved so that none begins before its parent.
+				</Notice>
+			)}
+			{droppedSpans > 0 && (
+				<Notice tone="warn">
+					This trace is too large, and lacks {counted(droppedSpans, 'span')}.
+				</Notice>
+			)}
+		</>
+	);
+}
+
+function SpanDetails({ node, zeroMs }: { readonly node: SpanNode; readonly zeroMs: number }) {
+	const { span, parent, logs } = node;
+	const { service, name: operation } = span;
+	const { 'error.message': error, ...attributes } = span.attributes;
+	return (
+		<Card title="Span" note={<a href={linkTo('metrics', { service, operation })}>Metrics</a>}>
+			<div class="padded">
+				<h3>{operation}</h3>
+				<div>
+					<Outcome {...span} />
+				</div>
+				{error && <ErrorText text={String(error)} />}
+				<Facts
+					of={{
+						Service: <ServiceName name={service} />,
+						Kind: span.kind,
+						Peer: span.peer,
+						Process: span.instance,
+						'Began after': duration(span.startMs - zeroMs),
+						'In a queue':
+							span.kind === 'consumer' && parent
+								? duration(span.startMs - endOf(parent.span))
+								: undefined,
+						Duration: duration(span.durationMs),
+						'Critical path': duration(criticalMs(node)),
+						...attributes,
+					}}
+				/>
+			</div>
+			<LogLines lines={logs} />
+		</Card>
+	);
+}
+
+export function Outcome({
+	failed,
+	outcome,
+}: {
+	readonly failed: boolean;
+	readonly outcome: string;
+}) {
+	const answered = outcome === 'ok' ? 'good' : 'warn';
+	return <Badge tone={failed ? 'bad' : answered}>{outcome}</Badge>;
+}

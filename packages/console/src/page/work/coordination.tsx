@@ -1,0 +1,131 @@
+import { Badge, Card, ServiceName } from '../view/elements.tsx';
+import { count, counted, duration } from '../view/format.ts';
+import { Table } from '../view/table.tsx';
+import { Lanes, type Stretch } from './lanes.tsx';
+import { FIRST_ROWS, type Work } from './queues.tsx';
+
+export function Transactions({ transactions }: Work) {
+	const oldest = transactions.toSorted((a, b) => b.ageMs - a.ageMs);
+	const stretches = (parts: Work['transactions']) =>
+		parts.flatMap(({ service, coordinator, ageMs }, place): Stretch[] => {
+			const prepared: Stretch = {
+				service,
+				label: `prepared for ${duration(ageMs)}`,
+				time: [-ageMs, 0],
+				look: 'waiting',
+			};
+			return place > 0
+				? [prepared]
+				: [{ ...prepared, service: coordinator, label: 'owes the decision' }, prepared];
+		});
+	return (
+		<Card
+			title="Transactions in doubt"
+			note={
+				<span>
+					The oldest ones. If a coordinator is lost for good:{' '}
+					<code>flotilla transactions decide</code>
+				</span>
+			}
+		>
+			{[...Map.groupBy(oldest, ({ id }) => id)].slice(0, FIRST_ROWS).map(([id, parts]) => (
+				<div key={id}>
+					<h3 class="padded">
+						<code>{id}</code>
+					</h3>
+					<Lanes stretches={stretches(parts)} />
+				</div>
+			))}
+		</Card>
+	);
+}
+
+export function Locks({ locks }: Work) {
+	return (
+		<Card title="Locks and elections">
+			<Table
+				rows={locks.toSorted((a, b) => b.waiters.length - a.waiters.length)}
+				first={FIRST_ROWS}
+				keyOf={({ service, kind, name }) => `${service} ${kind} ${name}`}
+				empty=""
+				columns={[
+					[
+						'Name',
+						({ name, kind }) => (
+							<>
+								{name} <Badge>{kind}</Badge>
+							</>
+						),
+					],
+					['Service', ({ service }) => <ServiceName name={service} />],
+					['Holder', ({ holder }) => <code>{holder.instance}</code>],
+					['Fencing token', ({ holder }) => holder.token || '–'],
+					['Lease ends in', ({ holder }) => duration(holder.lastsMs)],
+					[
+						'Waiters, in order',
+						({ waiters }) => <code>{waiters.map(({ instance }) => instance).join(', ')}</code>,
+					],
+				]}
+			/>
+		</Card>
+	);
+}
+
+/** A card for each group, as the leader of its latest term sees it. */
+export function Members({ groups }: Pick<Work, 'groups'>) {
+	const leads = ({ member, leader }: Work['groups'][number]): number => Number(member === leader);
+	const views = groups.toSorted((a, b) => b.term - a.term || leads(b) - leads(a));
+	const byGroup = Map.groupBy(views, ({ members }) =>
+		members
+			.map(({ address }) => address)
+			.sort()
+			.join(),
+	);
+	return (
+		<>
+			{[...byGroup].map(
+				([key, [view, ...others]]) =>
+					view && (
+						<Card
+							key={key}
+							title={`Replicated group of ${view.member}`}
+							note={
+								<>
+									{view.leader === null && <Badge tone="bad">no leader</Badge>}
+									{view.protocol}, term {view.term}, {count(view.decided)} decided
+								</>
+							}
+						>
+							<Table
+								rows={view.members}
+								keyOf={({ name }) => name}
+								empty=""
+								columns={[
+									['Member', ({ name }) => <b>{name}</b>],
+									['Address', ({ address }) => <code>{address}</code>],
+									[
+										'Role',
+										({ role }) => <Badge tone={role === 'leader' ? 'good' : 'plain'}>{role}</Badge>,
+									],
+									[
+										'Term',
+										({ name }) =>
+											[view, ...others].find(({ member }) => member === name)?.term ?? '–',
+									],
+									[
+										'Lag',
+										({ behind }) =>
+											behind === null ? (
+												<Badge tone="bad">unreachable</Badge>
+											) : (
+												counted(behind, 'entry', 'entries')
+											),
+									],
+								]}
+							/>
+						</Card>
+					),
+			)}
+		</>
+	);
+}

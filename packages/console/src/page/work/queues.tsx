@@ -1,0 +1,142 @@
+import type { Answer } from '../state/api.ts';
+import { nowMs } from '../state/time.ts';
+import { Action } from '../view/action.tsx';
+import { Badge, Card, ErrorText, ServiceName } from '../view/elements.tsx';
+import { count, duration } from '../view/format.ts';
+import { type Column, Table } from '../view/table.tsx';
+
+export type Work = Answer<'work'>;
+
+export const FIRST_ROWS = 5;
+
+export const failureColumns: readonly Column<{
+	readonly attempts: number;
+	readonly error: string;
+}>[] = [
+	['Failures', ({ attempts }) => attempts, ({ attempts }) => attempts],
+	['Last error', ({ error }) => <ErrorText text={error} />],
+];
+
+export function Readers({ readers }: Work) {
+	const ageMs = ({ oldestAtMs }: Work['readers'][number]): number =>
+		oldestAtMs ? nowMs() - oldestAtMs : 0;
+	return (
+		<Card title="Events on their way">
+			<Table
+				rows={readers}
+				first={FIRST_ROWS}
+				keyOf={({ service, reader }) => `${service} ${reader}`}
+				empty="No service reads the events of another one."
+				columns={[
+					['From', ({ service }) => <ServiceName name={service} />],
+					['Reader', ({ reader }) => reader],
+					['Waiting', ({ waiting }) => count(waiting), ({ waiting }) => waiting],
+					['Oldest', (row) => (row.oldestAtMs ? duration(ageMs(row)) : '–'), ageMs],
+					[
+						'Parked keys',
+						({ parked }) => (parked > 0 ? <Badge tone="bad">{count(parked)}</Badge> : 0),
+						({ parked }) => parked,
+					],
+				]}
+			/>
+		</Card>
+	);
+}
+
+export function ParkedKeys({ parked }: Work) {
+	const actions = ({ process, service, reader, key }: Work['parked'][number]) => (
+		<div class="actions">
+			<Action
+				label="Again"
+				question={`Deliver ${key} again?`}
+				effect={`${reader} gets the events of this key now.`}
+				command="decideEvent"
+				input={{ process, service, reader, key, action: 'again' }}
+			/>
+			<Action
+				label="Drop"
+				isHarmful
+				question={`Drop the first event of ${key}?`}
+				effect={`${reader} will never see it. Later events of this key go on.`}
+				command="decideEvent"
+				input={{ process, service, reader, key, action: 'drop' }}
+			/>
+		</div>
+	);
+	return (
+		<Card title="Parked events" note="Later events with the same key wait behind them">
+			<Table
+				rows={parked}
+				first={FIRST_ROWS}
+				keyOf={({ service, reader, key }) => `${service} ${reader} ${key}`}
+				empty=""
+				columns={[
+					['From', ({ service }) => <ServiceName name={service} />],
+					[
+						'Reader and key',
+						({ reader, key }) => (
+							<>
+								{reader}
+								<br />
+								<code class="quiet">{key}</code>
+							</>
+						),
+					],
+					...failureColumns,
+					['Actions', actions],
+				]}
+			/>
+		</Card>
+	);
+}
+
+export function Jobs({ jobs }: Work) {
+	const actions = ({ process, id, command, state }: Work['jobs'][number]) => (
+		<div class="actions">
+			{state !== 'due' && (
+				<Action
+					label="Again"
+					question={`Run ${command} now?`}
+					effect={`The job ${id} runs without further waiting.`}
+					command="decideJob"
+					input={{ process, id, action: 'again' }}
+				/>
+			)}
+			{!id.startsWith('every/') && (
+				<Action
+					label="Drop"
+					isHarmful
+					question={`Drop ${command}?`}
+					effect={`The job ${id} will never run again.`}
+					command="decideJob"
+					input={{ process, id, action: 'drop' }}
+				/>
+			)}
+		</div>
+	);
+	return (
+		<Card title="Jobs">
+			<Table
+				rows={jobs}
+				first={FIRST_ROWS}
+				keyOf={({ service, id }) => `${service} ${id}`}
+				empty="No job waits."
+				columns={[
+					['Command', ({ command }) => command],
+					['From', ({ service }) => <ServiceName name={service} />],
+					[
+						'State',
+						({ state, dueAtMs }) => (
+							<Badge tone={state === 'parked' || state === 'refused' ? 'bad' : 'plain'}>
+								{state === 'delayed' ? `due in ${duration(dueAtMs - nowMs())}` : state}
+							</Badge>
+						),
+					],
+					['Age', ({ sentAtMs }) => duration(nowMs() - sentAtMs), ({ sentAtMs }) => -sentAtMs],
+					...failureColumns,
+					['Actions', actions],
+				]}
+			/>
+		</Card>
+	);
+}

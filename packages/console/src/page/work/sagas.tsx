@@ -1,0 +1,186 @@
+import type { Trace } from '@flotilla/opentelemetry/queries';
+import { type Answer, useQuery } from '../state/api.ts';
+import { linkTo } from '../state/location.ts';
+import { nowMs } from '../state/time.ts';
+import { endOf, treeOf } from '../traces/span-tree.ts';
+import { Action } from '../view/action.tsx';
+import { Badge, Card, ErrorText, Facts, Loaded, Notice, type Tone } from '../view/elements.tsx';
+import { duration, exactTime, time } from '../view/format.ts';
+import { Table } from '../view/table.tsx';
+import { Lanes, type Stretch } from './lanes.tsx';
+import { FIRST_ROWS, failureColumns, type Work } from './queues.tsx';
+
+type Saga = Work['sagas'][number];
+type Journal = NonNullable<Answer<'saga'>['saga']>;
+
+const TONES: Readonly<Record<string, Tone>> = {
+	blocked: 'bad',
+	answered: 'good',
+	done: 'good',
+	running: 'plain',
+	waiting: 'plain',
+	begun: 'plain',
+	waits: 'plain',
+};
+
+const lastedMs = (saga: Saga): number =>
+	(saga.isOpen ? nowMs() : saga.changedAtMs) - saga.beganAtMs;
+const stateOf = ({ state }: { readonly state: string }) => (
+	<Badge tone={TONES[state] ?? 'warn'}>{state}</Badge>
+);
+
+export function SagaList({ sagas }: Work) {
+	return (
+		<Card title="Sagas" note="Failing ones first">
+			<Table
+				rows={sagas}
+				first={FIRST_ROWS}
+				keyOf={({ id }) => id}
+				empty=""
+				columns={[
+					['Command', ({ id, command }) => <a href={linkTo('work', { id })}>{command}</a>],
+					['State', stateOf],
+					['Began', ({ beganAtMs }) => time(beganAtMs)],
+					['Duration', (saga) => duration(lastedMs(saga)), lastedMs],
+					...failureColumns,
+				]}
+			/>
+		</Card>
+	);
+}
+
+export function SagaView({ id }: { readonly id: string }) {
+	return (
+		<Loaded from={useQuery('saga', { id })}>
+			{({ saga }) =>
+				saga ? (
+					<WholeSaga {...saga} />
+				) : (
+					<p class="card empty">No process that answers has this saga.</p>
+				)
+			}
+		</Loaded>
+	);
+}
+
+function WholeSaga(saga: Journal) {
+	const { id, process, command, state, attempts, error, traceId, steps, wakeAtMs } = saga;
+	const answer = useQuery('trace', { traceId }).value;
+	const trace = answer?.trace;
+	const tries = trace ? triesOf(id, trace) : [];
+	const isFailing = saga.isOpen && error !== '';
+	return (
+		<>
+			<div class="subject">
+				<h2>{command}</h2>
+				<code class="quiet">{id}</code>
+				{trace && (
+					<a class="button" href={linkTo('traces', { id: traceId })}>
+						Trace
+					</a>
+				)}
+				{isFailing && (
+					<Action
+						label="Again"
+						question="Let this saga go on now?"
+						effect="It repeats the step that failed."
+						command="decideSaga"
+						input={{ process, id, action: 'again' }}
+					/>
+				)}
+				{saga.isOpen && state !== 'undoing' && (
+					<Action
+						label="Undo"
+						isHarmful
+						question="Undo this saga?"
+						effect="It compensates all its steps, the last one first."
+						command="decideSaga"
+						input={{ process, id, action: 'undo' }}
+					/>
+				)}
+			</div>
+			<Facts
+				look="tiles"
+				of={{
+					State: state,
+					Began: time(saga.beganAtMs),
+					Duration: duration(lastedMs(saga)),
+					'Next try in':
+						isFailing && state !== 'blocked' && wakeAtMs ? duration(wakeAtMs - nowMs()) : undefined,
+					'Failures in a row': attempts,
+				}}
+			/>
+			{isFailing && (
+				<Notice tone="bad">
+					<b>
+						{state === 'blocked'
+							? 'It waits for your decision after this error:'
+							: 'It tries again after this error:'}
+					</b>
+					<ErrorText text={error} />
+				</Notice>
+			)}
+			{answer && tries.length + steps.length > 0 && (
+				<Card
+					title="Steps by service"
+					note={
+						tries.length > 0
+							? 'A red tick is a failed try'
+							: 'From the journal alone: its trace is not kept'
+					}
+				>
+					<Lanes stretches={tries.length > 0 ? tries : entriesOf(saga)} />
+				</Card>
+			)}
+			<Card title="Journal">
+				<Table
+					rows={steps}
+					keyOf={({ name }) => name}
+					empty="No step has begun."
+					columns={[
+						['Step', ({ name }) => name],
+						['State', stateOf],
+						['Written', ({ atMs }) => exactTime(atMs)],
+					]}
+				/>
+			</Card>
+		</>
+	);
+}
+
+/** Each try of a step, in the lanes of the services that it called. */
+function triesOf(id: string, trace: Trace): readonly Stretch[] {
+	const tries = treeOf(trace).filter(({ span }) => span.attributes['flotilla.saga.id'] === id);
+	return tries.flatMap(({ span, children }) => {
+		const called = children
+			.filter(
+				(child) =>
+					'rpc.method' in child.span.attributes && !('flotilla.job' in child.span.attributes),
+			)
+			.map((child) => String(child.span.attributes['rpc.service']).replace(/@.*/, ''));
+		const done = span.name.endsWith(' undo') ? 'compensation' : 'done';
+		const answered = span.outcome === 'ok' ? done : 'refused';
+		return [...new Set(called.length > 0 ? called : [span.service])].map(
+			(service): Stretch => ({
+				service,
+				label: span.name.replace(/^step /, ''),
+				time: [span.startMs, endOf(span)],
+				look: span.failed ? 'failed' : answered,
+			}),
+		);
+	});
+}
+
+function entriesOf({ service, steps }: Journal): readonly Stretch[] {
+	const looks: Readonly<Record<string, Stretch['look']>> = {
+		done: 'done',
+		refused: 'refused',
+		undone: 'compensation',
+	};
+	return steps.map(({ name, state, atMs }) => ({
+		service,
+		label: name,
+		time: [atMs, state in looks ? atMs : nowMs()],
+		look: looks[state] ?? 'waiting',
+	}));
+}

@@ -1,0 +1,58 @@
+import { limits } from '../../limits.ts';
+import { type Answer, useQuery } from '../state/api.ts';
+import { parameters } from '../state/location.ts';
+import { Facts, Loaded, Notice } from '../view/elements.tsx';
+import { count } from '../view/format.ts';
+import { Locks, Members, Transactions } from './coordination.tsx';
+import { Jobs, ParkedKeys, Readers } from './queues.tsx';
+import { SagaList, SagaView } from './sagas.tsx';
+
+const listed = ({ length }: readonly unknown[]): string =>
+	length < limits.answerRows ? `${length}` : `${length} or more`;
+
+export function WorkPage() {
+	const { id } = parameters.value;
+	return id ? <SagaView id={id} /> : <Overview />;
+}
+
+function Overview() {
+	return <Loaded from={useQuery('work', {})}>{(work) => <AllWork {...work} />}</Loaded>;
+}
+
+function AllWork(work: Answer<'work'>) {
+	const { asked, unreachable, readers, parked, jobs, sagas, transactions, locks, groups } = work;
+	if (asked === 0)
+		return (
+			<p class="card empty">
+				The console reaches no process. It asks those whose data folders are on its machine. Metrics
+				has the waiting events and jobs of all others.
+			</p>
+		);
+	const parkedKeys = readers.reduce((sum, reader) => sum + reader.parked, 0);
+	return (
+		<>
+			{unreachable.length > 0 && (
+				<Notice tone="warn">
+					The work of {unreachable.join(', ')} is missing: no answer in time.
+				</Notice>
+			)}
+			<Facts
+				look="tiles"
+				of={{
+					'Waiting events': count(readers.reduce((sum, { waiting }) => sum + waiting, 0)),
+					'Parked keys': <span class={parkedKeys > 0 ? 'ink bad' : ''}>{count(parkedKeys)}</span>,
+					Jobs: listed(jobs),
+					'Open sagas': listed(sagas.filter(({ isOpen }) => isOpen)),
+					'Transactions in doubt': new Set(transactions.map(({ id }) => id)).size,
+				}}
+			/>
+			{parked.length > 0 && <ParkedKeys {...work} />}
+			{transactions.length > 0 && <Transactions {...work} />}
+			{sagas.length > 0 && <SagaList {...work} />}
+			<Jobs {...work} />
+			<Readers {...work} />
+			{locks.length > 0 && <Locks {...work} />}
+			<Members groups={groups} />
+		</>
+	);
+}

@@ -1,0 +1,52 @@
+import { join } from 'node:path';
+import { bearerToken, credentials, gateway, loopback } from '@flotilla/gateway';
+import { app } from 'flotilla';
+import { run } from 'flotilla/run';
+import { AuditLog } from './audit-log.ts';
+import { Faults } from './faults.ts';
+import type { ConsoleOptions } from './options.ts';
+import { Processes } from './processes.ts';
+import { consoleService } from './service.ts';
+
+const page = new URL('../dist/page/', import.meta.url);
+
+const operator = (subject: string) => ({ subject, issuer: 'console', scopes: ['operator'] });
+
+/** Runs the console as an app of its own behind a gateway, so its requests are not among the telemetry that it shows. */
+export async function serveConsole(
+	options: ConsoleOptions,
+	token: string,
+): Promise<AsyncDisposable> {
+	const { collector, folder, injectFault } = options;
+	const isDevelopment = options.isDevelopment && process.env.NODE_ENV !== 'production';
+	const { store, listener } = collector;
+	const auth = credentials(
+		bearerToken({ token, principal: operator('console-token') }),
+		...(options.auth ? [options.auth] : []),
+		...(isDevelopment ? [loopback({ principal: operator('developer') })] : []),
+	);
+	await using opened = new AsyncDisposableStack();
+	const service = consoleService({
+		store,
+		processes: new Processes(options.dataFolders),
+		audit: opened.use(new AuditLog(join(folder, 'audit.sqlite'))),
+		faults: opened.use(injectFault && new Faults(injectFault, store)),
+	});
+	const fleet = opened.use(
+		await run(app('console', [service]), {
+			dataDir: join(folder, 'console'),
+			operations: false,
+			logLevel: 'error',
+		}),
+	);
+	opened.use(
+		await gateway(fleet, {
+			listener,
+			auth,
+			title: 'Flotilla console',
+			pages: [{ at: '/', folder: page }],
+			limits: { drainTimeoutMs: 1_000 },
+		}),
+	);
+	return opened.move();
+}

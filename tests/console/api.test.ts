@@ -1,0 +1,154 @@
+import assert from 'node:assert/strict';
+import { mkdir, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { test } from 'node:test';
+import { Console } from '@flotilla/console/contract';
+import { request } from 'undici';
+import { flotilla } from '../../packages/cli/src/sim/testing-command.ts';
+import { found, troubledApp } from './testing-troubled-app.ts';
+
+const confirmed = { process: 'travel', confirm: true } as const;
+
+/** The different statuses that all operations give to a request without input. */
+async function statuses(url: string, headers: Record<string, string>): Promise<number[]> {
+	const seen = new Set<number>();
+	for (const { http } of Console.operations.values()) {
+		const { statusCode, body } = await request(url + http?.path, {
+			method: String(http?.method),
+			headers: { 'content-type': 'application/json', ...headers },
+			body: http?.method === 'POST' ? '{}' : null,
+		});
+		await body.dump();
+		seen.add(statusCode);
+	}
+	return [...seen].sort();
+}
+
+const admitted = [200, 422];
+
+test('in development this machine needs no token, but pages of strangers and proxies do', async () => {
+	await using app = await troubledApp();
+	const { url } = app;
+	const rebound = `attacker.example:${new URL(url).port}`;
+	assert.deepEqual(await statuses(url, {}), admitted);
+	assert.deepEqual(await statuses(url, { origin: url, 'sec-fetch-site': 'same-origin' }), admitted);
+	for (const headers of [
+		{ host: rebound },
+		{ host: rebound, origin: `http://${rebound}`, 'sec-fetch-site': 'same-origin' },
+		{ host: '127.0.0.1.attacker.example' },
+		{ origin: 'http://attacker.example' },
+		{ origin: 'http://127.0.0.1:1' },
+		{ origin: 'null' },
+		{ 'sec-fetch-site': 'cross-site' },
+		{ 'sec-fetch-site': 'same-site' },
+		{ 'x-forwarded-for': '203.0.113.9' },
+	]) {
+		assert.deepEqual(await statuses(url, headers), [401], JSON.stringify(headers));
+	}
+	const policy = (await fetch(url)).headers.get('content-security-policy');
+	assert.match(String(policy), /script-src 'self';.*frame-ancestors 'none'/);
+	const { paths } = (await (await fetch(`${url}/openapi.json`)).json()) as { paths: object };
+	assert.ok('/api/v1/traces' in paths && '/api/v1/decide-job' in paths);
+});
+
+test('outside development every operation needs the scope operator', async () => {
+	const auth = async (scope: string) => ({ subject: 'ada', issuer: 'test', scopes: [scope] });
+	await using app = await troubledApp({ isDevelopment: false, auth });
+	const withToken = (token: string) => statuses(app.url, { authorization: `Bearer ${token}` });
+	assert.deepEqual(await statuses(app.url, {}), [401]);
+	assert.deepEqual(await withToken('user'), [403]);
+	assert.deepEqual(await withToken('operator'), admitted);
+	assert.deepEqual(await withToken(app.token), admitted);
+	assert.equal((await stat(join(app.data, 'telemetry/console-token'))).mode & 0o777, 0o600);
+});
+
+test('a change needs a confirmation and an entry in the audit log, and happens once for each key', async () => {
+	await using app = await troubledApp();
+	const { api } = app;
+	await app.plan({ guest: 'ada' });
+	await app.plan({ guest: 'ada' });
+	const { reader } = await found(
+		() => api.work({}),
+		({ parked }) => parked[0],
+	);
+	const drop = { ...confirmed, service: 'trips', reader, key: 'ada', action: 'drop' } as const;
+	await assert.rejects(api.decideEvent({ ...drop, confirm: undefined as never }), {
+		code: 'FLOTILLA_INPUT_INVALID',
+	});
+	{
+		using blocker = new DatabaseSync(join(app.data, 'telemetry/audit.sqlite'));
+		blocker.exec('begin exclusive');
+		await assert.rejects(api.decideEvent(drop));
+	}
+	const once = { idempotencyKey: 'first' };
+	assert.deepEqual(await api.decideEvent(drop, once), await api.decideEvent(drop, once));
+	await assert.rejects(api.decideEvent({ ...drop, key: 'bob' }, once), {
+		code: 'FLOTILLA_IDEMPOTENCY_KEY_REUSED',
+	});
+	await assert.rejects(api.decideEvent({ ...drop, service: 'hotels' }), { code: 'refused' });
+	// Only one of the two events is gone so far.
+	await api.decideEvent(drop);
+	await assert.rejects(api.decideEvent(drop), { code: 'refused' });
+	await assert.rejects(api.beginFault({ ...confirmed, kind: 'kill', forSeconds: 1 }), {
+		code: 'refused',
+	});
+	const { rows } = await api.audit({});
+	assert.deepEqual(
+		rows.map(({ action, outcome }) => `${action} ${outcome}`),
+		['kill refused', 'drop refused', 'drop done', 'drop refused', 'drop done'],
+	);
+	assert.partialDeepStrictEqual(rows[1], {
+		subject: 'console-token',
+		target: 'key ada from trips to hotels in travel',
+	});
+});
+
+test('a process that is away hides no other, and the outcome of a change there is unknown', async () => {
+	await using app = await troubledApp();
+	const away = join(app.data, '../away');
+	await mkdir(away);
+	await writeFile(
+		join(away, 'operations.json'),
+		JSON.stringify({ url: 'http://127.0.0.1:2', token: '', processId: 0 }),
+	);
+	// The same folder twice answers like two instances on one database.
+	app.folders.push(away, app.data);
+	const { readers } = await found(
+		() => app.api.work({}),
+		(work) => work.unreachable.join() === 'away' && work,
+	);
+	assert.equal(readers.filter(({ reader }) => reader === 'hotels').length, 1);
+	await assert.rejects(
+		app.api.decideJob({ ...confirmed, process: 'away', id: '1', action: 'drop' }),
+		{ code: 'unknown' },
+	);
+});
+
+test('the commands find the console, and lead from a failed trace to its log lines', async () => {
+	await using app = await troubledApp({ isDevelopment: false });
+	const command = async (...args: string[]) =>
+		(await flotilla(app.data, ...args, '--data', '.')).stdout;
+	await app.plan({ guest: '\u001b[2Jada' });
+	await found(
+		() => app.api.traces({ operation: 'step charge' }),
+		({ rows }) => rows[0],
+	);
+	await found(
+		() => app.api.operations({ operation: 'trips@1/plan' }),
+		({ rows }) => rows[0],
+	);
+	const { traceId } = JSON.parse(await command('traces', '--failed', '--since', '10m', '--json'));
+	assert.match(
+		await command('traces', '--trace', traceId),
+		/^( +)step charge .*\n\1 {2}hotels@1\/charge .*FLOTILLA_HANDLER_FAILED/m,
+	);
+	assert.match(
+		await command('logs', '--trace', traceId),
+		/hotels .*there is no account for \\u001b\[2Jada/,
+	);
+	assert.match(await command('top', '--since', '10m'), /^trips +trips@1\/plan +\S+ +1 +0 /m);
+	const { code, stderr } = await flotilla(app.data, 'top', '--url', app.url);
+	assert.equal(code, 2);
+	assert.match(stderr, /Set FLOTILLA_TOKEN/);
+});

@@ -1,0 +1,115 @@
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { openTelemetry } from '@flotilla/opentelemetry';
+import { app, contract, FlotillaError, service, sql } from 'flotilla';
+import { type Database, nodeHost } from 'flotilla/engine';
+import { replicated, run } from 'flotilla/run';
+import { freeAddresses } from '../../packages/flotilla/src/consensus/testing-group.ts';
+import { noBrowser, openBrowser } from '../browser/testing-browser.ts';
+import { check } from './testing-check.ts';
+import { troubledApp } from './testing-troubled-app.ts';
+
+const Reports = contract('reports', { version: 1, commands: { write: { timeoutMs: 300_000 } } });
+const migrations = [{ name: '0001', sql: 'create table reports (id bigint primary key)' }];
+
+/** An app whose command does some work under a lock. */
+function office(work: () => unknown = () => {}) {
+	const reports = service(Reports, { migrations }, ({ lock }) => ({
+		commands: {
+			write: async () => {
+				await using _ = await lock('annual report');
+				await work();
+			},
+		},
+	}));
+	return app('office', [reports]);
+}
+
+test('the pages about a whole fleet', { skip: noBrowser }, async (t) => {
+	await using own = await troubledApp();
+	await using browser = await openBrowser();
+	await using tab = await browser.open(`${own.url}/#/work`);
+	const { page } = tab;
+	const row = (name: RegExp) => page.getByRole('row', { name }).first().waitFor();
+	const watched = (name: string) => {
+		const dataDir = join(own.data, '..', name);
+		own.folders.push(dataDir);
+		return { dataDir, logLevel: 'error' } as const;
+	};
+
+	await t.test(
+		'Work shows a lock with its waiter, a transaction in doubt, and a member that is away',
+		async () => {
+			await using opened = new AsyncDisposableStack();
+			const members = await freeAddresses(['a', 'b', 'c']);
+			const fabric = { token: 'the token of this test, which is long enough' };
+			const start = async (member: string) =>
+				opened.use(
+					await run(office(), {
+						...watched(member),
+						fabric,
+						databases: replicated({ member, members }),
+					}),
+				);
+			await (await Promise.all(['a', 'b', 'c'].map(start)))[2]?.close();
+
+			const embedded = nodeHost().databases;
+			let database: Database | undefined;
+			const open: typeof embedded.open = async (...given) =>
+				(database = await embedded.open(...given));
+			opened.use(await run(office(), { ...watched('prepared'), databases: { open } }));
+			await database?.prepare('exchange/0197f3a2-6f1c-7d09-a1b2-3c4d5e6f7081', (session) =>
+				session.query(sql`insert into reports values (1)`),
+			);
+
+			const finished = Promise.withResolvers<void>();
+			const { write } = opened
+				.use(
+					await run(
+						office(() => finished.promise),
+						watched('locked'),
+					),
+				)
+				.client(Reports);
+			opened.defer(finished.resolve);
+			void Promise.allSettled([write(), write()]);
+
+			await row(/^annual report lock reports .* m?s \S+/);
+			await row(/^c .* unreachable$/);
+			await row(/^[ab] .* leader \d+ 0 entries$/);
+			await page
+				.getByRole('region', { name: 'in doubt' })
+				.getByText(/exchange\s*owes the decision/)
+				.waitFor();
+			await page.setViewportSize({ width: 1_440, height: 1_300 });
+			await check(tab, 'coordination');
+		},
+	);
+
+	await t.test('Runs compares two starts, and dragging over a chart chooses a time', async () => {
+		const fail = () => Promise.reject(new FlotillaError('FLOTILLA_DISK_FULL', 'No paper.'));
+		for (const id of ['good', 'bad']) {
+			const telemetry = openTelemetry({ url: own.url, run: id });
+			await using fleet = await run(office(id === 'bad' ? fail : undefined), {
+				...watched(id),
+				telemetry,
+			});
+			await fleet
+				.client(Reports)
+				.write()
+				.catch(() => {});
+		}
+		await page.keyboard.type('gr');
+		await row(/^reports@1\/write .* 0 % → 100 %$/);
+		await check(tab, 'runs');
+
+		await page.keyboard.type('gt');
+		const chart = page.getByRole('img', { name: 'Rate' });
+		await chart.dragTo(chart, {
+			sourcePosition: { x: 100, y: 80 },
+			targetPosition: { x: 200, y: 80 },
+			steps: 3,
+		});
+		await page.waitForURL(/fromMs=\d+&toMs=\d+/);
+	});
+});

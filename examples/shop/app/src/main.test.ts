@@ -316,8 +316,11 @@ async function placeAs(
 
 /** Returns every file of a folder with its content. */
 async function fingerprint(folder: string): Promise<Record<string, string>> {
-	const names = (await readdir(folder)).toSorted();
-	const texts = names.map(async (name) => [name, await readFile(join(folder, name), 'base64')]);
+	const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+	const texts = entries.map(async (entry) => {
+		const path = join(entry.parentPath, entry.name);
+		return [path, entry.isDirectory() ? '' : await readFile(path, 'base64')];
+	});
 	return Object.fromEntries(await Promise.all(texts));
 }
 

@@ -115,7 +115,7 @@ test('the image of the shop is small, takes an order as user 1000 on a read-only
 	assert.match(readFileSync(`/proc/${id}/status`, 'utf8'), /^Uid:\s+1000\s/m);
 	assert.throws(() => writeFileSync(`/proc/${id}/root/app/written`, ''), { code: 'EROFS' });
 	assert.ok(
-		/retrieving transpile cache for .*src\/app\.ts success/.test(shop.output()),
+		/retrieving transpile cache for .*src\/app\.ts\W+success/.test(shop.output()),
 		'the app was compiled at its start',
 	);
 

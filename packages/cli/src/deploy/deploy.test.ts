@@ -34,6 +34,7 @@ test('processes that cannot run are refused', () => {
 		[orders({ cpus: 2 }), /orders.cpus: .* PostgreSQL .* replicated databases/],
 		[{ prices: { serve: ['prices'], instances: 2 } }, /prices.instances: .* PostgreSQL/],
 		[{ again: { serve: ['orders'] } }, /again: 'orders' serves 'orders' already/],
+		[{ edge: { serve: [], waitingSeconds: 5 } }, /No event waits for an edge/],
 		[{ front: { serve: [] } }, /front: 'edge' has the edge already/],
 		[{ myEdge: { serve: [] } }, /myEdge: Kubernetes does not take/],
 		[{ ['a'.repeat(48)]: { serve: [] } }, /Kubernetes does not take/],

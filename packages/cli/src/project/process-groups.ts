@@ -129,6 +129,9 @@ function checkEntry(config: ProcessConfig, services: readonly string[], refuse: 
 			`The app has no service '${unknown}'. Did you mean '${nearest(unknown, services)}'?`,
 		);
 	}
+	if (config.serve?.length === 0 && config.waitingSeconds !== undefined) {
+		refuse(['waitingSeconds'], 'No event waits for an edge. Remove it.');
+	}
 	if (typeof instances === 'object' && instances[0] > instances[1]) {
 		refuse(['instances'], `The minimum ${instances[0]} is above the maximum ${instances[1]}.`);
 	}

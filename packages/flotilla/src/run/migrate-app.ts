@@ -41,6 +41,7 @@ export async function migrateApp(
 		...{ app, host, folder, telemetry: new Telemetry(host) },
 		...{ services: [], settings: new Map(), databases: new Map(), policies: {}, observers: [] },
 		...{ fabric: undefined, broker: undefined, registry: undefined, member: undefined },
+		lockStore: undefined,
 	});
 	const isEmbedded = options.databases === undefined;
 	const databases = await openDatabases(services, {

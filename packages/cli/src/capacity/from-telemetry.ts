@@ -50,7 +50,10 @@ async function usagesOf(store: Store, app: string, range: Range): Promise<readon
 	const databases = (await store.map(range)).edges.filter(({ kind }) => kind === 'database');
 	const threads = (await allRows((page) => store.processes({ ...range, ...page })))
 		.filter(({ run, attributes }) => run !== undefined && attributes['service.namespace'] === app)
-		.map((one) => ({ ...one, process: `${one.run} ${one.attributes['process.pid']}` }));
+		.map((one) => ({
+			...one,
+			process: `${one.run} ${one.attributes['host.name']} ${one.attributes['process.pid']}`,
+		}));
 	return threads.map((thread) => {
 		const { instance, services, firstMs, lastMs } = thread;
 		const lived =

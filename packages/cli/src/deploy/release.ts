@@ -128,6 +128,8 @@ export function variablesOf(
 	return {
 		...(serve && { FLOTILLA_SERVE: serve }),
 		...(group.hasEdge && { FLOTILLA_HOST: '0.0.0.0', FLOTILLA_PORT: `${PORTS.http}` }),
+		// Telemetry then shows one deploy for each image, instead of one for each process.
+		FLOTILLA_RUN_ID: release.image,
 		FLOTILLA_CPUS: `${group.cpus}`,
 		// Every user may write to the root of some volumes, which a process refuses.
 		FLOTILLA_DATA: `/data/${release.app}`,

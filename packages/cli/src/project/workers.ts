@@ -56,7 +56,10 @@ export async function startInstances(
 	const started = await Promise.allSettled(starts);
 	const workers = started.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
 	const close = async (): Promise<void> => {
-		await Promise.all([first, ...workers].map((one) => one[Symbol.asyncDispose]()));
+		const closed = Promise.all(workers.map((one) => one[Symbol.asyncDispose]()));
+		// The collector of the first instance takes the last telemetry of the others.
+		if (first.consoleUrl !== undefined) await Promise.allSettled([closed]);
+		await Promise.all([closed, first[Symbol.asyncDispose]()]);
 	};
 	const failed = started.find((one) => one.status === 'rejected');
 	if (failed !== undefined) {

@@ -47,6 +47,7 @@ test('the workers of run share the port of the edge, and stop with their process
 		await using run = new RunningCommand({ folder }, 'run', '--port', '0', '--cpus', '2');
 		assert.equal(await processesOfTwoThreads(await run.url()), 1);
 		assert.equal(await run.stop('SIGTERM'), 0);
+		assert.doesNotMatch(run.stderr, /does not reach its collector/);
 	}),
 );
 

@@ -83,6 +83,7 @@ test('a process accepts the variables of its pod', async () => {
 		await configuration({
 			schema: settingsSchema,
 			prefix: 'FLOTILLA_',
+			otherVariables: ['FLOTILLA_RUN_ID'],
 			environment,
 			arguments: [],
 		});

@@ -17,7 +17,7 @@ workloads='${workloads.join(' ')}'
 
 k() { kubectl --namespace ${namespace} "$@"; }
 # Prints files with the image of this rollout.
-filled() { for file; do echo ---; sed "s|image: ${repositoryOf(image)}[:@].*|image: $image|" "$file"; echo; done; }
+filled() { for file; do echo ---; sed "s|: ${repositoryOf(image)}[:@].*|: $image|" "$file"; echo; done; }
 template() { k get "$1" --ignore-not-found --output 'jsonpath={.spec.template}' | cksum; }
 ready() { for one; do k rollout status "$one" --timeout "\${TIMEOUT:-10m}" || return 1; done; }
 

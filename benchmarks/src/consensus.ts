@@ -47,7 +47,6 @@ export const bench: Bench = {
 	latencyUnit: 'ms',
 	subjects: [
 		flotilla('Raft', { command: 'put', databases: 'raft' }),
-		flotilla('Paxos', { command: 'put', databases: 'paxos' }),
 		{
 			...{ id: 'put, etcd', group: 'put', subject: 'etcd', variant: 'put' },
 			load: loading(async (folder) => (await import('./consensus/etcd.ts')).open(folder)),

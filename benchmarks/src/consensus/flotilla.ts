@@ -11,7 +11,7 @@ import { firstSuccess, killLeader, names, value } from './writes.ts';
 
 export interface Way {
 	readonly command: 'put' | 'writeThree';
-	readonly databases: 'raft' | 'paxos' | 'sqlite' | 'postgres';
+	readonly databases: 'raft' | 'sqlite' | 'postgres';
 	/** Whether the callers use all members instead of the leader. */
 	readonly isSpread?: boolean;
 }
@@ -29,8 +29,7 @@ export async function open(
 		);
 	};
 	const url = databases === 'postgres' ? await withStandby(opening) : undefined;
-	const group =
-		databases === 'raft' || databases === 'paxos' ? await startGroup(databases, start) : undefined;
+	const group = databases === 'raft' ? await startGroup(start) : undefined;
 	const leader = await (group?.leader() ?? start('alone', { url }));
 	const opened = opening.move();
 	const clientOf = async (name: string, servers: readonly ServerChild[]) => {
@@ -61,15 +60,10 @@ export async function open(
 	};
 }
 
-async function startGroup(
-	protocol: string,
-	start: (name: string, options: object) => Promise<ServerChild>,
-) {
+async function startGroup(start: (name: string, options: object) => Promise<ServerChild>) {
 	const ports = await freePorts(names.length);
 	const members = Object.fromEntries(names.map((name, at) => [name, `127.0.0.1:${ports[at]}`]));
-	const servers = await Promise.all(
-		names.map((member) => start(member, { member, members, protocol })),
-	);
+	const servers = await Promise.all(names.map((member) => start(member, { member, members })));
 	const access = { host: nodeHost(), token, members };
 	const find = async () =>
 		servers[(await inspectMembers(access)).findIndex(({ role }) => role === 'leader')] ??

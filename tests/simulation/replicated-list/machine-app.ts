@@ -1,6 +1,5 @@
 // The same list as a machine of four honest members.
-import { createPrivateKey } from 'node:crypto';
-import { type App, app, machine, type Service } from 'flotilla';
+import { type App, app, type Cryptography, machine, type Service } from 'flotilla';
 import type { FeatureFactory } from 'flotilla/run';
 import { Lists } from './contract.ts';
 
@@ -18,22 +17,22 @@ const list = machine(
 	},
 );
 
-/** Makes a key of a name, in PKCS #8 (RFC 8410). */
-function keyOf(name: string) {
-	const key = Buffer.concat([
-		Buffer.from('302e020100300506032b657004220420', 'hex'),
-		Buffer.alloc(32, name),
-	]);
-	return createPrivateKey({ key, format: 'der', type: 'pkcs8' }).export({ format: 'jwk' });
-}
+const keyOf = (name: string): string => name.padEnd(43, '_');
+
+/** Nobody forges here, and Ed25519 would take most of a run's time. A signature only names its signer. */
+const standIns: Pick<Cryptography, 'sign' | 'verify'> = {
+	sign: ({ x }) => new Uint8Array(64).fill(x.charCodeAt('lists-'.length)),
+	verify: ({ x }, _, signature) => signature[0] === x.charCodeAt('lists-'.length),
+};
 
 /** A simulation has the same settings for all machines, so a feature gives each member its own. */
-const settings: FeatureFactory = ({ peers: { instance: member } }) => {
+const settings: FeatureFactory = ({ host, peers: { instance: member } }) => {
+	Object.assign(host.crypto, standIns);
 	const names = [1, 2, 3, 4].map((number) => `lists-${number}`);
 	const members = Object.fromEntries(
-		names.map((name) => [name, { address: `${name}:7500`, publicKey: keyOf(name).x }]),
+		names.map((name) => [name, { address: `${name}:7500`, publicKey: keyOf(name) }]),
 	);
-	const own = { member, members, privateKey: keyOf(member).d, token: 'the token of the members' };
+	const own = { member, members, privateKey: keyOf(member), token: 'the token of the members' };
 	return { environmentOf: () => ({ settings: own }) };
 };
 

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { openStore } from '@flotilla/opentelemetry/collector';
+import type { Output } from '@flotilla/opentelemetry/queries';
 import { RunningCommand } from '../../packages/cli/src/run/testing-running-command.ts';
 import { logBody, postLogs, scratch } from './testing-telemetry.ts';
 
@@ -47,9 +49,19 @@ test('when the disk takes no more, the collector goes on with one warning, and i
 	using folder = scratch();
 	await using command = collect(folder.path);
 	const { url, processId } = await started(command);
+	const token = readFileSync(join(folder.path, 'telemetry/console-token'), 'utf8').trim();
+	// OTLP cannot reuse a connection of the console.
+	const messages = async (): Promise<string[]> => {
+		const response = await fetch(`${url}/api/v1/logs`, {
+			headers: { authorization: `Bearer ${token}`, connection: 'close' },
+		});
+		return ((await response.json()) as Output<'logs'>).rows.map(({ message }) => message);
+	};
 	assert.equal(await postLogs(url, logBody('before')), 200);
+	assert.deepEqual(await messages(), ['before']);
 	assert.equal(spawnSync('prlimit', [`--pid=${processId}`, '--fsize=0']).status, 0);
 	for (let count = 0; count < 5; count++) assert.equal(await postLogs(url, logBody('after')), 200);
+	assert.deepEqual(await messages(), Array(5).fill('after'));
 	assert.equal(await command.stop('SIGTERM'), 0);
 	assert.equal(command.stderr.match(/stays in memory/g)?.length, 1);
 	await using store = await openStore({ folder: join(folder.path, 'telemetry') });

@@ -33,16 +33,14 @@ async function order(url: string): Promise<string> {
 	return headers.get('traceparent')?.split('-')[1] ?? '';
 }
 
-/** Waits until the trace is one tree from the request to such a span. */
+/** Waits until parents lead from such a span to the request. Other spans may lack theirs, which a kill has cut short. */
 function wholeTrace(store: Store, traceId: string, last: RegExp, failed = false): Promise<Trace> {
 	return until(async () => {
 		const trace = await store.trace({ traceId });
-		const [root, ...others] = trace?.spans ?? [];
-		const isTree = others.every(({ parentId }) =>
-			trace?.spans.some(({ spanId }) => spanId === parentId),
-		);
-		const hasLast = others.some((span) => last.test(span.name) && span.failed === failed);
-		return root?.name === 'POST /v1/orders' && isTree && hasLast ? trace : null;
+		const byId = new Map(trace?.spans.map((one) => [one.spanId, one]));
+		let span = trace?.spans.find((one) => last.test(one.name) && one.failed === failed);
+		while (span?.parentId !== undefined) span = byId.get(span.parentId);
+		return span?.name === 'POST /v1/orders' ? trace : null;
 	});
 }
 

@@ -256,7 +256,7 @@ function sharedByRequire(url: string): TypeError {
 }
 
 /** The packages of the platform, if they are not in node_modules anyway. */
-const platform: readonly string[] = ['flotilla', '@flotilla/checkers'].map(
+const platform: readonly string[] = ['flotilla', '@flotilla/checkers', '@flotilla/protocols'].map(
 	(name) => new URL('../', import.meta.resolve(name)).href,
 );
 

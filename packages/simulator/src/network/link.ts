@@ -26,7 +26,7 @@ export class Link {
 	readonly to: string;
 	readonly scope: FaultScope;
 	/** The delay without jitter and faults. */
-	readonly baseDelayMs: number;
+	baseDelayMs: number;
 	readonly #kernel: Kernel;
 	readonly #faults: FaultDecisions;
 	readonly #bytesPerMs: number | undefined;

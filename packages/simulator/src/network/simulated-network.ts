@@ -94,6 +94,12 @@ export class SimulatedNetwork {
 		if (!wasBlocked) this.#breakAfterSilence(link);
 	}
 
+	/** Sets the least delay between two machines, in both directions. */
+	setDistance(machine: string, other: string, delayMs: number): void {
+		this.#medium.link(machine, other).baseDelayMs = delayMs;
+		this.#medium.link(other, machine).baseDelayMs = delayMs;
+	}
+
 	unblock(from: string, to: string): void {
 		this.#medium.link(from, to).unblock();
 	}

@@ -95,6 +95,15 @@ export interface World {
 	/** Returns the machines that run instances of a service: `orders-1`, `orders-2`. */
 	instances(service: string): readonly string[];
 
+	/**
+	 * Sets the time that a message takes between a machine of one list and another machine of the other, for the rest of
+	 * the run. Jitter adds up to a half.
+	 *
+	 * @param delayMs One way, more than 0 and at most 10_000.
+	 * @throws {TypeError} A machine is unknown, or the delay is out of its range.
+	 */
+	setDistance(left: readonly string[], right: readonly string[], delayMs: number): void;
+
 	/** Injects faults at times that the scenario chooses. */
 	readonly faults: FaultsByHand;
 }

@@ -375,6 +375,15 @@ export class SimulatedWorld implements World {
 		return readRows((text, values) => this.#hardware.rows(service, text, values));
 	}
 
+	setDistance(left: readonly string[], right: readonly string[], delayMs: number): void {
+		if (!(delayMs > 0 && delayMs <= 10_000))
+			throw new TypeError(`A distance is more than 0 and at most 10000 ms, unlike ${delayMs}.`);
+		for (const machine of [...left, ...right]) this.#machines.check(machine);
+		for (const one of left) {
+			for (const other of right) if (one !== other) this.#network.setDistance(one, other, delayMs);
+		}
+	}
+
 	instances(service: string): readonly string[] {
 		return this.#places()
 			.filter(([, serve]) => serve === undefined || serve.includes(service))

@@ -1,3 +1,4 @@
+import { consistencyBugs } from './consistency-bugs.ts';
 import { coreBugs } from './core-bugs.ts';
 import { lockBugs } from './lock-bugs.ts';
 import type { Mutant } from './mutant.ts';
@@ -38,6 +39,7 @@ export const bank: readonly Mutant[] = [
 	...lockBugs,
 	...replicationBugs,
 	...runtimeBugs,
+	...consistencyBugs,
 	{
 		name: 'handler outside of the transaction',
 		story: 'The event is recorded as seen first, and handled in a transaction of its own.',

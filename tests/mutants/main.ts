@@ -18,6 +18,8 @@ const files = [
 	'../simulation/bank.sim.ts',
 	'../simulation/charging.sim.ts',
 	'../simulation/ledger.sim.ts',
+	'../simulation/guests.sim.ts',
+	'../simulation/levels.sim.ts',
 	'../simulation/members.sim.ts',
 	'../simulation/policies.sim.ts',
 	'../simulation/parcels.sim.ts',
@@ -84,7 +86,7 @@ if (values.write)
 process.exitCode = missed > 0 ? 1 : 0;
 
 async function hunt(mutant: Mutant, seeds: readonly number[]): Promise<Found> {
-	if (mutant.schedule || mutant.file.startsWith('packages/protocols/'))
+	if (mutant.schedule || /^packages\/protocols\/(?!src\/crdt)/.test(mutant.file))
 		return huntInCores(mutant, seeds);
 	if (mutant.isUnrepeatable) return huntByRepeating(mutant, seeds);
 	let runs = 0;

@@ -118,6 +118,11 @@ export class CalledService {
 			if (chosen !== undefined) return chosen;
 		}
 		if (avoid?.costAt(nowMs) !== undefined) return avoid;
+		// A member without a majority fails fast by itself, and still serves weak reads and shared values.
+		const cutOff = this.targets.find(
+			({ connection, failure }) => connection && failure?.details.lacksMajority,
+		);
+		if (cutOff !== undefined) return cutOff;
 		const unconnected = [...this.#targets.values()].filter(({ link }) => !link.connection);
 		// Paused ones too: they may be back, and no other is left.
 		const connecting = unconnected.map((target) => this.#connected(target));

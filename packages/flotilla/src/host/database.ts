@@ -86,6 +86,9 @@ export interface Database {
  * grows with them, and means the same in every process.
  */
 export interface ReadReplica {
+	/** The databases that share one log with this one, so that their positions count here too. Only itself when absent. */
+	readonly databases?: readonly string[];
+
 	/** Returns a position that includes all that the ended transactions and snapshots of the `Database` have seen. */
 	position(): Promise<number>;
 

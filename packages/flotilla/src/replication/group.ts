@@ -29,6 +29,10 @@ export class Group {
 	/** Present while this member leads. */
 	#leader: Leader | undefined;
 	#advanced = Promise.withResolvers<void>();
+	/** Causal reads that wait for an entry. */
+	readonly #readers = new Set<() => void>();
+	/** The state has every entry that was decided before this time. */
+	#currentAtMs = 0;
 	#nextRead: Promise<void> | undefined;
 	#compaction: Timer | undefined;
 	#isClosed = false;
@@ -46,6 +50,7 @@ export class Group {
 			advanced: () => {
 				this.#advanced.resolve();
 				this.#advanced = Promise.withResolvers();
+				for (const check of this.#readers) check();
 			},
 			purged: () => this.#planCompaction(),
 		});
@@ -86,13 +91,33 @@ export class Group {
 	 * @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`
 	 */
 	current(): Promise<void> {
-		this.#nextRead ??= Promise.resolve().then(() => {
+		this.#nextRead ??= Promise.resolve().then(async () => {
 			this.#nextRead = undefined;
-			return this.wait.insist(
+			const askedMs = this.network.host.clock.monotonicMs();
+			await this.wait.insist(
 				() => this.#replica?.read() ?? Promise.reject(new Error('The log is not open yet.')),
 			);
+			this.#currentAtMs = Math.max(this.#currentAtMs, askedMs);
 		});
 		return this.#nextRead;
+	}
+
+	/** The time since this member was last known to have every decided entry. */
+	get ageMs(): number {
+		return this.network.host.clock.monotonicMs() - this.#currentAtMs;
+	}
+
+	/** Like `reached`, but also ends with `current`, because a client may name an entry that will never exist. */
+	async reachedOrCurrent(index: number): Promise<void> {
+		if (this.stores.appliedIndex() >= index) return;
+		const reached = Promise.withResolvers<void>();
+		const check = (): void => {
+			if (this.stores.appliedIndex() >= index) reached.resolve();
+		};
+		this.#readers.add(check);
+		await Promise.race([reached.promise, this.current()]).finally(() =>
+			this.#readers.delete(check),
+		);
 	}
 
 	/** Resolves when this member has applied the entry. Throws like `current`. */

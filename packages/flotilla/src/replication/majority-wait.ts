@@ -72,6 +72,6 @@ export class MajorityWait {
 
 	#error(): FlotillaError {
 		const message = `The member ${this.#member} got no answer from a majority of its group. See \`flotilla members\`.`;
-		return new FlotillaError('FLOTILLA_UNAVAILABLE', message);
+		return new FlotillaError('FLOTILLA_UNAVAILABLE', message, { details: { lacksMajority: true } });
 	}
 }

@@ -6,6 +6,8 @@ import type {
 	Dialect,
 	Isolation,
 	PreparedTransaction,
+	ReadReplica,
+	ReplicaRead,
 	ScriptSession,
 	SqlSession,
 } from '../host/database.ts';
@@ -19,6 +21,7 @@ export class ReplicatedDatabase implements Database {
 	readonly name: string;
 	readonly dialect: Dialect = 'sqlite';
 	readonly shared: boolean = true;
+	readonly replica: ReadReplica;
 	readonly #group: Group;
 	readonly #store: Store;
 	readonly #writes: SqliteDatabase;
@@ -30,6 +33,13 @@ export class ReplicatedDatabase implements Database {
 		this.name = file.name;
 		this.#group = group;
 		this.#store = store;
+		this.replica = {
+			get databases() {
+				return group.stores.names;
+			},
+			position: async () => store.index,
+			snapshot: (work, read) => this.#snapshotAt(work, read),
+		};
 		const writer = new Recorder(file.writer);
 		const agreement = new Proposer(group, store, writer);
 		this.#writes = new SqliteDatabase({ ...file, writer, agreement });
@@ -86,13 +96,23 @@ export class ReplicatedDatabase implements Database {
 		await Promise.all([this.#writes.close(), Promise.allSettled(this.#reads)]);
 	}
 
-	/** Reads this copy once it has every write that any member has acknowledged. */
-	async #whenCurrent<T>(read: () => Promise<T>): Promise<T> {
+	#snapshotAt<T>(
+		work: (session: SqlSession) => Promise<T>,
+		{ atLeast, saw }: ReplicaRead,
+	): Promise<T> {
+		const report = (): void => saw(this.#store.index, this.#group.ageMs);
+		return this.#whenCurrent(() => this.#store.local.snapshot(work).finally(report), atLeast);
+	}
+
+	/** Reads this copy once it has every write that any member has acknowledged, or else the entry `enough`. */
+	async #whenCurrent<T>(read: () => Promise<T>, enough?: number): Promise<T> {
 		if (this.#isClosed) {
 			const message = `Database ${this.name} has been closed.`;
 			throw new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message);
 		}
-		const reading = this.#group.current().then(read);
+		const ready =
+			enough === undefined ? this.#group.current() : this.#group.reachedOrCurrent(enough);
+		const reading = ready.then(read);
 		this.#reads.add(reading);
 		return reading.finally(() => this.#reads.delete(reading));
 	}

@@ -41,6 +41,11 @@ export class Stores implements ReplicatedState {
 		return store;
 	}
 
+	/** The names of all databases. */
+	get names(): readonly string[] {
+		return [...this.#stores.keys()];
+	}
+
 	appliedIndex(): number {
 		return this.#index;
 	}

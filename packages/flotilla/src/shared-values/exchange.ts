@@ -26,7 +26,7 @@ export class Exchange {
 		this.#service = service;
 		const written = (difference: ShardState): void => {
 			const body = JSON.stringify({ service, states: [difference] });
-			void parts.peers.tellAll({ service, mayWait: false }, differenceHandler, body);
+			void parts.peers.tellAll({ service, mayWait: true }, differenceHandler, body);
 		};
 		this.store = new SharedStore({ ...parts, service, written });
 	}

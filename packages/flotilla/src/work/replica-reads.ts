@@ -18,9 +18,9 @@ export class ReplicaReads {
 		this.#replica = replica;
 		const agesOf = (consistency: string): Histogram =>
 			metrics.histogram(
-				'flotilla_read_age_seconds',
+				'flotilla.read.age',
 				'Time since the replica that answered a read was last known to be up to date.',
-				{ db_namespace: database.name, consistency },
+				{ 'db.namespace': database.name, consistency },
 			);
 		this.#ages = { causal: agesOf('causal'), eventual: agesOf('eventual') };
 	}
@@ -28,7 +28,11 @@ export class ReplicaReads {
 	snapshot<T>(work: (session: SqlSession) => Promise<T>, context: Context): Promise<T> {
 		const { consistency = 'strong', seen } = context;
 		const { name } = this.#database;
-		const atLeast = consistency === 'eventual' ? 0 : seen?.positionIn(name);
+		const { databases = [name] } = this.#replica;
+		const atLeast =
+			consistency === 'eventual'
+				? 0
+				: seen && Math.max(...databases.map((one) => seen.positionIn(one)));
 		// A caller without a session may have seen anything.
 		if (consistency === 'strong' || atLeast === undefined) {
 			return this.#observed(context, () => this.#database.snapshot(work));

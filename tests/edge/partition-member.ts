@@ -1,0 +1,43 @@
+// One member of a replicated fleet, with a gateway. A message from its parent cuts all its other connections, or heals them.
+import { gateway } from '@flotilla/gateway';
+import { app, counter, service } from 'flotilla';
+import { replicated, run } from 'flotilla/run';
+import { CUT_LASTS_MS, NetworkCut } from '../../packages/cli/src/up/network-cut.ts';
+import { Count, Votes } from './testing-votes.ts';
+
+const [dataDir = '', member = '', members = ''] = process.argv.slice(2);
+process.on('disconnect', () => process.exit());
+
+const migrations = [{ name: '0001', sql: 'create table votes (id text not null primary key)' }];
+const votes = service(Votes, { migrations }, ({ read, tx, shared }) => {
+	const cheers = shared('cheers', counter);
+	return {
+		queries: {
+			count: () => read((t) => t.one(Count)`select count(*) as count from votes`),
+			cheers: () => ({ count: cheers.get() }),
+		},
+		commands: {
+			vote: (_, { commandId }) =>
+				tx(async (t) => void (await t.run`insert into votes values (${commandId})`)),
+			cheer: () => cheers.add(1),
+		},
+	};
+});
+
+const drill = new NetworkCut().feature().operations;
+const fleet = await run(app('poll', [votes]), {
+	...{ dataDir, logLevel: 'error', databases: replicated({ member, members }) },
+	fabric: { listen: { host: '127.0.0.1', port: 0 }, token: 'the token of this test' },
+});
+const { url } = await gateway(fleet, { port: 0, grpc: true });
+
+const request = { query: new URLSearchParams({ spare: new URL(url).port }), body: '' };
+let isCut = false;
+const renew = () => drill?.[`${isCut ? 'POST' : 'DELETE'} /drill/cut`]?.(request);
+setInterval(renew, CUT_LASTS_MS / 20);
+process.on('message', async (message) => {
+	isCut = message === 'cut';
+	await renew();
+	process.send?.('done');
+});
+process.send?.(url);

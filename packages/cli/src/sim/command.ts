@@ -49,9 +49,25 @@ export function addSim(program: Command): void {
 				.conflicts(['simulation', 'faults', 'for', 'jobs', 'shrinkTries', 'rollout']),
 		)
 		.addOption(
+			new Option('--demo <NAME>', 'show both sides of a partition at each consistency level')
+				.choices(['cap'])
+				.conflicts([
+					'cores',
+					'simulation',
+					'faults',
+					'for',
+					'jobs',
+					'shrinkTries',
+					'seeds',
+					'random',
+					'rollout',
+					'trace',
+				]),
+		)
+		.addOption(
 			new Option(
 				'--svg',
-				'with --cores: print a picture of the finding, or else of a short run',
+				'with --cores or --demo: print a picture of the finding or run',
 			).conflicts(['trace', 'json']),
 		)
 		.addHelpText('after', EXAMPLES)
@@ -68,6 +84,7 @@ Examples:
   flotilla sim shop.sim.ts --seed 42 --trace
   flotilla sim regressions/stock-is-never-negative-42-1c9f0e.json --trace
   flotilla sim --rollout .flotilla/old .
+  flotilla sim --demo cap
   flotilla sim --cores raft --random --seeds 1000
   flotilla sim --cores paxos --seed 1 --svg > paxos.svg
 

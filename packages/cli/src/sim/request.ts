@@ -27,6 +27,7 @@ export interface SimArguments {
 	readonly trace?: boolean;
 	readonly json?: boolean;
 	readonly cores?: 'raft' | 'paxos' | 'pbft';
+	readonly demo?: 'cap';
 	readonly svg?: boolean;
 }
 

@@ -3,6 +3,7 @@ import { isFlotillaError } from 'flotilla';
 import { exitCodes } from '../exit-codes.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { UsageError } from '../usage-error.ts';
+import { showCap } from './cap/demo.ts';
 import { runCores } from './cores.ts';
 import { JsonLines } from './json-lines.ts';
 import { requestOf, type SimArguments, type SimRequest } from './request.ts';
@@ -13,6 +14,10 @@ import type { View } from './view.ts';
 
 /** @returns The exit code. */
 export async function runSim(path: string, typed: SimArguments): Promise<number> {
+	if (typed.demo !== undefined) {
+		if (path !== '.') throw new UsageError(`--demo has its own services: leave out ${path}.`);
+		return showCap(typed);
+	}
 	if (typed.cores !== undefined) {
 		if (path !== '.') throw new UsageError(`--cores runs no services: leave out ${path}.`);
 		return runCores(typed.cores, typed);

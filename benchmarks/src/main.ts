@@ -15,6 +15,7 @@ import { fullPlan, smokePlan } from './harness/plan.ts';
 import { type BenchResult, runBench } from './harness/run-bench.ts';
 import { figuresTable, observationsTable, plainText, ratiosTable } from './harness/table.ts';
 import { runWithEngines } from './harness/with-engines.ts';
+import { bench as levels } from './levels.ts';
 import { bench as localCall } from './local-call.ts';
 import { bench as locks } from './locks.ts';
 import { bench as mesh } from './mesh.ts';
@@ -49,6 +50,7 @@ const benches: readonly Bench[] = [
 	append,
 	projection,
 	subscribe,
+	levels,
 	simulator,
 ];
 

@@ -53,7 +53,7 @@ export const replicationBugs: readonly Mutant[] = [
 		name: 'strong read without the majority',
 		story: 'Every member applies every entry, so every copy is current.',
 		file: `${folder}/replicated-database.ts`,
-		changes: [['this.#group.current().then(read)', 'read()']],
+		changes: [['this.#group.current()', 'Promise.resolve()']],
 		simulations,
 	},
 ];

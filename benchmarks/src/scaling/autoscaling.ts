@@ -1,8 +1,8 @@
 import { flotilla, pathOf, report, serve } from './commands.ts';
-import { CALL_MS } from './hashing-app.ts';
+import { BLOCK_MS } from './hashing-app.ts';
 
 /** Keeps one instance about 40 % busy. */
-const RATE = 350 / CALL_MS;
+const RATE = 400 / BLOCK_MS;
 
 /**
  * Doubles the load on `flotilla up`, and waits for the second instance.
@@ -15,7 +15,7 @@ export async function autoscaling(isShort: boolean): Promise<void> {
 	up.log.on('line', (line) => line.includes(' scales from ') && decidedAtMs.push(Date.now()));
 	const load = (rate: number, seconds: number) =>
 		flotilla<{ readonly requests: number; readonly failed: number }>([
-			...['load', 'hashes.one', '--url', up.url, '--rate', `${rate}`, '--for', `${seconds}s`],
+			...['load', 'hashes.block', '--url', up.url, '--rate', `${rate}`, '--for', `${seconds}s`],
 		]);
 	await load(RATE, 15);
 	const doubledAtMs = Date.now();
@@ -32,7 +32,7 @@ export async function autoscaling(isShort: boolean): Promise<void> {
 		decidedAfterMs > 0 && startedAfterMs <= 30_000 && failed === 0,
 	);
 	if (isShort) return;
-	const calm = await load(RATE / 7, 330);
+	const calm = await load(RATE / 2, 330);
 	const hasShrunk = decidedAtMs.length === 2;
 	report(
 		{ way: 'down', hasShrunk, calls: calm.requests, failed: calm.failed },

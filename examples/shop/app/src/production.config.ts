@@ -11,7 +11,7 @@ export default {
 		edge: { serve: [], instances: [2, 10] },
 		orders: { serve: ['orders'], instances: [2, 20], busy: 0.6, memoryMiB: 512, cpus: 1 },
 		back: {
-			serve: ['users', 'products', 'payments', 'cards', 'wallets'],
+			serve: ['users', 'products', 'payments', 'cards', 'wallets', 'visits'],
 			instances: [2, 6],
 			waitingSeconds: 5,
 		},

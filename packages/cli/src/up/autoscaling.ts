@@ -1,3 +1,4 @@
+import { setTimeout as after } from 'node:timers/promises';
 import { Autoscaler, type Load, type ScalingDecision } from '@flotilla/protocols';
 import { askOperations, findOperationsPorts } from '../project/operations-port.ts';
 import type { ProcessGroup } from '../project/process-groups.ts';
@@ -6,6 +7,8 @@ import type { Planned } from './plan.ts';
 import type { Processes } from './processes.ts';
 
 const LOOK_EVERY_MS = 2_000;
+/** A process that runs and answers later than this counts as always busy. */
+const LATE_MS = 4_000;
 const WAITING_SECONDS = 5;
 
 export interface AutoscalingParts {
@@ -17,10 +20,11 @@ export interface AutoscalingParts {
 /** The state of a process at one look. */
 interface Told {
 	readonly atMs: number;
-	readonly processId: number | undefined;
-	/** How long its event loops have been busy, on average. */
-	readonly busyMs: number;
-	readonly readers: readonly ReaderStatus[];
+	readonly processId?: number | undefined;
+	/** How long its event loops have been busy, on average; absent if it was late. */
+	readonly busyMs?: number;
+	/** Absent if it or its databases were late. */
+	readonly readers?: readonly ReaderStatus[] | undefined;
 }
 
 /** Measures the processes for an `Autoscaler`, and starts and stops the spare ones as it decides. */
@@ -60,11 +64,12 @@ export class Autoscaling implements Disposable {
 	async #ask(planned: Planned): Promise<readonly [Planned, Told][]> {
 		try {
 			const ports = findOperationsPorts(this.#parts.dataOf(planned));
-			const threads = await askOperations<ProcessStatus>(ports, 'GET /process');
+			const threads = await inTime(askOperations<ProcessStatus>(ports, 'GET /process'));
 			const atMs = performance.now();
+			if (threads === undefined) return [[planned, { atMs }]];
 			if (threads.length < planned.group.cpus) return [];
 			const busyMs = threads.reduce((sum, one) => sum + one.busyMs, 0) / threads.length;
-			const readers = await askOperations<ReaderStatus>(ports.slice(0, 1), 'GET /events');
+			const readers = await inTime(askOperations<ReaderStatus>(ports.slice(0, 1), 'GET /events'));
 			return [[planned, { atMs, processId: threads[0]?.processId, busyMs, readers }]];
 		} catch {
 			// It does not run now.
@@ -75,15 +80,19 @@ export class Autoscaling implements Disposable {
 	#loadOf(group: ProcessGroup, before: ReadonlyMap<Planned, Told>): Load {
 		const busy = [...this.#told].flatMap(([planned, second]) => {
 			const first = before.get(planned);
-			if (planned.group !== group || !first || first.processId !== second.processId) return [];
+			if (planned.group !== group) return [];
+			if (second.busyMs === undefined) return [1];
+			if (first?.busyMs === undefined || first.processId !== second.processId) return [];
 			return [Math.min(1, (second.busyMs - first.busyMs) / (second.atMs - first.atMs))];
 		});
 		const ages = [...this.#told.values()]
-			.flatMap(({ readers }) => readers)
+			.flatMap(({ readers = [] }) => readers)
 			.filter(({ reader, waiting }) => group.services.includes(reader) && waiting > 0)
 			.map(({ oldestAtMs = Date.now() }) => Date.now() - oldestAtMs);
 		// Events wait at their emitter, so a silent group may hide some.
-		const heard = new Set(this.#told.keys().map((planned) => planned.group));
+		const heard = new Set(
+			[...this.#told].map(([planned, { readers }]) => readers && planned.group),
+		);
 		const isKnown = ages.length > 0 || this.#parts.plan.every((one) => heard.has(one.group));
 		return { atMs: performance.now(), busy, waitingMs: isKnown ? Math.max(0, ...ages) : undefined };
 	}
@@ -95,4 +104,8 @@ export class Autoscaling implements Disposable {
 		processes.print(changed[0] as Planned, `${group.name} scales from ${from} to ${to}: ${why}`);
 		for (const planned of changed) void processes[to > from ? 'start' : 'stop'](planned);
 	}
+}
+
+function inTime<T>(answer: Promise<T>): Promise<T | undefined> {
+	return Promise.race([answer, after(LATE_MS, undefined, { ref: false })]);
 }

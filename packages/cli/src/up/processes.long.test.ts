@@ -69,3 +69,12 @@ test('two workers on SQLite are refused', options, () =>
 		assert.match(stderr, /2 instances of counter .* PostgreSQL .* replicated databases/);
 	}),
 );
+
+test('a process that is too busy to report gets another one beside it', () => {
+	const blocks = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)';
+	return inFolder({ 'app.ts': PROCESSES.replace('process.pid', blocks) }, async (folder) => {
+		await using up = new RunningCommand({ folder }, 'up', '--port', '0', '--instances', 'who=1..2');
+		fetch(`${await up.url()}/v1/who`).catch(() => {});
+		await up.says('stderr', /who scales from 1 to 2/);
+	});
+});

@@ -21,13 +21,16 @@ databaseSuite('Replicated SQLite', async () => {
 	};
 });
 
-serviceSuite('replicated SQLite', async () => {
-	const number = count++;
-	const openings = new Map<string, number>();
-	const open = async (name: string) => {
-		const opening = (openings.get(name) ?? number) + 1;
-		openings.set(name, opening);
-		return Object.assign(await group.open(memberOf(opening), `${name}-${number}`), { name });
-	};
-	return { databases: { open }, dataDir: `${group.folder}/${number}`, close: async () => {} };
-});
+// Thousands of commits, one after another: `npm run soak:replicated`.
+if (process.argv.includes('--services')) {
+	serviceSuite('replicated SQLite', async () => {
+		const number = count++;
+		const openings = new Map<string, number>();
+		const open = async (name: string) => {
+			const opening = (openings.get(name) ?? number) + 1;
+			openings.set(name, opening);
+			return Object.assign(await group.open(memberOf(opening), `${name}-${number}`), { name });
+		};
+		return { databases: { open }, dataDir: `${group.folder}/${number}`, close: async () => {} };
+	});
+}

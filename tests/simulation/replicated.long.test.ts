@@ -11,7 +11,7 @@ for (const simulation of Object.values(simulations)) {
 }
 
 test('a seed repeats a run on replicated databases', async () => {
-	const hash = async () => (await runSeed(simulations.answered, { seed: 1 })).hash;
+	const hash = async () => (await runSeed(simulations.answered, { seed: 1 })).traceHash;
 	assert.equal(await hash(), await hash());
 });
 

@@ -6,6 +6,7 @@ import { type Database, nodeHost } from 'flotilla/engine';
 import { replicated, run } from 'flotilla/run';
 import { freeAddresses } from '../../packages/flotilla/src/consensus/testing-group.ts';
 import { noBrowser, openBrowser } from '../browser/testing-browser.ts';
+import { Orders, outcome, policy, TestMesh } from '../mesh/testing-mesh.ts';
 import { check } from './testing-check.ts';
 import { troubledApp } from './testing-troubled-app.ts';
 
@@ -111,5 +112,25 @@ test('the pages about a whole fleet', { skip: noBrowser }, async (t) => {
 			steps: 3,
 		});
 		await page.waitForURL(/fromMs=\d+&toMs=\d+/);
+	});
+
+	await t.test('Mesh shows the calls that were allowed, were refused, and would be', async () => {
+		await using mesh = await TestMesh.open();
+		await mesh.run('products');
+		await mesh.run('orders');
+		// Only a process on the real host has an operations port.
+		const { ask } = (
+			await mesh.run('gateway', { ...watched('gateway'), host: undefined as never })
+		).client(Orders);
+		await ask();
+		for (const enforce of [false, true]) {
+			await mesh.change({ allow: policy.allow.filter(({ from }) => from !== 'orders'), enforce });
+			await outcome(ask());
+		}
+		await page.goto(`${own.url}/#/mesh`);
+		await row(/^orders \d+ refused \d+ would be refused \d+ allowed no rule$/);
+		await row(/^erp quote, where$/);
+		await row(/^products\S* products 3 /);
+		await check(tab, 'mesh');
 	});
 });

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { type ConsoleOptions, openConsole } from '@flotilla/console';
 import type { Collector } from '@flotilla/opentelemetry/collector';
 import { findOperationsPorts } from '../project/operations-port.ts';
@@ -21,7 +22,9 @@ export function serveConsole(
 
 function runningOn(folder: string | undefined): readonly string[] {
 	try {
-		return findOperationsPorts(folder).map(({ data }) => data);
+		const folders = findOperationsPorts(folder).map(({ data }) => data);
+		// The folders within that of a process belong to its threads.
+		return folders.filter((data) => !folders.includes(dirname(data)));
 	} catch {
 		// No process of this user runs there now.
 		return [];

@@ -88,7 +88,7 @@ export function Members({ groups }: Pick<Work, 'groups'>) {
 					view && (
 						<Card
 							key={key}
-							title={`Replicated group of ${view.member}`}
+							title={`Replicated group, as member ${view.member} sees it`}
 							note={
 								<>
 									{view.leader === null && <Badge tone="bad">no leader</Badge>}

@@ -10,14 +10,14 @@ const name = fc.constantFrom(...names);
 const edge = fc
 	.record({ from: name, to: name, kind: fc.constantFrom('call', 'message', 'database') })
 	.map((one) => ({ ...figures, ...one }));
+const nodes: ServiceMap['nodes'] = names.map((one) => ({
+	...figures,
+	name: one,
+	kind: 'service',
+	instances: 1,
+}));
 
 test('every edge of every map is a line or a strip, whatever the order of the answer', () => {
-	const nodes: ServiceMap['nodes'] = names.map((one) => ({
-		...figures,
-		name: one,
-		kind: 'service',
-		instances: 1,
-	}));
 	fc.assert(
 		fc.property(fc.uniqueArray(edge, { selector: keyOf, maxLength: 20, size: 'max' }), (edges) => {
 			const map = { nodes, edges };
@@ -32,4 +32,9 @@ test('every edge of every map is a line or a strip, whatever the order of the an
 		}),
 		{ numRuns: 50 },
 	);
+});
+
+test('services without calls stand side by side', () => {
+	const { width, height } = layOut({ nodes, edges: [] });
+	assert.ok(width > height);
 });

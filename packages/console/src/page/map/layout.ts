@@ -12,6 +12,7 @@ export interface Point {
 export const NODE = { width: 184, height: 62 };
 export const LABEL = { width: 116, height: 24 };
 export const STRIP_HEIGHT = 26;
+const IDLE_COLUMNS = 3;
 
 /** The centres of nodes by name, and of the labels of edges by `keyOf`. */
 export interface Layout {
@@ -75,6 +76,12 @@ export function layOut(map: ServiceMap): Layout {
 	for (const edge of lines.sort((a, b) => keyOf(a).localeCompare(keyOf(b)))) {
 		const [left, right] = answers.has(keyOf(edge)) ? [edge.to, edge.from] : [edge.from, edge.to];
 		graph.setEdge(idOf(left), idOf(right), { ...LABEL, labelpos: 'c' }, keyOf(edge));
+	}
+	if (lines.length === 0) {
+		// Before the first call, all boxes would stand in one long column. Edges that nobody draws make rows of them.
+		for (const [place, id] of graph.nodes().entries()) {
+			if (place % IDLE_COLUMNS > 0) graph.setEdge(String(graph.nodes()[place - 1]), id, {});
+		}
 	}
 	layout(graph);
 	const edges: Layout['edges'] = new Map(

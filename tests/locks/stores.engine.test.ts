@@ -20,13 +20,25 @@ const postgresUrl = process.env.FLOTILLA_POSTGRES_URL;
 const missing = 'needs its server and PostgreSQL: npm run test:all';
 const patient = { lastsMs: 120_000, waitMs: 60_000 };
 
-const siteOf = (engine: string, port: number): Site => ({
-	engine,
-	port,
-	prefix: `locks_${randomUUID().slice(0, 8)}_`,
-});
+const postgresPort = (): number => Number(new URL(`${postgresUrl}`).port || 5432);
+const openDatabase = (prefix: string) =>
+	serversOf({ engine: 'PostgreSQL', port: postgresPort(), prefix }).databases.open('notes', {
+		folder: '',
+	});
 
-const openDatabase = (site: Site) => serversOf(site).databases.open('notes', { folder: '' });
+const schemas = new AsyncDisposableStack();
+after(() => schemas.disposeAsync());
+
+function siteOf(engine: string, port: number): Site {
+	const prefix = `locks_${randomUUID().slice(0, 8)}_`;
+	schemas.defer(async () => {
+		const database = await openDatabase(prefix);
+		await database
+			.exclusive((session) => session.script(`drop schema ${prefix}notes cascade`))
+			.finally(() => database.close());
+	});
+	return { engine, port, prefix };
+}
 
 async function stoppedHolder(site: Site | ReplicatedOptions, ofHolder = site): Promise<void> {
 	const program = fileURLToPath(import.meta.resolve('./late-holder.ts'));
@@ -123,13 +135,13 @@ function underFaults(site: () => Site): void {
 }
 
 describe('PostgreSQL', { skip: postgresUrl === undefined && missing }, () => {
-	const site = () => siteOf('PostgreSQL', Number(new URL(`${postgresUrl}`).port || 5432));
+	const site = () => siteOf('PostgreSQL', postgresPort());
 	const opened = new AsyncDisposableStack();
 	after(() => opened.disposeAsync());
 	const shared = site();
 	lockSuite('PostgreSQL', async () => {
 		await using _migrated = await startInstance(optionsOf(shared));
-		const database = opened.adopt(await openDatabase(shared), (one) => one.close());
+		const database = opened.adopt(await openDatabase(shared.prefix), (one) => one.close());
 		return new SqlLocks(database, nodeHost().clock);
 	});
 	underFaults(site);

@@ -14,7 +14,7 @@ export interface EtcdOptions {
 }
 
 /**
- * Names an etcd cluster, 3.4 or newer, as a `lockStore`. Connects at its first use.
+ * Names an etcd cluster as a `lockStore`. Connects at its first use.
  *
  * Locks, queues and tokens survive a restart of the cluster, which starts the lifetime of each claim anew.
  *

@@ -107,7 +107,7 @@ class EtcdTicket implements LockTicket {
 		const { result } = await this.#gateway.call<{ result: { TTL?: string } }>('lease/keepalive', {
 			ID: this.#lease,
 		});
-		// A deposed leader may still confirm a lease (etcd issue 15247). A read needs a majority.
+		// A deposed leader may still confirm a lease. A read needs a majority.
 		const { kvs } = await this.#gateway.call<RangeAnswer>('kv/range', {
 			key: this.#key,
 			keys_only: true,

@@ -4,6 +4,7 @@ import { costsBySize } from './event-store/log-size.ts';
 import { emmett, ofEventStores, onPostgres } from './event-store/systems.ts';
 import { raceWriters } from './event-store/writers.ts';
 import { runWithEngines } from './harness/with-engines.ts';
+import { joinPods } from './mesh/pods.ts';
 import { shopInMesh } from './mesh/shop-in-mesh.ts';
 import { killSagas } from './saga/kill.ts';
 import { bench as sagaBench, systems } from './saga.ts';
@@ -27,6 +28,8 @@ npm run evidence -- log-size [--postgres] [--short]
     Costs and memory with 10,000, 1 million and (unless --short) 10 million events. Needs 7 GB of disk.
 npm run evidence -- mesh
     Counts failed calls of the shop while its authority is replaced, its control plane is dead for 10 minutes, and a rule is withdrawn.
+npm run evidence -- mesh-pods
+    Joins a mesh with good and bad tokens of service accounts. Needs the same engines as kubernetes.
 npm run evidence -- sagas
     Kills 100 sagas halfway. Counts lost sagas and repeated steps, also on Restate and DBOS.`;
 
@@ -84,6 +87,7 @@ const experiment = new Map([
 		},
 	],
 	['log-size', { run: logSize, engines: values.postgres ? ofEventStores.engines : [] }],
+	['mesh-pods', { run: joinPods, engines: ['kubernetes', 'etcd'] }],
 	['mesh', { run: mesh, engines: [] }],
 	['sagas', { run: sagas, engines: sagaBench.engines ?? [] }],
 ]).get(positionals.join(' '));

@@ -6,7 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { meshProxy } from '@flotilla/mesh';
-import { staticRegistry } from 'flotilla/run';
+import { replicated, staticRegistry } from 'flotilla/run';
+import { freePorts } from '../../benchmarks/src/load/ports.ts';
 import {
 	newPrivateKey,
 	publicKeyOf,
@@ -57,6 +58,34 @@ for (const processes of [['products', 'orders'], ['products,orders']]) {
 		assert.deepEqual(mesh.heard, ['changed b']);
 	});
 }
+
+test('a two-phase commit needs a rule for its commands, and no other', async () => {
+	await using mesh = await TestMesh.open();
+	await mesh.run('products');
+	await (await mesh.run('orders')).ready();
+	const orders = (await mesh.run('gateway')).client(Orders);
+	await assert.rejects(orders.changeBoth({ text: 'a' }), { effect: 'none' });
+	await mesh.change({
+		allow: [...policy.allow, { from: 'orders', to: 'products', operations: ['change'] }],
+	});
+	await orders.changeBoth({ text: 'b' });
+	await until(() => mesh.heard.includes('changed b'));
+	assert.ok(!mesh.heard.includes('changed a'));
+});
+
+test('members replicate their databases with the certificates of a mesh', async () => {
+	await using mesh = await TestMesh.open();
+	const members = Object.fromEntries(
+		(await freePorts(3)).map((port, index) => [`m${index}`, `127.0.0.1:${port}`]),
+	);
+	await Promise.all(
+		Object.keys(members).map((member) =>
+			mesh.run(`products,orders-${member}`, { databases: replicated({ member, members }) }),
+		),
+	);
+	await (await mesh.run('gateway')).client(Products).change({ text: 'a' });
+	await until(() => mesh.heard.includes('changed a'));
+});
 
 test('calls follow the split, whatever the number of instances', async () => {
 	await using mesh = await TestMesh.open();

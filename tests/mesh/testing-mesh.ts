@@ -35,6 +35,7 @@ export const Products = contract('products', {
 export const Orders = contract('orders', {
 	version: 1,
 	queries: { ask: { ...query, auth: 'public' } },
+	commands: { changeBoth: { input: Text } },
 });
 const Payments = contract('payments', { version: 1, queries: { quote: query } });
 export const contracts = [Products, Orders, Payments];
@@ -72,16 +73,21 @@ function appOf(name: string, heard: string[]) {
 				}),
 		},
 	}));
-	const orders = service(Orders, { needs: { products: Products }, migrations: [] }, ({ call }) => ({
-		queries: { ask: () => call.products.quote() },
-		on: {
-			products: {
-				changed: ({ text }) => void heard.push(`changed ${text}`),
-				flashed: async ({ text }) =>
-					void heard.push(`flashed ${text}, ${(await call.products.quote()).text}`),
+	const orders = service(
+		Orders,
+		{ needs: { products: Products }, migrations: [] },
+		({ atomic, call }) => ({
+			queries: { ask: () => call.products.quote() },
+			commands: { changeBoth: (data) => atomic(() => call.products.change(data)) },
+			on: {
+				products: {
+					changed: ({ text }) => void heard.push(`changed ${text}`),
+					flashed: async ({ text }) =>
+						void heard.push(`flashed ${text}, ${(await call.products.quote()).text}`),
+				},
 			},
-		},
-	}));
+		}),
+	);
 	const payments = service(Payments, () => ({ queries: { quote: who } }));
 	const features = [() => ({ handlers: { careless: () => 'secret' } })];
 	return app('shop', [products, orders, payments], { features });

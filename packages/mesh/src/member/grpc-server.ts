@@ -1,4 +1,4 @@
-import { type Gateway, type GatewayOptions, gateway } from '@flotilla/gateway';
+import { type Gateway, type GatewayOptions, gateway, limitRanges } from '@flotilla/gateway';
 import type { Contract } from 'flotilla';
 import type { Operation } from 'flotilla/edge';
 import type { Address, CallOrigin, Fleet } from 'flotilla/run';
@@ -46,6 +46,11 @@ export function serveGrpc(
 	const connectionMs = settleMs(plane.self.expiresAtMs - plane.self.issuedAtMs) / 2;
 	return gateway(inner, {
 		...{ host, port, grpc, docs: false, auth: certifiedClients(plane) },
+		// A caller is a whole process here, which may have half of the streams.
+		limits: {
+			streamsPerPrincipal: limitRanges.streams.standard,
+			streamsPerAddress: limitRanges.streams.standard,
+		},
 		tls: { current: () => plane.tls, connectionMs, isMutual: true },
 	});
 }

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { meshAgent, serveMesh } from '@flotilla/mesh';
+import { openScratch } from '../load/scratch.ts';
+import { execute } from '../scaling/commands.ts';
+import { kubectl, startControlPlane } from '../scaling/control-plane.ts';
+
+/** Joins a mesh with tokens of service accounts, which a real API server of Kubernetes makes and reviews. */
+export async function joinPods(): Promise<void> {
+	await using opened = new AsyncDisposableStack();
+	const { folder } = (await openScratch(opened, false)).scratch;
+	await startControlPlane(opened, folder);
+	const tokenOf = async (line: string) =>
+		(await execute(`kubectl create token ${line}`.split(' '))).stdout;
+	for (const account of ['mesh', 'orders', 'orders -n kube-system'])
+		await kubectl(`create serviceaccount ${account}`);
+	await writeFile(`${folder}/token`, await tokenOf('mesh'));
+	await copyFile(`${folder}/apiserver.crt`, `${folder}/ca.crt`);
+	const [api = ''] = /https:\S+/.exec(await readFile(`${folder}/kubeconfig`, 'utf8')) ?? [];
+	const { url } = opened.use(
+		await serveMesh(
+			{ domain: 'shop.internal', allow: [], foreign: ['orders'] },
+			{
+				...{
+					dataDir: `${folder}/control`,
+					contracts: [],
+					listen: { host: '127.0.0.1', port: 0 },
+					logLevel: 'error',
+				},
+				kubernetes: { namespace: 'default', url: api, folder },
+			},
+		),
+	);
+	const joining = {
+		url,
+		token: `${folder}/pod-token`,
+		authorities: `${folder}/control/authority/authorities.pem`,
+		folder: `${folder}/pod`,
+	};
+	for (const [account, expected] of Object.entries({
+		orders: 'FLOTILLA_UNAUTHENTICATED',
+		'orders --audience shop.internal -n kube-system': 'FLOTILLA_UNAUTHENTICATED',
+		'mesh --audience shop.internal': 'FLOTILLA_INPUT_INVALID',
+		'orders --audience shop.internal': 'joined',
+	})) {
+		await writeFile(joining.token, await tokenOf(account));
+		const outcome = await meshAgent('orders', joining).then(
+			(agent) => opened.use(agent) && 'joined',
+			({ message }) => message,
+		);
+		console.log(JSON.stringify({ account, outcome }));
+		assert.ok(outcome.startsWith(expected));
+	}
+}

@@ -48,9 +48,7 @@ describe('xDS', { concurrency: true }, () => {
 			assert.deepEqual(await ask('payments Quote 1'), { UNAVAILABLE: 1 });
 
 			await mesh.run('products-c', { fabric: { release: 'next' } });
-			await timed('new endpoint', () =>
-				until(async () => (await ask('products Where 20'))['products-c']),
-			);
+			await until(async () => (await ask('products Where 20'))['products-c']);
 			await mesh.control.rotate();
 			const {
 				'products-a': a = 0,
@@ -77,8 +75,12 @@ describe('xDS', { concurrency: true }, () => {
 				assert.deepEqual(await ask('products Quote 5'), { 'erp for undefined': 5 });
 			while (mesh.control.status().authorities.length > 1) await sleep(250).then(works);
 			await mesh.change({ split: { products: { stable: 100 } } });
+			await mesh.run('products-d', { fabric: { release: 'stable' } });
+			await timed('new endpoint', () =>
+				until(async () => (await ask('products Where 1'))['products-d']),
+			);
 			await first.close();
-			await until(async () => (await ask('products Where 20'))['products-b'] === 20);
+			await until(async () => (await ask('products Where 20'))['products-b'] === 10);
 		});
 	}
 });

@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.ts';
 const folder = 'packages/flotilla/src/consensus';
 const list = ['three members of Raft keep a list'];
 const disks = ['the disks of a group fail'];
-const harmed = ['a member of Raft loses its log'];
+const harmed = ['a lost log is the only fault'];
 
 /** Bugs in the runtime of Raft and Paxos. */
 export const runtimeBugs: readonly Mutant[] = [

@@ -94,3 +94,9 @@ export const pbftList: Simulation = simulation(
 	{ instances: 4, clients: 1, forMs, faults },
 	useList,
 );
+export const harmedAlone: Simulation = simulation(
+	'a lost log is the only fault',
+	app,
+	{ ...group('raft', 3), faults: 'none' },
+	harmAndUse,
+);

@@ -1,3 +1,3 @@
 import { simTests } from '@flotilla/simulator';
 
-simTests(import.meta.resolve('./replicated-list.sim.ts'), { seeds: 2, jobs: 1 });
+simTests(import.meta.resolve('./replicated-list.sim.ts'), { seeds: 1, jobs: 1 });

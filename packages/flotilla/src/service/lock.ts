@@ -1,3 +1,6 @@
+// Pages see these types, too, and their libraries lack `AsyncDisposable`.
+/// <reference lib="esnext.disposable" preserve="true" />
+
 import type { Needs, Transaction } from './transaction.ts';
 
 /** How long a lock outlives its holder, and how long a call waits for it. */

@@ -211,11 +211,6 @@ export const queries = {
 				service: z.string(),
 				operation: z.string(),
 				kind,
-				cpuMs: z
-					.number()
-					.describe(
-						'An estimate for all its calls: the CPU time of each process, shared among its operations by their durations.',
-					),
 			}),
 		),
 	},

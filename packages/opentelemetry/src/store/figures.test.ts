@@ -66,16 +66,12 @@ test('each call counts once on its edge, whichever side arrives first or names t
 	assert.equal((await kept.found({ from: 'python', to: 'orders' })).length, 2);
 });
 
-test('two runs in the same step have their own figures and CPU time', async () => {
+test('two runs in the same step have their own figures', async () => {
 	using kept = new TestStore();
-	const metrics = [metricOf('process.cpu.time', 'counter', [{ sum: 2 }])];
-	kept.write(
-		[
-			{ trace: 1, durationMs: 10 },
-			{ trace: 3, name: 'get', durationMs: 30 },
-		],
-		{ metrics },
-	);
+	kept.write([
+		{ trace: 1, durationMs: 10 },
+		{ trace: 3, name: 'get', durationMs: 30 },
+	]);
 	kept.nowMs += 1_000;
 	kept.write([{ trace: 2, durationMs: 70, failed: true }], from('one', 'second'));
 	kept.nowMs += 2 * limits.keepFineMs;
@@ -85,9 +81,7 @@ test('two runs in the same step have their own figures and CPU time', async () =
 		(await kept.ask('runs')).rows.map(({ id }) => id),
 		['second', 'first'],
 	);
-	assert.partialDeepStrictEqual(await figures('first'), [
-		{ calls: 1, failed: 0, meanMs: 10, cpuMs: 500 },
-	]);
+	assert.partialDeepStrictEqual(await figures('first'), [{ calls: 1, failed: 0, meanMs: 10 }]);
 	assert.partialDeepStrictEqual(await figures('second'), [{ calls: 1, failed: 1, meanMs: 70 }]);
 	assert.deepEqual(await figures('none'), []);
 });

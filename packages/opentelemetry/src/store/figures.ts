@@ -66,29 +66,12 @@ export async function operations(
 ): Promise<Output<'operations'>> {
 	const period = new Period(search, input);
 	const found = new Tallies<Operation>();
-	/** For each process, the time that each operation took there. */
-	const durations = new Map(
-		[...period.processes.keys()].map((id) => [id, new Map<Operation, number>()]),
-	);
 	await period.readDerived('operations', otherOperation, (point, operation) => {
 		if (isAskedFor(operation, input)) found.of(operation).add(point);
-		const own = durations.get(point.process);
-		own?.set(operation, (own.get(operation) ?? 0) + point.sum);
 	});
-	const cpuSeconds = new Tallies<number>();
-	await period.read({ name: 'process.cpu.time', kind: 'counter' }, (point) =>
-		cpuSeconds.of(point.process).add(point),
-	);
-	const cpuMs = new Tallies<Operation>();
-	for (const [process, own] of durations) {
-		const allMs = own.values().reduce((sum, one) => sum + one, 0) || 1;
-		for (const [operation, ownMs] of own)
-			cpuMs.of(operation).sum += (cpuSeconds.of(process).sum * 1_000 * ownMs) / allMs;
-	}
 	const rows = [...found.all].map(([operation, tally]) => ({
 		...operation,
 		...tally.figures(period.lengthMs),
-		cpuMs: cpuMs.of(operation).sum,
 	}));
 	return pageOf(input, rows.sort(busiestFirst));
 }

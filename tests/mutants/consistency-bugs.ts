@@ -53,6 +53,10 @@ export const consistencyBugs: readonly Mutant[] = [
 		file: 'packages/protocols/src/crdt/dot-store.ts',
 		changes: [
 			[
+				'!includes(b.known, dot)),',
+				'!includes(b.known, dot) || (b.entries.length > 0 && b.entries.every((one) => compareDots(one.dot, dot)))),',
+			],
+			[
 				'b.entries.filter(({ dot }) => !includes(a.known, dot))',
 				'b.entries.filter(({ dot }) => a.entries.every((own) => compareDots(own.dot, dot)))',
 			],

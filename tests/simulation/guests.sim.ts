@@ -62,19 +62,23 @@ export const apart: Simulation = simulation(
 			world.client(Guests, { on: 'client-1' }),
 			world.client(Guests, { on: 'client-2' }),
 		];
-		for (const name of ['ada', 'bob']) await left.arrive({ name });
+		for (const name of ['ada', 'bob', 'dan']) await left.arrive({ name });
 		await world.sleep(11_000);
 		world.faults.partition(['client-1', 'guests-1'], ['client-2', 'guests-2', 'guests-3']);
 		// The connections end, so that only the digests can repair.
 		await world.sleep(35_000);
 		for (const name of ['ada', 'bob']) await left.leave({ name });
 		await left.arrive({ name: 'cy' });
+		// Both sides remove, because either may be the first to repair.
+		await right.leave({ name: 'dan' });
 		await right.arrive({ name: 'bob' });
-		assert.deepEqual((await left.look()).present, ['cy']);
+		assert.deepEqual((await left.look()).present, ['cy', 'dan']);
 		assert.deepEqual((await right.look()).present, ['ada', 'bob']);
+		// The differences wait for connections, and must get lost.
+		await world.sleep(5_000);
 		world.eventually('a removal stays, unless the guest came again meanwhile', async () => {
 			const { present, arrivals } = await agreed(world, []);
-			assert.deepEqual({ present, arrivals }, { present: ['bob', 'cy'], arrivals: 4 });
+			assert.deepEqual({ present, arrivals }, { present: ['bob', 'cy'], arrivals: 5 });
 		});
 	},
 );

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { freeAddresses, until } from '../consensus/testing-group.ts';
 import { contract } from '../contract/contract.ts';
+import { migrateApp } from '../run/migrate-app.ts';
 import { run } from '../run/run.ts';
 import { app } from '../service/app.ts';
 import { service } from '../service/service.ts';
@@ -72,6 +73,7 @@ test('members find each other without a registry, show their group, and refuse f
 		code,
 		message: /belongs to a member/,
 	});
+	await assert.rejects(migrateApp(tower, { dataDir: `${folder}/a` }), { code });
 	await (await run(tower, { dataDir: `${folder}/alone` })).close();
 	await assert.rejects(start('a', 'alone'), { code, message: /not replicated/ });
 	await rm(`${folder}/a/replicated/log`, { recursive: true });

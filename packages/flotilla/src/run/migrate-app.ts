@@ -5,6 +5,7 @@ import type { App } from '../service/app.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
 import { openDataFolder } from './data-folder.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
+import { refuseMemberFolder } from './open-member.ts';
 import { planOf, type RunOptions, servedServices } from './run.ts';
 import { RunningFleet } from './running-fleet.ts';
 
@@ -44,6 +45,7 @@ export async function migrateApp(
 		lockStore: undefined,
 	});
 	const isEmbedded = options.databases === undefined;
+	if (isEmbedded) await refuseMemberFolder(host, folder.path);
 	const databases = await openDatabases(services, {
 		...{ folder, isEmbedded, rerunShare: 0 },
 		databases: options.databases ?? host.databases,

@@ -1,4 +1,5 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { Host } from '../host/host.ts';
 import { Member, type MemberParts } from '../replication/member.ts';
 import type { Replicated } from '../replication/replicated.ts';
 import type { DataFolder } from './data-folder.ts';
@@ -16,13 +17,19 @@ export async function openMember(
 ): Promise<Member | undefined> {
 	const folder = `${path}/replicated`;
 	if (options === undefined) {
-		if ((await parts.host.disk.list(folder)) === undefined) return undefined;
-		const message = `The data folder ${path} belongs to a member of a group. Set 'member' and 'members'.`;
-		throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
+		await refuseMemberFolder(parts.host, path);
+		return undefined;
 	}
 	if (databases.length > 0) {
 		const message = `The data folder ${path} has databases that are not replicated. A member begins with an empty folder.`;
 		throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
 	}
 	return Member.listen(options, { ...parts, folder });
+}
+
+/** @throws {FlotillaError} `FLOTILLA_DATA_FOREIGN` */
+export async function refuseMemberFolder({ disk }: Host, path: string): Promise<void> {
+	if ((await disk.list(`${path}/replicated`)) === undefined) return;
+	const message = `The data folder ${path} belongs to a member of a group. Run it with 'member' and 'members'.`;
+	throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
 }

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { RunningCommand } from '../run/testing-running-command.ts';
+import { inFolder } from '../sim/testing-command.ts';
+
+for (const [command, NODE_ENV] of [
+	['run', 'development'],
+	['collect', 'production'],
+] as const) {
+	test(`the console of \`${command}\` with NODE_ENV=${NODE_ENV} wants a token, also from this machine`, async () => {
+		await inFolder({}, async (folder) => {
+			await using running = new RunningCommand(
+				{ folder, variables: { NODE_ENV } },
+				command,
+				'--port',
+				'0',
+			);
+			const url = await running.says('stdout', /Console +(http:\S+)/);
+			assert.equal((await fetch(`${url}/api/v1/logs`)).status, 401);
+			assert.equal(await running.stop('SIGTERM'), 0);
+		});
+	});
+}

@@ -64,6 +64,7 @@ const stall = service(Stall, { migrations }, ({ read, tx, shared }) => {
 });
 
 const market: App = app('market', [stall]);
+/** @public The simulator loads it by `marketUrl`. */
 export default market;
 
 /** The URL by which a simulation loads this app. */

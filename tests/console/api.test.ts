@@ -152,3 +152,20 @@ test('the commands find the console, and lead from a failed trace to its log lin
 	assert.equal(code, 2);
 	assert.match(stderr, /Set FLOTILLA_TOKEN/);
 });
+
+test('the failures of a saga are logged in its own trace, also those of later tries', async () => {
+	await using app = await troubledApp();
+	await app.plan({ guest: 'ada' });
+	await app.plan({ guest: 'bob' });
+	const lines = await found(
+		() => app.api.logs({ text: 'saga failed will' }),
+		({ rows }) => rows.length >= 4 && rows,
+	);
+	for (const { traceId, fields } of lines) {
+		const saga = await found(
+			() => app.api.saga({ id: String(fields.saga) }),
+			(answer) => answer.saga ?? undefined,
+		);
+		assert.equal(traceId, saga.traceId);
+	}
+});

@@ -1,5 +1,6 @@
 import { describe } from '../call/failure.ts';
 import type { Logger } from '../call/logger.ts';
+import { runInContext } from '../context/current.ts';
 import { sharedNow } from '../database/shared-clock.ts';
 import type { Sql } from '../database/sql.ts';
 import type { Clock } from '../host/clock.ts';
@@ -87,8 +88,14 @@ export class SagaRecorder {
 				const { attempts, bugs } = decision;
 				const isBlocked = decision.next === 'block';
 				const error = describe(decision.error).slice(0, limits.sagaErrorLength);
-				if (isBlocked) this.#log('a saga is blocked', saga, decision.error);
-				else this.#log('a saga failed and will go on', saga, decision.error);
+				const message = isBlocked ? 'a saga is blocked' : 'a saga failed and will go on';
+				// A later try runs in the context of the saga that woke the keeper, which has another trace.
+				runInContext(
+					calls.call,
+					() => this.#log(message, saga, decision.error),
+					undefined,
+					undefined,
+				);
 				const isUndoing = saga.refusal !== undefined;
 				return this.write(saga, journal.unwritten, {
 					state: isBlocked ? 'blocked' : isUndoing ? 'undoing' : 'running',

@@ -303,8 +303,11 @@ export const queries = {
 	},
 };
 
+/** The name of a query of the store. */
 export type QueryName = keyof typeof queries;
+/** The input of a query. */
 export type Input<Name extends QueryName> = z.infer<(typeof queries)[Name]['input']>;
+/** The answer to a query. */
 export type Output<Name extends QueryName> = z.infer<(typeof queries)[Name]['output']>;
 
 /** Kept telemetry. Check inputs from outside with the schemas of `queries` first. */

@@ -184,3 +184,19 @@ test('an impossible objective, URL or header is refused', async () => {
 		assert.throws(() => openTelemetry(options), { code: 'FLOTILLA_CONFIGURATION' });
 	}
 });
+
+test('connections and searches beyond their limits are refused, until others end', async (t) => {
+	t.mock.property(limits, 'connections', 4);
+	using folder = scratch();
+	await using collector = await openCollector({ folder: folder.path, port: 0 });
+	const sockets = [1, 2].map(() => connect(collector.listener.address));
+	await Promise.all(sockets.map((socket) => once(socket, 'connect')));
+	await assert.rejects(postLogs(collector.url, '{}'));
+	for (const socket of sockets) socket.destroy();
+	await until(() => postLogs(collector.url, '{}').catch(() => {}));
+
+	const searches = Array.from({ length: limits.searches }, () => collector.store.logs({}));
+	await assert.rejects(collector.store.logs({}), { code: 'FLOTILLA_OVERLOADED' });
+	await Promise.all(searches);
+	await collector.store.logs({});
+});

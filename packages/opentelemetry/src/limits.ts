@@ -20,6 +20,8 @@ export const limits = {
 	unpackedBytes: 16_777_216,
 	/** Messages in one OTLP body, such as spans and attributes; more get 400. */
 	bodyMessages: 500_000,
+	/** The spans, lines or points of one OTLP body, each as 256 bytes and the names of its service and process; more get 400. */
+	bodyRowsBytes: 16_777_216,
 	/** All OTLP bodies in progress, of which one address may have half; further ones get 429. */
 	bodiesBytes: 67_108_864,
 	/** Connections to a collector, of which one address may have half; further ones are closed. */
@@ -66,6 +68,8 @@ export const limits = {
 	answerRows: 200,
 	/** The time of a search; then it answers with the rows so far, and with `next`. */
 	searchMs: 2_000,
+	/** The last words of a search, which may be beginnings; earlier ones must be whole. */
+	searchPrefixes: 4,
 	/** Searches in progress; further ones fail with `FLOTILLA_OVERLOADED`. */
 	searches: 256,
 	/** The time between two reviews of objectives and old rows. */

@@ -30,7 +30,7 @@ export interface OtlpRequest {
 /**
  * Reads a batch for each resource of a request.
  *
- * @throws {Error} The request is malformed.
+ * @throws {Error} The request is malformed, or beyond a limit.
  */
 export function readRequest({ signal, body, isJson }: OtlpRequest): Batch[] {
 	const read = isJson ? decodeJson : decode;
@@ -60,7 +60,7 @@ function batchesOf<Part extends Pick<Message<'ResourceSpans'>, 'resource'>>(
 ): Batch[] {
 	if (parts.length > limits.processes)
 		throw new Error(`it has more than ${limits.processes} resources`);
-	return parts.map((part) => {
+	const batches = parts.map((part): Batch => {
 		const entries = entriesOf(part.resource?.attributes);
 		const given = Object.fromEntries(entries);
 		const service = boundedName(given['service.name'] ?? 'unknown_service');
@@ -72,6 +72,19 @@ function batchesOf<Part extends Pick<Message<'ResourceSpans'>, 'resource'>>(
 		};
 		return { resource, spans: spansOf([]), lines: [], metrics: [], ...contentOf(part, service) };
 	});
+	if (batches.reduce((sum, batch) => sum + rowsBytesOf(batch), 0) > limits.bodyRowsBytes)
+		throw new Error('it has too many spans, lines or points. Send smaller batches');
+	return batches;
+}
+
+/** About the size of an empty span, line or point in the store. A request needs only 2 bytes for a line. */
+const rowBytes = 256;
+
+/** Estimates the bytes that the store adds to a batch: its rows repeat the names of service and process. */
+function rowsBytesOf({ resource, spans, lines, metrics }: Batch): number {
+	const names = JSON.stringify([resource['service.name'], resource['service.instance.id']]);
+	const pointCount = metrics.reduce((sum, { points }) => sum + points.length, 0);
+	return (spans.shapeOf.length + lines.length + pointCount) * (rowBytes + Buffer.byteLength(names));
 }
 
 function spanOf(given: Message<'Span'>, service: string): SpanRow {

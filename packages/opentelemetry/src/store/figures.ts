@@ -27,7 +27,9 @@ export async function map(search: Search, input: Input<'map'>): Promise<Output<'
 		kinds.set(name, run === null ? 'foreign' : name === 'edge' ? 'gateway' : 'service');
 	};
 	for (const { id, services } of period.processes.values()) {
-		for (const name of JSON.parse(services)) runsIn(name, id);
+		for (const name of JSON.parse(services)) {
+			if (kinds.has(name) || kinds.size < limits.seriesPerMetric) runsIn(name, id);
+		}
 	}
 	await period.readDerived('operations', otherOperation, (point, { service }) => {
 		nodes.of(service).add(point);
@@ -129,12 +131,19 @@ export async function metric(search: Search, input: Input<'metric'>): Promise<Ou
 	return { ...page, rows, stepMs: period.chartStepMs };
 }
 
+/** The most warnings of one kind. */
+const warningsMax = 20;
+
 /** Tells where the figures of the last hour are incomplete. */
 export async function gaps(search: Search): Promise<string[]> {
 	const { tables } = search;
 	const fromMs = search.nowMs - hourMs;
 	const warnings = tables
-		.all<{ name: string }>('select name from metrics where floodedMs > ? limit 20', fromMs)
+		.all<{ name: string }>(
+			'select name from metrics where floodedMs > ? limit ?',
+			fromMs,
+			warningsMax,
+		)
 		.map(
 			({ name }) =>
 				`The metric ${name} has more than ${limits.seriesPerMetric} sets of labels. Further ones count as 'other'.`,
@@ -149,7 +158,7 @@ export async function gaps(search: Search): Promise<string[]> {
 			if (point.sum > 0) lost.of(reason).add(point);
 		},
 	);
-	for (const [reason, { sum }] of lost.all) {
+	for (const [reason, { sum }] of lost.all.entries().take(warningsMax)) {
 		warnings.push(`Processes dropped ${sum} spans, lines or metrics in the last hour: ${reason}.`);
 	}
 	return warnings;

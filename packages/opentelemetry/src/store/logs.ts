@@ -69,10 +69,10 @@ export async function logs(search: Search, input: Input<'logs'>): Promise<Output
 }
 
 function statementOf({ text = '', level, service, traceId, fromMs, toMs }: Input<'logs'>) {
-	// Quotes make plain words of the operators of FTS5.
+	// Quotes make plain words of the operators of FTS5. Each `*` reads all words with that beginning, without a pause.
 	const words = text
 		.match(/[^\s"\0]+/g)
-		?.map((word) => `"${word}"*`)
+		?.map((word, at, all) => `"${word}"${all.length - at <= limits.searchPrefixes ? '*' : ''}`)
 		.join(' ');
 	const conditions = Object.entries({
 		'words match ?': words,

@@ -26,6 +26,7 @@ export class MetricCounter {
 		this.#lastProcess = Math.max(this.#lastProcess, process);
 		for (const point of metric.points) {
 			if (!(Math.abs(point.sum) + Math.abs(point.count) < valueMax)) continue;
+			if (!Number.isInteger(point.count) || point.count < 0) continue;
 			const isGauge = metric.kind === 'gauge';
 			const { sum, count, startMs, timeMs } =
 				isGauge || metric.isDelta ? point : this.#increase(metric, point, process);

@@ -71,7 +71,7 @@ export class SqliteStore {
 	/** Commits batches that have waited for this long since they left their recorder. */
 	write(batches: readonly Batch[], waitedMs = 0): void {
 		this.#change((writer, nowMs) => {
-			for (const batch of batches) writer.write(batch, Math.round(nowMs - waitedMs), nowMs);
+			writer.write(batches, Math.round(nowMs - waitedMs), nowMs);
 			makeRoom(this.#tables, this.#allowedBytes(), nowMs);
 		});
 	}

@@ -31,9 +31,12 @@ const methods = {
 	async receive(request: OtlpRequest, waitedMs: number): Promise<void> {
 		const { readRequest } = await import('../otlp/read-request.ts');
 		const batches = await Promise.try(readRequest, request).catch(({ message }: Error) => {
-			throw Object.assign(new Error(`The body is no request of OTLP: ${message}.`), {
-				code: 'FLOTILLA_REQUEST_MALFORMED',
-			});
+			throw Object.assign(
+				new Error(`The collector has kept nothing of this OTLP request: ${message}.`),
+				{
+					code: 'FLOTILLA_REQUEST_MALFORMED',
+				},
+			);
 		});
 		store.write(batches, waitedMs);
 	},

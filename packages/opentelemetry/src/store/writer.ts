@@ -1,5 +1,6 @@
 import type { Batch } from '../batch.ts';
 import { limits } from '../limits.ts';
+import type { SpanPlace } from './held-spans.ts';
 import { writeLines } from './logs.ts';
 import { MetricCounter } from './metric-counter.ts';
 import { seeProcess } from './processes.ts';
@@ -26,14 +27,22 @@ export class Writer {
 		this.spans = new SpanCounter(this.#series, kept.map(({ key }) => key).reverse());
 	}
 
-	/** @param atMs When the batch left its recorder. All figures count there, so no sender's clock matters. */
-	write({ resource, spans, lines, metrics }: Batch, atMs: number, nowMs: number): void {
+	/** @param atMs When the batches left their recorder. All figures count there, so no sender's clock matters. */
+	write(batches: readonly Batch[], atMs: number, nowMs: number): void {
+		// Many batches may add to one trace, and each write copies all of it.
+		const chosen = batches.flatMap((batch) => this.#add(batch, atMs, nowMs));
+		writeTraces(this.#tables, chosen, atMs);
+	}
+
+	/** Writes all but the spans, and returns those to keep. */
+	#add({ resource, spans, lines, metrics }: Batch, atMs: number, nowMs: number): SpanPlace[] {
 		const tables = this.#tables;
 		const instance = String(resource['service.instance.id']);
 		const process = seeProcess(tables, resource, atMs);
-		writeTraces(tables, this.spans.add({ ...spans, instance, atMs }, nowMs), atMs);
+		const chosen = this.spans.add({ ...spans, instance, atMs }, nowMs);
 		for (const metric of metrics) this.#metrics.add(metric, process, nowMs);
 		this.#series.write(process, atMs);
 		writeLines(tables, lines, { instance, atMs, nowMs });
+		return chosen;
 	}
 }

@@ -28,7 +28,8 @@ export function addEvents(program: Command): void {
 		.argument('[KEY]', 'the ordering key (default: all parked keys)');
 	add('drop', 'Drops the event that blocks a parked key: this reader never gets it', 'mail 7f3a')
 		.argument(...reader)
-		.argument('<KEY>', 'the ordering key');
+		.argument('<KEY>', 'the ordering key')
+		.option('--from <SERVICE>', 'the emitting service, if several logs have the key parked');
 	add(
 		'show',
 		'Prints the history and the state of an aggregate',

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { app, contract, service } from 'flotilla';
@@ -7,11 +8,12 @@ import { z } from 'zod';
 import { type Ended, ended, flotilla, inFolder, start } from '../sim/testing-command.ts';
 
 const Placed = z.object({ id: z.string(), total: z.number() });
-const Orders = contract('orders', {
+const ordering = {
 	version: 1,
 	commands: { place: { input: Placed } },
 	events: { placed: { data: Placed, key: 'id' } },
-});
+} as const;
+const Orders = contract('orders', ordering);
 const orders = service(Orders, { migrations: [] }, ({ tx }) => ({
 	commands: { place: (order) => tx((t) => t.emit.placed(order)) },
 }));
@@ -86,6 +88,40 @@ test('an operator sees which events wait, has a parked key tried again, and drop
 		const unknown = await events('again', 'mail', 'bad');
 		assert.equal(unknown.code, 2);
 		assert.match(unknown.stderr, /mail has no parked key 'bad' here/);
+	});
+});
+
+test('`events drop` drops one event, although several processes and logs have the key', async () => {
+	await inFolder({}, async (folder) => {
+		const events = (...args: readonly string[]) => flotilla(folder, 'events', ...args);
+		const Quotes = contract('quotes', ordering);
+		const quotes = service(Quotes, { migrations: [] }, ({ tx }) => ({
+			commands: { place: (quote) => tx((t) => t.emit.placed(quote)) },
+		}));
+		const failing = { placed: () => assert.fail('there is no address') };
+		const needs = { orders: Orders, quotes: Quotes };
+		const mail = service(contract('mail', { version: 1 }), { needs, migrations: [] }, () => ({
+			on: { orders: failing, quotes: failing },
+		}));
+		const dataDir = join(folder, '.flotilla/shop');
+		await using fleet = await run(app('shop', [orders, quotes, mail]), {
+			dataDir,
+			logLevel: 'error',
+		});
+		// Two ports now lead to each database, as those of two instances on one server do.
+		await cp(join(dataDir, 'operations.json'), `${dataDir}-2/operations.json`);
+		for (const total of [1, 2]) await fleet.client(Orders).place({ id: 'bad', total });
+		await fleet.client(Quotes).place({ id: 'bad', total: 3 });
+		let parked = await events('parked', '--json');
+		while (rowsOf(parked).length < 4) parked = await events('parked', '--json');
+
+		const unclear = await events('drop', 'mail', 'bad');
+		assert.match(unclear.stderr, /in the logs of orders, quotes\. Nothing was dropped/);
+		const dropped = rowsOf(await events('drop', 'mail', 'bad', '--from', 'orders', '--json'));
+		assert.deepEqual(
+			dropped.map(({ data }) => data),
+			['{"id":"bad","total":1}'],
+		);
 	});
 });
 

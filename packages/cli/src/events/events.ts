@@ -11,6 +11,7 @@ import { printRows } from '../terminal/print-rows.ts';
 import { printable } from '../terminal/printable.ts';
 import { duration, quantity } from '../terminal/quantity.ts';
 import { firstLine, table } from '../terminal/table.ts';
+import { UsageError } from '../usage-error.ts';
 
 export { rebuild, views } from './views.ts';
 
@@ -120,11 +121,43 @@ export async function again(
 	);
 }
 
-export async function drop(reader: string, key: string, asked: AskedProcesses): Promise<void> {
-	const [query, missing] = [{ reader, key }, notParked(reader, key)];
-	const dropped = await askProcesses<LoggedEvent>(asked, 'POST /events/drop', query, missing);
-	printRows(dropped, asked.json, () =>
-		dropped.map((event) => `${reader} will never see this event:\n${eventLine(event)}`).join('\n'),
+export async function drop(
+	reader: string,
+	key: string,
+	asked: AskedProcesses & { readonly from?: string },
+): Promise<void> {
+	const service = asked.from ?? (await logWithParked(reader, key, asked));
+	// Instances share their database, so each one that is asked would drop one more event.
+	for (const port of findOperationsPorts(asked.data)) {
+		const [event] = await askOperations<LoggedEvent>([port], 'POST /events/drop', {
+			reader,
+			key,
+			service,
+		});
+		if (event === undefined) continue;
+		printRows(
+			[event],
+			asked.json,
+			() => `${reader} will never see this event:\n${eventLine(event)}`,
+		);
+		return;
+	}
+	throw new UsageError(notParked(reader, key));
+}
+
+/** Names the one service in whose log a reader has parked a key. */
+async function logWithParked(reader: string, key: string, asked: AskedProcesses): Promise<string> {
+	const keys = await askProcesses<ParkedKey>(asked, 'GET /events/parked');
+	const found = keys.filter((one) => one.reader === reader && one.key === key);
+	const [service, ...others] = new Set(found.map((one) => one.service));
+	if (service === undefined) {
+		throw new UsageError(
+			`${notParked(reader, key)} If that list is cut, name the log with --from.`,
+		);
+	}
+	if (others.length === 0) return service;
+	throw new UsageError(
+		`${reader} has parked '${key}' in the logs of ${[service, ...others].join(', ')}. Nothing was dropped: choose one with --from.`,
 	);
 }
 

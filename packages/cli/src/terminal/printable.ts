@@ -1,6 +1,6 @@
-/** Escapes control characters, which could steer the terminal. */
+/** Escapes control characters, which could steer the terminal or reverse the text behind them. */
 export function printable(value: unknown): string {
-	return String(value).replaceAll(/\p{Cc}/gu, escaped);
+	return String(value).replaceAll(/[\p{Cc}\p{Bidi_Control}]/gu, escaped);
 }
 
 export function escaped(character: string): string {

@@ -144,7 +144,7 @@ test('the commands find the console, and lead from a failed trace to its log lin
 		/^( +)step charge .*\n\1 {2}hotels@1\/charge .*FLOTILLA_HANDLER_FAILED/m,
 	);
 	assert.match(
-		await command('logs', '--trace', traceId),
+		await command('logs', '--trace', `${traceId}-00f067aa0ba902b7`),
 		/hotels .*there is no account for \\u001b\[2Jada/,
 	);
 	assert.match(await command('top', '--since', '10m'), /^trips +trips@1\/plan +\S+ +1 +0 /m);

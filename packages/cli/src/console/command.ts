@@ -1,7 +1,14 @@
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration, wholeNumber } from '../terminal/arguments.ts';
 
 const ROWS_MAX = 10_000;
+
+/** Also takes the request id of an error response, which begins with the id of its trace. */
+function parseTraceId(text: string): string {
+	const [, traceId] = /^([\da-f]{32})(?:-[\da-f]{16})?$/.exec(text.toLowerCase()) ?? [];
+	if (traceId !== undefined) return traceId;
+	throw new InvalidArgumentError('Write the 32 hexadecimal digits of a trace, or a request id.');
+}
 
 /** `flotilla traces`, `logs` and `top`: ask the API of the console. */
 export function addConsoleCommands(program: Command): void {
@@ -36,13 +43,13 @@ export function addConsoleCommands(program: Command): void {
 		.option('--operation <NAME>', 'only traces with this operation, such as orders@1/place')
 		.option('--failed', 'only traces in which something failed')
 		.option('--slower <DURATION>', 'only traces that took at least this long', parseDuration)
-		.option('--trace <ID>', 'print the spans of this trace');
+		.option('--trace <ID>', 'print the spans of this trace or request', parseTraceId);
 	add('logs', 'Searches the logs of all processes', '--trace 4bf92f35…', '--level warn --follow')
 		.option('--text <WORDS>', 'only lines with these words')
 		.addOption(
 			new Option('--level <LEVEL>', 'the lowest level').choices(['debug', 'info', 'warn', 'error']),
 		)
-		.option('--trace <ID>', 'only the lines of this trace')
+		.option('--trace <ID>', 'only the lines of this trace or request', parseTraceId)
 		.option('--follow', 'go on printing new lines');
 	add(
 		'top',

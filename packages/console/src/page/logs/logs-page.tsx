@@ -2,6 +2,7 @@ import { useQuery } from '../state/api.ts';
 import { parameters } from '../state/location.ts';
 import { Card, Loaded } from '../view/elements.tsx';
 import { Choice, Search } from '../view/filters.tsx';
+import { ServiceChoice } from '../view/service-choice.tsx';
 import { Pager } from '../view/table.tsx';
 import { LogLines } from './log-lines.tsx';
 
@@ -12,17 +13,12 @@ export function LogsPage() {
 		{ text, level, service, traceId, cursor, limit: 100 },
 		{ inRange: !traceId, isList: true, everyMs: 1_000 },
 	);
-	const processes = useQuery('processes', {}, { inRange: true, everyMs: 10_000 }).value?.rows ?? [];
 	return (
 		<>
 			<search>
 				<Search name="text" label="Text" hint="words in the message or its fields" />
 				<Choice name="level" label="Lowest level" options={['info', 'warn', 'error']} />
-				<Choice
-					name="service"
-					label="Service"
-					options={processes.flatMap(({ services }) => services).sort()}
-				/>
+				<ServiceChoice />
 				<Search name="traceId" label="Trace id" hint="32 hexadecimal digits" />
 			</search>
 			<Card title="Newest lines" note="The list stands still while a line is open">

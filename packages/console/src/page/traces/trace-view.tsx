@@ -137,7 +137,8 @@ function Summary({
 				</Notice>
 			) : (
 				<Notice tone="plain">
-					Most time went to {place}: {duration(criticalMs(cause))} on the critical path.
+					Most time went to {place}: {duration(criticalMs(cause))}
+					{span.startMs > startMs + durationMs ? ', after the answer.' : ' on the critical path.'}
 				</Notice>
 			)}
 			{clockSkewMs !== 0 && (

@@ -169,3 +169,13 @@ test('the failures of a saga are logged in its own trace, also those of later tr
 		assert.equal(traceId, saga.traceId);
 	}
 });
+
+test('the log of a refused job leaves out the data of the error, which may be personal', async () => {
+	await using app = await troubledApp();
+	await app.plan({ guest: 'ada' });
+	const { fields } = await found(
+		() => app.api.logs({ text: 'job was refused' }),
+		({ rows }) => rows[0],
+	);
+	assert.equal(fields.error, 'unknownGuest');
+});

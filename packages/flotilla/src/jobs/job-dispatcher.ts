@@ -222,7 +222,8 @@ export class JobDispatcher {
 		if (decision.state === 'ended') return;
 		const { state, attempts, error } = decision;
 		const message = state === 'waiting' ? 'a job failed and will run again' : `a job was ${state}`;
-		this.#log(message, job, { attempts, error });
+		// The data after the code of a refusal may be personal. It stays with the job.
+		this.#log(message, job, { attempts, error: state === 'refused' ? error.split(' ')[0] : error });
 	}
 
 	#log(message: string, { id, operation }: Job, fields: Readonly<Record<string, unknown>>): void {

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { counter, mapOf, register } from '@flotilla/protocols/crdt';
 import { contract } from '../contract/contract.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
 import { rawToken } from '../fabric/testing-raw-peer.ts';
 import type { Endpoint } from '../host/registry.ts';
 import { limits } from '../limits.ts';
@@ -16,7 +17,7 @@ import type { Environment } from '../service/environment.ts';
 import { service } from '../service/service.ts';
 import { shardOf } from './shard.ts';
 
-const Board = contract('board', { version: 1, commands: { countInTx: {} } });
+const Board = contract('board', { version: 1, commands: { countInTx: {}, countAndFail: {} } });
 type Shared = Environment<typeof Board, Record<never, never>>['shared'];
 const full = { code: 'FLOTILLA_SHARED_VALUE_FULL', effect: 'none' };
 
@@ -40,6 +41,12 @@ async function boards() {
 			declared.resolve(values);
 			return {
 				commands: {
+					async countAndFail() {
+						await values.clicks.add(1);
+						throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'Another service is away.', {
+							effect: 'none',
+						});
+					},
 					countInTx: () =>
 						tx(() => assert.rejects(values.clicks.add(1), { code: 'FLOTILLA_CALL_IN_TX' })),
 				},
@@ -123,6 +130,13 @@ test('a write beyond the limit of its value, or of its service, changes nothing'
 	await assert.rejects(notes.at(last).set(long), full);
 	await notes.remove(others[0] ?? '');
 	await notes.at(last).set(long);
+});
+
+test('a command that fails after a write does not claim to have had no effect', async () => {
+	await using all = await boards();
+	const { clicks, fleet } = await all.start('a');
+	await assert.rejects(fleet.client(Board).countAndFail(), { effect: 'unknown' });
+	assert.equal(clicks.get(), 1);
 });
 
 test('a long name, a late declaration and a write inside a transaction are refused', async () => {

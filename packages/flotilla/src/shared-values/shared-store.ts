@@ -5,6 +5,7 @@ import {
 	type CrdtState,
 	dotStore,
 } from '@flotilla/protocols/crdt';
+import { CallContext } from '../call/call-context.ts';
 import { currentContext } from '../context/current.ts';
 import { hex } from '../context/hex.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
@@ -63,7 +64,8 @@ export class SharedStore implements CrdtReplica {
 
 	async write(path: CrdtPath, json: string | undefined): Promise<void> {
 		this.#checkOpen();
-		if (currentContext()?.inTransaction) {
+		const context = currentContext();
+		if (context?.inTransaction) {
 			const message = `${this.#subjectOf(path)} was not changed, because a transaction is open, which may run again.`;
 			throw new FlotillaError('FLOTILLA_CALL_IN_TX', message);
 		}
@@ -73,6 +75,7 @@ export class SharedStore implements CrdtReplica {
 		const after = dotStore.merge(before, difference);
 		this.#checkRoom(path, before, after);
 		this.#shards.set(shard, after);
+		if (context instanceof CallContext && context.command) context.command.effectsElsewhere++;
 		try {
 			await this.#journal.append([[shard, difference]]);
 		} catch (cause) {

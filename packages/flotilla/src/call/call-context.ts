@@ -231,12 +231,16 @@ export class CommandProgress {
 	isAnswered = false;
 	/** The result of the transaction, which must be the answer. */
 	result: unknown;
-	/** The number of called commands that took effect, may have, or are still in progress. */
+	/** The number of called commands and shared writes that took effect, may have, or are still in progress. */
 	effectsElsewhere = 0;
 	/** Whether the answer was recorded for an earlier try, perhaps by another version of the service. */
 	isReplayed = false;
 	/** Whether this call has begun the saga that answers it, so that the recorded answer is its own. */
 	isAnsweredBySaga = false;
+	/** Whether it is the code of a saga around its steps, which runs again for each attempt and may never end. */
+	isBetweenSteps = false;
+	/** Whether its handler has called `lock`. */
+	hasAskedForLock = false;
 	/** The answer as copied by its schema; `undefined` before there is one. */
 	checkedAnswer: { readonly value: unknown } | undefined;
 }

@@ -1,6 +1,7 @@
 import { CallContext } from '../call/call-context.ts';
 import type { Context } from '../context/context.ts';
 import { uuidV7 } from '../context/identifiers.ts';
+import { errorText } from '../errors/error-text.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { LockQueues, QueuedClaim } from '../host/lock-store.ts';
@@ -38,9 +39,20 @@ export class ServiceLocks {
 		);
 	}
 
-	/** Like `acquire`, with a span and a metric for the wait. */
+	/**
+	 * Like `acquire`, for a handler: with a span and a metric for the wait.
+	 *
+	 * @throws {TypeError} A saga asks between its steps.
+	 */
 	async lock(context: Context, request: LockRequest): Promise<HeldLock> {
 		const { service, host, telemetry } = this.#parts;
+		const command = commandOf(context);
+		if (command?.isBetweenSteps) {
+			throw new TypeError(
+				`The lock '${partsOf(request.name).name}' was not taken: a saga can hold a lock only inside one step. Take it in a command that a step calls.`,
+			);
+		}
+		if (command !== undefined) command.hasAskedForLock = true;
 		this.#waits ??= telemetry.activity({
 			name: `${service} lock`,
 			kind: 'internal',
@@ -61,7 +73,7 @@ export class ServiceLocks {
 				trace,
 				startMs,
 				(error as FlotillaError).code,
-				{ error: String(error) },
+				{ error: errorText(error) },
 				'info',
 			);
 			throw error;

@@ -53,6 +53,7 @@ export class SagaCalls {
 		this.#logger = log;
 		this.#spans = spans;
 		this.call = this.#callWith(saga.input === '' ? undefined : JSON.parse(saga.input));
+		if (this.call.command !== undefined) this.call.command.isBetweenSteps = true;
 	}
 
 	/** Calls the handler. */
@@ -82,6 +83,7 @@ export class SagaCalls {
 		const { clock } = this.#host;
 		const startMs = clock.monotonicMs();
 		const ended = (failure?: { readonly error: unknown }): void => {
+			if (call.command !== undefined) call.command.isAnswered = true;
 			const endMs = clock.monotonicMs();
 			this.#spans.add(
 				stepShape({ saga: this.#saga.id, service: call.service, part }, failure),

@@ -128,6 +128,11 @@ export class CommandRunner {
 			const message = `${call.operation.address} cannot begin a saga: it takes part in a transaction of another service.`;
 			throw new FlotillaError('FLOTILLA_ATOMIC_CALL', message);
 		}
+		if (call.command.hasAskedForLock) {
+			throw new TypeError(
+				`${call.operation.address} cannot begin a saga after 'lock': a saga outlives its locks. Take the lock in a command that a step calls.`,
+			);
+		}
 		run.isAnsweredLater = true;
 		await this.transaction(call, work);
 		const { inputDigest } = run;

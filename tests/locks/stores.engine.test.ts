@@ -195,6 +195,25 @@ for (const [name, { isInstalled, keepsLocks, command, store }] of Object.entries
 		lockSuite(name, () => store(port).openLocks('suite'));
 		underFaults(() => siteOf(name, port));
 
+		test('fences hold while a rollout moves the locks here from the database, or back', async () => {
+			const site = siteOf(name, port);
+			await using moved = await startInstance(optionsOf(site));
+			await using unmoved = await startInstance({ databases: serversOf(site).databases });
+			for (const [first, second] of [
+				[unmoved, moved],
+				[moved, unmoved],
+			] as const) {
+				await first.act(async ({ lock }) => {
+					await using old = await lock('moved', patient);
+					await second.act(async (tools) => {
+						await using next = await tools.lock('moved', patient);
+						await assert.rejects(first.write('old', old), { code: 'FLOTILLA_LOCK_LOST' });
+						await second.write('next', next);
+					});
+				});
+			}
+		});
+
 		test('a service without a database takes locks and leads', async () => {
 			const led = Promise.withResolvers();
 			await using instance = await startInstance(

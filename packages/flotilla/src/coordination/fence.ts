@@ -7,8 +7,7 @@ import type { LockClaim } from '../host/lock-store.ts';
 import type { HeldLock } from '../service/lock.ts';
 import type { TransactionPart, TransactionRun } from '../work/transaction-part.ts';
 import { partsOf } from './lock-request.ts';
-import { grantOf } from './queue-table.ts';
-import { recordOf } from './recorded-locks.ts';
+import { grantOf, recordOf } from './queue-table.ts';
 import type { ServiceLocks } from './service-locks.ts';
 
 export interface FencesParts {

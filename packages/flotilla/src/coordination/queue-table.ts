@@ -14,21 +14,43 @@ export function grantOf(claim: LockClaim): Grant {
 	return { name: `claim/${claim.id}`, holder: JSON.stringify(claim) };
 }
 
+/** The row that names the holder of a lock of another store. */
+export function recordOf({ name, id }: LockClaim): Grant {
+	return { name: `holder/${name}`, holder: id };
+}
+
 /** The claim of a row. */
 export function claimOf({ holder, token }: SqlRow): QueuedClaim {
 	return { ...(JSON.parse(String(holder)) as LockClaim), token: Number(token) };
 }
 
-/** Appends a claim, and returns the queue that ends with it. */
+/** Appends a claim, and returns the queue that ends with it. Closes the fence of a holder from another store. */
 export function append(database: Database, claim: LockClaim): Promise<readonly SqlRow[]> {
 	const { name, holder } = grantOf(claim);
 	return commit(database, [
 		raiseCounter(claim.name),
+		sql`delete from flotilla_leases where name = ${recordOf(claim).name}`,
 		sql`
 			insert into flotilla_leases (name, holder, renewal, lock_name, token)
 			values (${name}, ${holder}, 1, ${claim.name},
 				(select token from flotilla_lock_tokens where counter = ${counterOf(claim.name)}))`,
 		selectQueue(claim.name),
+	]);
+}
+
+/**
+ * Records the holder from another store, and closes the fences of all others. During a rollout that changes the store,
+ * those include the claims in this database.
+ */
+export async function recordHolder(database: Database, claim: LockClaim): Promise<void> {
+	const { name, holder } = recordOf(claim);
+	await commit(database, [
+		sql`
+			insert into flotilla_leases (name, holder, renewal) values (${name}, ${holder}, 1)
+			on conflict (name) do update set holder = excluded.holder`,
+		// Orders this transaction and `append`, so that the later one sees the row of the earlier one.
+		raiseCounter(claim.name),
+		sql`delete from flotilla_leases where lock_name = ${claim.name}`,
 	]);
 }
 

@@ -1,15 +1,11 @@
-import { changeGrant, type Grant, readGrants, releaseOf } from '../database/lease-table.ts';
+import { changeGrant, readGrants, releaseOf } from '../database/lease-table.ts';
 import { sql } from '../database/sql.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
 import type { LockClaim, LockQueues, LockTicket } from '../host/lock-store.ts';
 import { limits } from '../limits.ts';
 import { Poller } from './poller.ts';
-
-/** The row that names the holder of a lock of another store. */
-export function recordOf({ name, id }: LockClaim): Grant {
-	return { name: `holder/${name}`, holder: id };
-}
+import { recordHolder, recordOf } from './queue-table.ts';
 
 /**
  * Records each holder of a lock of another store in the database of the service, where `t.fence` finds it. The record
@@ -21,7 +17,7 @@ export function recordedLocks(store: LockQueues, database: Database, clock: Cloc
 	return {
 		ticket(claim) {
 			sweeps.want();
-			return recordedTicket(store.ticket(claim), database, recordOf(claim));
+			return recordedTicket(store.ticket(claim), database, claim);
 		},
 		list: () => store.list(),
 		close() {
@@ -31,14 +27,16 @@ export function recordedLocks(store: LockQueues, database: Database, clock: Cloc
 	};
 }
 
-function recordedTicket(ticket: LockTicket, database: Database, record: Grant): LockTicket {
-	let isRecorded = false;
+function recordedTicket(ticket: LockTicket, database: Database, claim: LockClaim): LockTicket {
+	let recorded: Promise<void> | undefined;
+	let hasFailed = false;
 	const enter = async (): Promise<void> => {
-		isRecorded = true;
-		const upsert = sql`
-			insert into flotilla_leases (name, holder, renewal) values (${record.name}, ${record.holder}, 1)
-			on conflict (name) do update set holder = excluded.holder`;
-		await changeGrant(database, upsert);
+		// A failed record may still arrive, and open the fence behind a successor. So its claim must never hold the lock.
+		recorded ??= recordHolder(database, claim).catch((error: unknown) => {
+			hasFailed = true;
+			throw error;
+		});
+		await recorded;
 		// After a pause, this record may have come behind that of a successor. Then neither may write.
 		if (!(await ticket.renew())) throw new Error('the claim has expired');
 	};
@@ -49,9 +47,12 @@ function recordedTicket(ticket: LockTicket, database: Database, record: Grant): 
 			return place;
 		},
 		wait: (signal) => ticket.wait(signal).then(enter),
-		renew: () => ticket.renew(),
+		renew: async () => !hasFailed && ticket.renew(),
 		async release() {
-			await Promise.all([ticket.release(), isRecorded && changeGrant(database, releaseOf(record))]);
+			await Promise.all([
+				ticket.release(),
+				recorded && changeGrant(database, releaseOf(recordOf(claim))),
+			]);
 		},
 	};
 }

@@ -1,14 +1,21 @@
 import type { Socket } from 'node:net';
 import zookeeper, { type Client } from 'node-zookeeper-client';
 
-const { CreateMode, Exception } = zookeeper;
+const { CreateMode, Exception, State } = zookeeper;
 
 /** How long a server may be silent before the session moves to the next one. */
 const SILENCE_MS = 3_000;
 
-/** The client has no read timeout, and keeps half a response across connections. This class mends both from outside. */
+/**
+ * The client has no read timeout, keeps half a response across connections, and throws at the answer to a handshake once
+ * it closes. This class mends these from outside.
+ */
 interface Internals {
-	readonly connectionManager: { readonly socket?: Socket; pendingBuffer: unknown };
+	readonly connectionManager: {
+		readonly socket?: Socket;
+		pendingBuffer: unknown;
+		onSocketData(): void;
+	};
 }
 
 type Request<T> = (done: (error: object | null, value?: T) => void) => void;
@@ -93,7 +100,13 @@ export class Session {
 		clearTimeout(this.#absence);
 		// The client can close only after the turn in which it began to connect.
 		setImmediate(() => {
+			const isConnected = this.#client.getState() === State.SYNC_CONNECTED;
 			this.#client.close();
+			if (!isConnected) {
+				// For a connection that the client has scheduled already.
+				this.#client.connectionManager.onSocketData = () => this.#disconnect();
+				this.#disconnect();
+			}
 			setTimeout(() => this.#disconnect(), SILENCE_MS).unref();
 		});
 	}

@@ -37,10 +37,19 @@ export function sequencesOf(connection: SqliteConnection): string {
 function* rowsOf(connection: SqliteConnection, { name, sql, key }: Table): Generator<string> {
 	const found = connection.prepare('select name from pragma_table_info(?1)').all([name]);
 	const columns = found.map((column) => quoted(column.name));
-	const order = /\bwithout\s+rowid\b/i.test(withoutTextsAndComments(sql)) ? key : ['_rowid_'];
-	const select = `select ${literal(columns)} as flotilla_row, ${literal(order)} as flotilla_place from ${quoted(name)}`;
+	const hasRowid =
+		!/\bwithout\s+rowid\b/i.test(withoutTextsAndComments(sql)) && !/"_rowid_"/i.test(`${columns}`);
+	const order = hasRowid ? ['_rowid_'] : key;
+	const read = (rest: string, literal: (column: string) => string) => {
+		const [row, place] = [columns, order].map((list) => `concat_ws(',', ${list.map(literal)})`);
+		const select = `select ${row} as flotilla_row, ${place} as flotilla_place from ${quoted(name)}`;
+		return connection.prepare(`${select} ${rest}`).all([]);
+	};
 	for (let where = '', count = 16; ; ) {
-		const page = connection.prepare(`${select} ${where} order by ${order} limit ${count}`).all([]);
+		const rest = `${where} order by ${order} limit ${count}`;
+		let page = read(rest, shortLiteral);
+		// The driver has replaced bytes that are not UTF-8.
+		if (page.some((row) => `${row.flotilla_row}`.includes('\ufffd'))) page = read(rest, hexLiteral);
 		if (page.length === 0) return;
 		const values = page.map((row) => `(${row.flotilla_row})`).join();
 		yield `insert into ${quoted(name)} (${columns}) values ${values}`;
@@ -50,7 +59,12 @@ function* rowsOf(connection: SqliteConnection, { name, sql, key }: Table): Gener
 	}
 }
 
-/** An expression for the values of columns as exact SQL. */
-function literal(columns: readonly string[]): string {
-	return `concat_ws(',', ${columns.map((column) => `quote(${column})`)})`;
+/** An expression for the value of a column as SQL. `quote` alone would cut a text at U+0000. */
+function shortLiteral(column: string): string {
+	return `iif(instr(${column}, char(0)), ${hexLiteral(column)}, quote(${column}))`;
+}
+
+/** Like `shortLiteral`, but writes every text as its bytes. */
+function hexLiteral(column: string): string {
+	return `iif(typeof(${column}) = 'text', format('concat(x%Q)', hex(${column})), quote(${column}))`;
 }

@@ -112,8 +112,10 @@ function bodySum(batch: Uint8Array, crypto: Hash): bigint {
 function blankSectors(bytes: Uint8Array, offset: number): number {
 	let count = 0;
 	for (let start = -(offset % sectorBytes); start < bytes.length; start += sectorBytes) {
-		const sector = bytes.subarray(Math.max(0, start), start + sectorBytes);
-		if (sector.every((byte) => byte === 0)) count++;
+		const end = Math.min(bytes.length, start + sectorBytes);
+		let at = Math.max(0, start);
+		while (at < end && bytes[at] === 0) at++;
+		if (at === end) count++;
 	}
 	return count;
 }

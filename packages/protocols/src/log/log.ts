@@ -95,6 +95,11 @@ export class Log {
 
 	/** Hands the entries up to `last` to the runtime, unless it has them. */
 	decideUpTo(last: number): void {
+		if (last > this.lastIndex) {
+			throw new Error(
+				`This member has acknowledged entry ${last}, but its log ends at ${this.lastIndex}. The log is an older copy, or its disk has lost writes. Replace the member.`,
+			);
+		}
 		for (let index = this.#decided.index + 1; index <= last; index++) {
 			const entry = this.#at(index);
 			const { term, value } = entry;

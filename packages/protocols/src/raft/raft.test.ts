@@ -28,6 +28,13 @@ test('an entry of an older term is not decided by counting (figure 8)', () => {
 	assert.partialDeepStrictEqual(group.status('a').decided, { index: 3, head: '' });
 });
 
+test('a member that has lost acknowledged entries says so', () => {
+	const group = groupOf(raft, 'abc');
+	group.elect('a');
+	const message = { kind: 'commit', term: group.status('a').term, commit: 9 } as const;
+	assert.throws(() => group.step('b', { kind: 'message', from: 'a', message }), /older copy/);
+});
+
 test('a voter that restarts helps no second leader in its term', () => {
 	for (const isSynced of [false, true]) {
 		const group = groupOf(raft, 'abc');

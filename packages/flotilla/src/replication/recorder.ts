@@ -10,6 +10,8 @@ import { checkDropped, guardTables, unreplicable } from './schema-rules.ts';
 const changesSchema = /^[\s;]*(?:create|alter|drop)\b/i;
 const runsCode =
 	/^\s*create\s+(?:temp\s+|temporary\s+)?(trigger|virtual\s+table)\s+(?:if\s+not\s+exists\s+)?(\w*)/i;
+/** These outlast the transaction, at one member only. `foreign_keys` has no effect in a transaction. */
+const changesConnection = /^\s*(?:attach\b|pragma\b(?!\s+foreign_key(?:s|_check)\b)\s*[\w.]*)/i;
 /** Up to the next semicolon outside of texts, names and comments. Only a trigger has others. */
 const statements =
 	/(?:[^;'"`[/-]+|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[\s\S]*?\*\/|[^;])+/g;
@@ -65,6 +67,8 @@ export class Recorder implements SqliteConnection {
 	exec(script: string): void {
 		for (const [sql] of script.matchAll(statements)) {
 			const code = withoutTextsAndComments(sql);
+			const setting = changesConnection.exec(code)?.[0].trim();
+			if (setting) throw unreplicable(`\`${setting}\`, which would reach only one member`);
 			if (changesSchema.test(code)) this.#changeSchema(sql, code);
 			else if (code.trim() !== '') {
 				this.#record();

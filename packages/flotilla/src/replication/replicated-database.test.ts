@@ -5,6 +5,7 @@ import { replaceMember } from '../consensus/administration.ts';
 import { freeAddresses, until } from '../consensus/testing-group.ts';
 import type { Database } from '../host/database.ts';
 import { limits } from '../limits.ts';
+import { openSqliteWriter } from '../node/sqlite-connection.ts';
 import { TestMembers } from './testing-members.ts';
 
 const script = (database: Database, sql: string) => database.exclusive((t) => t.script(sql));
@@ -65,6 +66,9 @@ describe('a replicated database', () => {
 		['create table bad (n int)', /table bad, which has no primary key/],
 		['create table bad as select 1 as n', /table bad, which has no primary key/],
 		['create trigger bad after insert on t begin delete from t; end', /trigger bad/],
+		['pragma legacy_alter_table = on', /pragma legacy_alter_table/],
+		['pragma foreign_keys = off; pragma defer_foreign_keys = on', /pragma defer_foreign_keys/],
+		[`attach ':memory:' as other`, /refuses `attach/],
 		['create virtual table bad using fts5(text)', /virtual table bad/],
 		['create table bad (id int primary key on conflict replace)', /in the table bad/],
 		[
@@ -83,6 +87,46 @@ describe('a replicated database', () => {
 			for (const one of [a, b]) assert.deepEqual(await read(one, 'select id from t'), [2]);
 		});
 	}
+
+	test('runs a check only in the transaction, because chance or time may change its result', async () => {
+		const [a, b] = await copies(
+			'create table t (id int primary key check (id < 99 and random() % 8 = 0))',
+		);
+		await write(
+			a,
+			`insert or ignore into t values ${Array.from({ length: 99 }, (_, id) => `(${id})`)}`,
+		);
+		const select = 'select id from t order by id';
+		assert.deepEqual(await read(b, select), await read(a, select));
+		await assert.rejects(write(b, 'insert into t values (99)'), {
+			code: 'FLOTILLA_DATABASE_CONSTRAINT',
+		});
+	});
+
+	test('refuses to change a key into an equal one, and goes on', async () => {
+		const [a, b] = await copies(
+			`create table t (id collate nocase primary key, n); insert into t values ('x', 0), (1, 0)`,
+		);
+		for (const id of [`'X'`, '1.0']) {
+			await assert.rejects(write(a, `update t set id = ${id} where id = ${id}`), {
+				message: /an equal one/,
+				effect: 'none',
+			});
+		}
+		await write(a, 'delete from t where id = 1');
+		assert.deepEqual(await read(b, 'select id from t'), ['x']);
+	});
+
+	test('refuses a file whose tables did not come from the log', async () => {
+		await using own = await TestMembers.start();
+		const file = openSqliteWriter(`${own.folder}/a/copied.sqlite`);
+		file.exec('create table t (id int primary key)');
+		file.close();
+		await assert.rejects(own.open('a', 'copied'), {
+			code: 'FLOTILLA_DATA_FOREIGN',
+			message: /did not come from the log/,
+		});
+	});
 
 	test('carries a null over the default of an added column', async () => {
 		const [a, b] = await copies(
@@ -125,7 +169,13 @@ describe('a replicated database', () => {
 		assert.deepEqual(await read(b, 'select * from child'), [1, 0]);
 	});
 
-	test('refuses only the transaction that is too large, or breaks a deferred key', async () => {
+	test('refuses only the transaction that is too large, or breaks a deferred key', async (t) => {
+		// A loaded machine takes seconds to carry 8 MiB to three members in one thread.
+		const { clock } = group.host;
+		const setTimer = clock.setTimer.bind(clock);
+		t.mock.method(clock, 'setTimer', (ms: number, run: () => void) =>
+			setTimer(Math.round(ms) === limits.majorityAwaitedMs ? limits.majorityAtStartMs : ms, run),
+		);
 		const [a, b] = await copies('create table t (id int primary key, data blob)');
 		const sizes = [-1_000, 0, -1_000].map((more) => limits.replicatedChangesBytes + more);
 		await Promise.all(

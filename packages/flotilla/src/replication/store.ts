@@ -1,9 +1,10 @@
 import type { ChangesetConnection } from '../database/sqlite/sqlite-connection.ts';
 import { SqliteDatabase, type SqliteFile } from '../database/sqlite/sqlite-database.ts';
-import { isConstraint } from '../database/sqlite/sqlite-errors.ts';
+import { isConstraint, isDiskFailure, isFatal } from '../database/sqlite/sqlite-errors.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
 import { dump, empty, sequencesOf } from './dump.ts';
 import type { Changes, Step } from './entry.ts';
-import { checkForeignKeys, guardTables, unreplicable } from './schema-rules.ts';
+import { checkForeignKeys, guardTables, tablesOf, unreplicable } from './schema-rules.ts';
 
 /** Decided changes, with the index of their entry. */
 export interface Numbered {
@@ -30,7 +31,21 @@ export class Store {
 	/** The id of the changes in the open transaction that waits for its decision. */
 	#staged: string | undefined;
 
-	constructor(file: SqliteFile) {
+	/**
+	 * Refuses a file that was copied from a single process: the other members would silently lack its rows.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_DATA_FOREIGN`
+	 */
+	static open(file: SqliteFile): Store | Promise<never> {
+		const names = tablesOf(file.writer).map(({ name }) => name);
+		if (names.length === 0 || names.includes('flotilla_applied')) return new Store(file);
+		const message = `The tables in replicated/${file.name}.sqlite did not come from the log of the group. Move the file away.`;
+		return new SqliteDatabase(file).close().then(() => {
+			throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
+		});
+	}
+
+	private constructor(file: SqliteFile) {
 		this.file = file;
 		this.#writer = file.writer;
 		this.local = new SqliteDatabase({ ...file, beforeWriterTurn: () => this.#rollBack() });
@@ -50,6 +65,7 @@ export class Store {
 		return new Promise((resolve, reject) => {
 			const held = (): Promise<void> => {
 				this.#writer.exec('pragma foreign_keys = on');
+				this.#writer.exec('pragma ignore_check_constraints = off');
 				return new Promise((release) => resolve(release));
 			};
 			this.local.withWriter(held).catch(reject);
@@ -76,8 +92,10 @@ export class Store {
 			return [...recorded, ...rest];
 		} catch (error) {
 			this.#rollBack();
-			if (!isConstraint(error)) throw error;
-			throw unreplicable('changes that break a constraint in another order. Split the transaction');
+			if (!isConstraint(error) && !this.#isFalseDamage(error)) throw error;
+			throw unreplicable(
+				"changes that break a constraint in another order, or turn a key into an equal one, such as 'a' into 'A'. Split the transaction",
+			);
 		}
 	}
 
@@ -133,9 +151,17 @@ export class Store {
 		});
 	}
 
+	/** SQLite records a change of the key 1 into 1.0 wrongly, and then reports that as damage of the file. */
+	#isFalseDamage(error: unknown): boolean {
+		if (!isFatal(error) || isDiskFailure(error)) return false;
+		return this.#writer.prepare('pragma quick_check(1)').all([])[0]?.quick_check === 'ok';
+	}
+
 	#begin(): void {
 		// Changesets have the rows that cascades changed, so these must not run again.
 		this.#writer.exec('pragma foreign_keys = off');
+		// The transaction has passed the checks. One that reads the time could fail later, at every member.
+		this.#writer.exec('pragma ignore_check_constraints = on');
 		this.#writer.exec('begin immediate');
 	}
 

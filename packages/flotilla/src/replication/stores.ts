@@ -36,7 +36,7 @@ export class Stores implements ReplicatedState {
 
 	open(database: string): Promise<Store> {
 		let store = this.#stores.get(database);
-		store ??= this.#parts.openFile(database).then((file) => new Store(file));
+		store ??= this.#parts.openFile(database).then(Store.open);
 		this.#stores.set(database, store);
 		return store;
 	}

@@ -126,6 +126,7 @@ class Service extends Machine {
 		const { plane } = this.member;
 		const [from] = plane.self.services;
 		const principal = { ...given };
+		if (from === 'gateway') plane.authenticated(given);
 		if (!plane.snapshot.instances.some(({ host }) => host === operation.service))
 			return 'not listed';
 		try {

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { meshProxy } from '@flotilla/mesh';
+import { meshLimits, meshProxy, storedIdentity } from '@flotilla/mesh';
+import { inspectMembers } from 'flotilla/engine';
 import { replicated, staticRegistry } from 'flotilla/run';
 import { freePorts } from '../../benchmarks/src/load/ports.ts';
 import {
@@ -85,6 +86,9 @@ test('members replicate their databases with the certificates of a mesh', async 
 	);
 	await (await mesh.run('gateway')).client(Products).change({ text: 'a' });
 	await until(() => mesh.heard.includes('changed a'));
+	const identity = await storedIdentity(`${mesh.folder}/products,orders-m0`);
+	const inspect = () => inspectMembers({ host: mesh.host, members, mesh: identity });
+	await until(async () => (await inspect()).some(({ role }) => role === 'leader'));
 });
 
 test('calls follow the split, whatever the number of instances', async () => {
@@ -213,4 +217,22 @@ test('a proxy speaks mutual TLS for a plain program, in both directions', async 
 	const { httpsPort } = liar.plane.snapshot.instances[0] ?? {};
 	await liar.register({ serves: ['payments'], host: '127.0.0.1', httpsPort });
 	await until(async () => /^503 .*altnames/.test(await post(`${edge}/payments/`)));
+});
+
+test('one address cannot take all connections of a proxy', async () => {
+	await using mesh = await TestMesh.open();
+	const places = { to: { ...loopback, port: 1 }, listen: loopback, localPort: 0 };
+	const { localUrl } = mesh.use(
+		await meshProxy('erp', { ...(await mesh.joining('erp')), ...places }),
+	);
+	const port = (await mesh.member('orders')).plane.snapshot.instances[0]?.httpsPort ?? 0;
+	const open = () =>
+		mesh.adopt(connect(port, loopback.host).resume(), (socket) => void socket.destroy());
+	const first = Array.from({ length: meshLimits.proxyConnections / 4 }, open);
+	await Promise.all(first.map((socket) => once(socket, 'connect')));
+	await once(open(), 'close');
+	assert.ok(first.every(({ closed }) => !closed));
+	for (const socket of first) socket.destroy();
+	// The proxy calls itself, and so gets as far as the missing program.
+	await until(async () => /ECONNREFUSED/.test(await (await fetch(`${localUrl}/erp/`)).text()));
 });

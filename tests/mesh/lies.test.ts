@@ -6,16 +6,20 @@ import { connectingTls, type Mesh } from 'flotilla/engine';
 import { type Address, staticRegistry } from 'flotilla/run';
 import { MemberNetwork } from '../../packages/flotilla/src/consensus/member-network.ts';
 import { frameKind } from '../../packages/flotilla/src/fabric/frame.ts';
+import type { RequestHandler } from '../../packages/flotilla/src/fabric/handlers.ts';
 import { FabricServer } from '../../packages/flotilla/src/fabric/server.ts';
 import { RawPeer, rawNonce } from '../../packages/flotilla/src/fabric/testing-raw-peer.ts';
 import { controlClient } from '../../packages/mesh/src/control/control-client.ts';
 import { PrincipalTokens } from '../../packages/mesh/src/identity/principal-tokens.ts';
 import { TrustStore } from '../../packages/mesh/src/identity/trust-store.ts';
+import { joinMesh } from '../../packages/mesh/src/member/join.ts';
 import { loopback, Orders, Products, TestMesh, until } from './testing-mesh.ts';
 
 const mesh = await TestMesh.open();
 after(() => mesh.disposeAsync());
-const products = (await mesh.run('products')).address as Address;
+// Only a process on the usual host has an operations port.
+const fleet = await mesh.run('products', { host: undefined as never, logLevel: 'error' });
+const products = fleet.address as Address;
 const { plane: orders } = await mesh.member('orders');
 const { plane: payments } = await mesh.member('payments');
 const { plane: edge } = await mesh.member('gateway');
@@ -51,8 +55,13 @@ function call(claims: object, operation = 'quote'): Promise<string> {
 }
 
 /** Listens with a good certificate, and claims to run a service. */
-async function impostor(plane: Mesh, ...serves: string[]): Promise<FabricServer> {
-	const parts = { host: mesh.host, instance: 'liar', handlers: new Map(), refused: () => {} };
+async function impostor(
+	plane: Mesh,
+	serves: string[] = [],
+	onCall?: RequestHandler,
+): Promise<FabricServer> {
+	const handlers = new Map(onCall && [['call', onCall]]);
+	const parts = { host: mesh.host, instance: 'liar', handlers, refused: () => {} };
 	const server = await FabricServer.listen({
 		...parts,
 		serves,
@@ -75,14 +84,22 @@ test('orders cannot pass for another service, nor for the edge', async () => {
 	);
 });
 
-test('the rule is checked before the input', async () => {
+test('the rule is checked before the input, and the metrics count the refusal', async () => {
 	assert.match(
 		await call({ input: 5 }, 'find'),
 		/No rule of the mesh allows orders to call products.find/,
 	);
+	const metrics = await (await fetch(`${fleet.operationsUrl}/metrics`)).text();
+	assert.match(
+		metrics,
+		/^flotilla_mesh_refusals_total\{from="orders",to="products",decision="refused"\} 1$/m,
+	);
+	const expiry = /^flotilla_mesh_certificate_expiry_seconds (\d+)$/m.exec(metrics)?.[1];
+	assert.equal(Math.round((Number(expiry) - Date.now() / 1_000) / 3_600), 24);
 });
 
 test('a principal needs a fresh token of the edge, or a rule that vouches', async () => {
+	edge.authenticated(ada);
 	const token = edge.tokenOf(ada) ?? '';
 	assert.match(await call({ principal: ada, principalToken: token }), /orders for ada/);
 	assert.match(await call({ principal: ada }, 'reQuote'), /orders for ada/);
@@ -150,6 +167,77 @@ test('no handler opens a service to the certificate of another', async () => {
 	}
 });
 
+test('a service cannot make up further names for itself', async () => {
+	// Each would be a reader in the log, and a caller for which the control plane refuses all reports of the emitter.
+	const name = 'orders@1';
+	const log = { emitter: 'products@1', events: ['products@1/flashed'], version: 1, view: 'v' };
+	for (const handler of ['subscribe', 'log-hold']) {
+		const body = { ...log, subscriber: name, reader: name };
+		assert.match(await ask(orders, handler, body, { serves: [name] }), forbidden, handler);
+	}
+});
+
+/** An event of a captured `products`, for any user. */
+const forged = {
+	...{ subscriber: 'orders', id: randomUUID(), event: 'products@1/flashed', orderingKey: '' },
+	...{ emittedAtMs: 0, data: { text: 'a' }, context: { traceparent: '', principal: ada } },
+};
+
+test('a subscriber refuses the events of an emitter that ignores a withdrawn rule', async () => {
+	await using own = await TestMesh.open();
+	const to = (await own.run('orders')).address as Address;
+	const { plane } = await own.member('products');
+	await own.change({ allow: [] });
+	assert.match(await ask(plane, 'event', forged, { to }), /allows orders to read the events/);
+});
+
+test('an edge that also runs services signs only the users who came through it', async () => {
+	await using own = await TestMesh.open();
+	const captured = await own.member('products');
+	const tokens: unknown[] = [];
+	const server = await impostor(captured.plane, ['products', 'products@1'], (body, request) => {
+		tokens.push(JSON.parse(Buffer.from(body).toString()).principalToken);
+		request.reply('{"text":""}');
+	});
+	await captured.register({ serves: ['products@1'], ...server.address });
+	const both = await own.run('gateway,orders');
+	await both.client(Orders, { principal: ada }).ask();
+	await ask(captured.plane, 'event', forged, { to: both.address as Address });
+	await until(() => tokens.length === 2);
+	assert.deepEqual(
+		tokens.map((token) => typeof token),
+		['string', 'undefined'],
+	);
+});
+
+test('a removed process learns nothing more, and joins again with a new token', async () => {
+	await using own = await TestMesh.open();
+	const { folder, url, token: used } = await own.joining('orders');
+	const start = async (token: string) => {
+		await using member = await joinMesh({ folder, url, token, services: [], host: own.host });
+		return member.plane;
+	};
+	const { self, tls } = await start(used);
+	const fresh = await own.control.token(['orders']);
+	assert.equal((await start(fresh)).self.name, self.name);
+	const thief = own.adopt(controlClient(url, tls), ({ close }) => close());
+	const snapshots = thief.follow()[Symbol.asyncIterator]();
+	await snapshots.next();
+	await own.control.remove(self.name);
+	assert.equal((await start(used)).self.name, self.name);
+	assert.notEqual((await start(fresh)).self.name, self.name);
+	await assert.rejects(thief.status(), /was removed/);
+	await own.control.rotate();
+	await assert.rejects(snapshots.next(), /was removed/);
+});
+
+test('no reason of an xDS client makes the control plane refuse reports', async () => {
+	const agent = await mesh.member('erp');
+	agent.nack('a\0b\ud83d');
+	await agent.register(null);
+	await until(() => mesh.control.status().processes.some(({ nack }) => nack === 'a b '));
+});
+
 test('members of a consensus group speak only with certificates for their services', async () => {
 	const free = await impostor(orders);
 	const to = free.address;
@@ -170,7 +258,7 @@ test('members of a consensus group speak only with certificates for their servic
 });
 
 test('a caller refuses an instance whose certificate lacks the service', async () => {
-	const { address } = await impostor(payments, 'orders', 'orders@1');
+	const { address } = await impostor(payments, ['orders', 'orders@1']);
 	const caller = await mesh.run('gateway', {
 		fabric: { registry: staticRegistry({ orders: [address] }) },
 	});

@@ -433,7 +433,10 @@ class Service:
             raise FlotillaError("FLOTILLA_DEADLINE_EXCEEDED", f"{request['to']} took too long.") from None
 
     async def _event(self, event, peer):
-        check_serves(peer, event["event"].split("@")[0])
+        emitter = event["event"].split("@")[0]
+        check_serves(peer, emitter)
+        if self.member.mesh:
+            self.member.mesh.check_event(self.name, emitter)
         if event["event"] not in self.subscribers:
             raise FlotillaError("FLOTILLA_NOT_LISTENING", f"{self.name} does not subscribe to {event['event']}.")
         self.subscribers[event["event"]](event)

@@ -8,6 +8,13 @@ from pathlib import Path
 from flotilla import FlotillaError
 
 REFRESH_SECONDS = 0.5
+EVENTS = ":events"
+
+
+def covers(rule, operation):
+    if "operations" not in rule and "events" not in rule:
+        return True
+    return "events" in rule if operation == EVENTS else operation in rule.get("operations", [])
 
 
 class Mesh:
@@ -43,11 +50,15 @@ class Mesh:
         if self.policy.get("enforce", True) and not self._allows(caller, callee.split("@")[0], operation, must_vouch):
             raise FlotillaError("FLOTILLA_FORBIDDEN", f"No rule of the mesh allows {caller} to call {request['to']}.")
 
+    def check_event(self, subscriber, emitter):
+        if self.policy.get("enforce", True) and not self._allows(subscriber, emitter, EVENTS, False):
+            raise FlotillaError("FLOTILLA_FORBIDDEN", f"No rule of the mesh allows {subscriber} the events of {emitter}.")
+
     def _allows(self, caller, callee, operation, must_vouch):
         return caller == callee or any(
             rule["from"] in (caller, "*")
             and rule["to"] in (callee, "*")
-            and (operation in rule["operations"] if "operations" in rule else "events" not in rule)
+            and covers(rule, operation)
             and (rule.get("vouches") or not must_vouch)
             for rule in self.policy["allow"]
         )

@@ -7,7 +7,7 @@ export { type ExportOptions, exportMesh, type MeshExport } from './export/export
 export { type AgentOptions, type MeshAgent, meshAgent } from './foreign/agent.ts';
 export { type MeshProxy, type MeshProxyOptions, meshProxy } from './foreign/proxy.ts';
 export { meshLimits } from './limits.ts';
-export type { JoinOptions } from './member/join.ts';
+export { type JoinOptions, storedIdentity } from './member/join.ts';
 export { type MeshRunOptions, runInMesh } from './member/run-in-mesh.ts';
 export { type Decision, decide, mayConnect } from './policy/decide.ts';
 export { type MeshPolicy, type MeshRule, mesh } from './policy/policy.ts';

@@ -38,7 +38,7 @@ export const meshLimits = {
 	reportMs: 10_000,
 	/** An instance without a report for so long leaves the registry, unless its service has no other. */
 	silenceMs: 30_000,
-	/** The connections on each port of a proxy. Further ones are closed. */
+	/** The connections on each port of a proxy; a quarter of them for one address in the mesh. Further ones are closed. */
 	proxyConnections: 1_000,
 	/** A proxy ends a request after so long without a byte. */
 	proxyIdleMs: 60_000,

@@ -259,6 +259,8 @@ export class CallPipeline {
 		const unauthorized =
 			isOutside && !target.isRemote ? authorizationError(operation, principal) : undefined;
 		if (unauthorized !== undefined) return unauthorized;
+		if (isOutside && options?.principal && !options.remote)
+			this.mesh?.authenticated(options.principal);
 		const consistency = options?.consistency;
 		const unfit = consistency === undefined ? undefined : levelError(operation, consistency);
 		if (unfit !== undefined) return unfit;

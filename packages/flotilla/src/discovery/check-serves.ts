@@ -12,7 +12,7 @@ import { serviceName } from '../host/registry.ts';
  * @throws {FlotillaError} `FLOTILLA_FORBIDDEN`
  */
 export function checkServes({ instance, serves }: Peer, service: string, action: string): void {
-	if (serves.some((one) => one === service || one.startsWith(`${service}@`))) return;
+	if (serves.some((one) => serviceName(one) === service)) return;
 	const message = `The instance '${instance}' does not run '${service}', so it may not ${action}.`;
 	throw new FlotillaError('FLOTILLA_FORBIDDEN', message);
 }

@@ -23,6 +23,8 @@ export interface Mesh {
 	withdrawal(from: string | undefined, operation: Operation): FlotillaError | undefined;
 	/** @throws {FlotillaError} `FLOTILLA_FORBIDDEN`: the sender cannot prove the caller or the principal. */
 	checkClaims(sender: CertifiedProcess, claims: CallClaims, operation: Operation): void;
+	/** Marks a principal that this process has authenticated. An edge signs no other. */
+	authenticated(principal: Principal): void;
 	/** The token of the edge for a principal of a running call; `undefined` for a stored one. */
 	tokenOf(principal: Principal): string | undefined;
 }

@@ -41,6 +41,9 @@ export class Messaging implements Feature {
 		event: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
 			const event = decodeEvent(body);
 			checkServes(peer, serviceName(event.event), 'emit its events');
+			// A captured emitter would not apply the rules.
+			if (peer.certified !== undefined && this.#subscriptions.has(event.subscriber))
+				checkReads(this.#parts.peers.mesh, event.subscriber, event.event);
 			await this.#deliverHere(event.subscriber, { ...event, position: 0 });
 			return '';
 		}),

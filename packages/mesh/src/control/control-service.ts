@@ -22,8 +22,17 @@ export function controlService(
 	};
 	return service(Control, () => ({
 		queries: {
-			follow: (_, { signal }) => snapshots.follow(signal) as never,
-			status: () => state.status as never,
+			async *follow(_, call) {
+				for await (const change of snapshots.follow(call.signal)) {
+					await answer('follow', () => state.checkJoined(processOf(call)));
+					yield change as never;
+				}
+			},
+			status: (_, call) =>
+				answer('status', () => {
+					state.checkJoined(processOf(call));
+					return state.status as never;
+				}),
 		},
 		commands: {
 			join: ({ token, publicKey }) =>

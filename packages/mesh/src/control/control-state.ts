@@ -192,6 +192,11 @@ export class ControlState {
 		return certificate;
 	}
 
+	/** @throws {FlotillaError} `FLOTILLA_UNAUTHENTICATED`: the process was removed. */
+	checkJoined(name: string): void {
+		this.#roster.get(name);
+	}
+
 	/** The entry of a process in the registry. */
 	instanceOf(name: string): Joined['instance'] {
 		return this.#roster.get(name).instance;

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import * as http from 'node:http';
 import * as https from 'node:https';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { FlotillaError } from 'flotilla';
 import { bindError, limits, listeningTls } from 'flotilla/engine';
@@ -61,7 +61,7 @@ export async function meshProxy(service: string, options: MeshProxyOptions): Pro
 function inbound(plane: DataPlane, service: string, to: Address): http.Server {
 	const clientOf = clientsOf(plane);
 	const server = https.createServer(
-		listeningTls(plane.tls),
+		{ ...listeningTls(plane.tls), handshakeTimeout: limits.connectMs },
 		relay((request) => {
 			const from = plane.callerAmong(
 				clientOf(request.socket as TLSSocket)?.services ?? [],
@@ -83,7 +83,22 @@ function inbound(plane: DataPlane, service: string, to: Address): http.Server {
 		}),
 	);
 	plane.tls.onRenewal?.((renewed) => server.setSecureContext(listeningTls(renewed)));
-	return server;
+	return server.on('connection', limitingAddresses());
+}
+
+/** Connecting needs no certificate, so one address gets only a part of the connections. */
+function limitingAddresses(): (socket: Socket) => void {
+	const open = new Map<string | undefined, Set<Socket>>();
+	return (socket) => {
+		const address = socket.remoteAddress;
+		const same = open.get(address) ?? new Set();
+		if (same.size >= meshLimits.proxyConnections / 4) return void socket.destroy();
+		open.set(address, same.add(socket));
+		socket.once('close', () => {
+			same.delete(socket);
+			if (same.size === 0) open.delete(address);
+		});
+	};
 }
 
 function outbound(plane: DataPlane, opened: AsyncDisposableStack): http.Server {

@@ -23,6 +23,8 @@ export class DataPlane implements Mesh {
 	readonly #tokens: PrincipalTokens;
 	/** A principal is the same object in all calls below the one that brought it. A stored one has no token. */
 	readonly #received = new WeakMap<Principal, string>();
+	/** An event or a call that vouches can name any user, and must not get a token for it. */
+	readonly #authenticated = new WeakSet<Principal>();
 	readonly #listeners = new Set<() => void>();
 	#identity: Identity;
 	#snapshot: Snapshot;
@@ -140,9 +142,12 @@ export class DataPlane implements Mesh {
 		);
 	}
 
+	authenticated(principal: Principal): void {
+		if (this.#self.services.includes(edgeName)) this.#authenticated.add(principal);
+	}
+
 	tokenOf(principal: Principal): string | undefined {
-		const received = this.#received.get(principal);
-		if (received !== undefined || !this.#self.services.includes(edgeName)) return received;
+		if (!this.#authenticated.has(principal)) return this.#received.get(principal);
 		return this.#tokens.sign(principal, this.#identity, this.meshTimeMs);
 	}
 

@@ -2,19 +2,19 @@ import { readFile } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorTable, FlotillaError, isFlotillaError } from 'flotilla';
-import { type Host, nodeHost } from 'flotilla/engine';
+import { type Host, type Mesh, nodeHost } from 'flotilla/engine';
 import { controlClient } from '../control/control-client.ts';
 import { newPrivateKey, publicKeyOf } from '../identity/certificates.ts';
 import { authoritiesIn } from '../identity/join-token.ts';
 import { StateFile } from '../state-file.ts';
 import { DataPlane } from './data-plane.ts';
-import { Member, type StoredMember } from './member.ts';
+import { Member, patienceMs, type StoredMember } from './member.ts';
 
 /** The way of a process into a mesh. */
 export interface JoinOptions {
 	/** The control plane: `https://10.0.0.3:7401`. */
 	readonly url: string;
-	/** A join token, or the absolute path of a file with one or with the token of a pod. Unused while a valid certificate is stored. */
+	/** A join token, or the absolute path of a file with one or with the token of a pod. Unused while the mesh accepts the stored certificate. */
 	readonly token?: string | undefined;
 	/** The PEM file with the authorities of the mesh, for the token of a pod. A join token contains them. */
 	readonly authorities?: string | undefined;
@@ -69,19 +69,48 @@ async function openPlane(
 		);
 	};
 	const stored = await file.read();
+	let kept: DataPlane | undefined;
 	let unusable: unknown;
 	try {
-		if (stored !== undefined) return planeOf(stored);
+		kept = stored && planeOf(stored);
 	} catch (error) {
 		if (options.token === undefined) throw error;
 		unusable = error;
 	}
-	const joined = await join(options).catch((error: unknown) => {
+	if (kept && (options.token === undefined || !(await isRefused(options.url, kept)))) return kept;
+	let joined: StoredMember;
+	try {
+		joined = await join(options);
+	} catch (error) {
+		if (kept !== undefined) return kept;
 		// The environment may still have the token of the first start, which would hide the reason.
 		throw isFlotillaError(error, 'FLOTILLA_UNAUTHENTICATED') ? (unusable ?? error) : error;
-	});
+	}
 	await file.write(joined);
 	return planeOf(joined);
+}
+
+/** Whether a request with the stored certificate fails, as after a removal or under another authority. Silence is no refusal. */
+async function isRefused(url: string, { tls }: DataPlane): Promise<boolean> {
+	const client = controlClient(url, tls);
+	const refused = client.status().then(
+		() => false,
+		() => true,
+	);
+	return Promise.race([refused, sleep(patienceMs, false, { ref: false })]).finally(client.close);
+}
+
+/**
+ * Reads the identity of a process from its data folder, for a tool that acts in its name. It is not renewed.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the folder has none. `FLOTILLA_IDENTITY_EXPIRED`
+ */
+export async function storedIdentity(dataDir: string): Promise<Mesh> {
+	const { disk, clock } = nodeHost();
+	const stored = await new StateFile<StoredMember>(disk, `${dataDir}/mesh`, 'member.json').read();
+	if (stored === undefined)
+		misconfigured(`${dataDir} is not the data folder of a process in a mesh.`);
+	return new DataPlane(stored.identity, stored.snapshot, clock);
 }
 
 async function join({ url, token: given, authorities, services }: Joining): Promise<StoredMember> {

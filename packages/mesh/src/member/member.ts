@@ -37,7 +37,7 @@ export interface MemberParts {
 /** A warning is repeated after so long. */
 const WARNING_MS = 600_000;
 /** A start and a stop wait so long for the control plane. A slower answer does not set the time either. */
-const PATIENCE_MS = 3_000;
+export const patienceMs = 3_000;
 
 /** Keeps a data plane up to date: follows the control plane, reports to it, and renews the certificate. */
 export class Member implements AsyncDisposable {
@@ -75,7 +75,9 @@ export class Member implements AsyncDisposable {
 	}
 
 	/** Logs and reports the reason of an xDS client; `null` when no client refuses anything. */
-	nack(reason: string | null): void {
+	nack(text: string | null): void {
+		// The control plane refuses a report with half of a character.
+		const reason = text?.replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ') ?? null;
 		if (reason === this.#nack) return;
 		this.#nack = reason;
 		if (reason !== null)
@@ -170,7 +172,7 @@ export class Member implements AsyncDisposable {
 				...{ revision, trusts: authorities.map(authorityId), authority, issuedAtMs, expiresAtMs },
 				...{ calls, instance: this.#instance, nack: this.#nack, meshTimeMs: plane.meshTimeMs },
 			});
-			if (answer.meshTimeMs !== null && clock.monotonicMs() - sentAtMs < PATIENCE_MS)
+			if (answer.meshTimeMs !== null && clock.monotonicMs() - sentAtMs < patienceMs)
 				plane.meshTimeMs = answer.meshTimeMs;
 			return answer;
 		} catch (error) {
@@ -216,7 +218,7 @@ export class Member implements AsyncDisposable {
 
 	#briefly(work: Promise<void>): Promise<void> {
 		return new Promise((resolve) => {
-			const timer = this.#parts.host.clock.setTimer(PATIENCE_MS, resolve);
+			const timer = this.#parts.host.clock.setTimer(patienceMs, resolve);
 			void work.then(() => resolve(timer.cancel()));
 		});
 	}

@@ -40,7 +40,8 @@ export class Subscriptions {
 				typeUrl,
 				`${typeUrl.split('.').at(-1)}: ${error.message}`.slice(0, meshLimits.nackLength),
 			);
-		} else if (version === this.#sent.get(typeUrl)) this.#nacks.delete(typeUrl);
+		} else if (names.length === 0 || version === this.#sent.get(typeUrl))
+			this.#nacks.delete(typeUrl);
 	}
 
 	/** The types whose content has changed. Refused content is not sent again, because the client would refuse it again. */

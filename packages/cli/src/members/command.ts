@@ -14,6 +14,7 @@ export function addMembers(program: Command): void {
 				'--members <LIST>',
 				'one or more members, as a=HOST:PORT,... (default: the configured ones)',
 			)
+			.option('--data <DIR>', 'in a mesh: the data folder of a member, for its certificate')
 			.option('--config <FILE>', 'the configuration, instead of flotilla.config.ts')
 			.option('--json', 'JSON: an object for each member')
 			.addHelpText('after', help);

@@ -15,7 +15,12 @@ import { printRows } from '../terminal/print-rows.ts';
 import { table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
 
-type Options = { readonly members?: string; readonly config?: string; readonly json?: boolean };
+type Options = {
+	readonly members?: string;
+	readonly config?: string;
+	readonly data?: string;
+	readonly json?: boolean;
+};
 
 /** Enough to copy large databases. A second call goes on. */
 const REPLACE_MS = 600_000;
@@ -55,10 +60,23 @@ async function show(access: GroupAccess, { json }: Options): Promise<number> {
 async function accessOf(options: Options): Promise<GroupAccess> {
 	const typed = typedSettings(options);
 	const project = projectOrNone(configNamed(typed));
-	const { members, fleetToken, app = project.usualModule } = await readSettings(project, typed);
+	const {
+		members,
+		fleetToken,
+		mesh,
+		data,
+		app = project.usualModule,
+	} = await readSettings(project, typed);
 	if (members === undefined)
 		throw new UsageError('No members are configured here: add --members a=HOST:PORT.');
 	const access = { host: nodeHost(), members: parseMembers(members) };
+	if ((mesh ?? options.data) !== undefined) {
+		if (data === undefined)
+			throw new UsageError(
+				'In a mesh, run this on the machine of a member, and name its folder with --data.',
+			);
+		return { ...access, mesh: await (await import('@flotilla/mesh')).storedIdentity(data) };
+	}
 	if (fleetToken !== undefined) return { ...access, token: fleetToken };
 	if (app === undefined)
 		throw new UsageError('Set FLOTILLA_FLEET_TOKEN, or run this in the folder of the app.');

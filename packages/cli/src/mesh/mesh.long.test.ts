@@ -7,9 +7,14 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 
 const flotilla = `'${process.execPath}' --conditions=flotilla-src '${import.meta.dirname}/../../../flotilla/bin/flotilla.js'`;
-const app = `--app '${import.meta.dirname}/../../templates/app/src/contracts.ts'`;
+const template = `${import.meta.dirname}/../../templates/app/src`;
+const app = `--app '${template}/contracts.ts'`;
 
-test('an agent outlives its command, and a control plane outlives a mistake in its file', async () => {
+async function urlOf({ stdout }: { readonly stdout: NodeJS.ReadableStream }): Promise<string> {
+	return JSON.parse((await createInterface(stdout)[Symbol.asyncIterator]().next()).value ?? '').url;
+}
+
+test('the commands run a mesh: an agent outlives its command, and a control plane a mistake in its file', async () => {
 	await using folder = await mkdtempDisposable(`${tmpdir()}/mesh-`);
 	const cwd = folder.path;
 	const shell = async (line: string) =>
@@ -27,9 +32,7 @@ test('an agent outlives its command, and a control plane outlives a mistake in i
 		{ cwd },
 	);
 	opened.defer(() => control.kill('SIGKILL'));
-	const { url } = JSON.parse(
-		(await createInterface(control.stdout)[Symbol.asyncIterator]().next()).value ?? '',
-	);
+	const url = await urlOf(control);
 
 	const join = `eval "$(${flotilla} mesh join erp --mesh ${url} --out "it's")" && cat "$GRPC_XDS_BOOTSTRAP"`;
 	await assert.rejects(
@@ -51,4 +54,21 @@ test('an agent outlives its command, and a control plane outlives a mistake in i
 	for await (const line of createInterface(control.stderr))
 		if (line.includes('Revision 1 holds')) break;
 	assert.match(await shell(`${flotilla} mesh status`), /Did you mean 'erp'[\s\S]*erp-\w+ +erp +1 /);
+
+	const to = `--to 127.0.0.1:1 --port 0 --mesh ${url} --json`;
+	const line = `export FLOTILLA_JOIN_TOKEN="$(${flotilla} mesh token erp)"; exec ${flotilla} mesh proxy erp ${to}`;
+	const proxy = spawn('sh', ['-c', line], { cwd });
+	opened.defer(() => proxy.kill('SIGKILL'));
+	assert.match(
+		await (await fetch(`${await urlOf(proxy)}/nothing/`)).text(),
+		/no instance of 'nothing'/,
+	);
+	const { authorities, processes } = JSON.parse(await shell(`${flotilla} mesh rotate --json`));
+	assert.deepEqual([authorities.length, processes.length], [2, 2]);
+	const left = await shell(`${flotilla} mesh remove ${processes[0].name}`);
+	assert.deepEqual(left.match(/erp-\w+/g), [processes[1].name]);
+	await assert.rejects(
+		shell(`FLOTILLA_MESH=${url} ${flotilla} up '${template}/app.ts' --data up --port 0`),
+		/cannot join a mesh/,
+	);
 });

@@ -14,6 +14,11 @@ import type { Settings } from '../project/settings.ts';
  */
 export async function admitFleet(app: App, settings: Settings, folder: string): Promise<void> {
 	const { host, port, policies = {}, settings: ofServices = {} } = settings;
+	if (settings.mesh !== undefined) {
+		const message =
+			'`flotilla up` cannot join a mesh, because each process needs its own join token. Start each with `flotilla run --serve`, or remove the setting `mesh` (FLOTILLA_MESH).';
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
 	const { network, disk } = nodeHost();
 	await checkOptions(app, {
 		...{ policies, settings: ofServices },

@@ -106,6 +106,8 @@ function rolloutOf(paths: readonly string[]): { readonly old: string; readonly n
 		if (!existsSync(path)) throw new UsageError(`There is no file or folder ${path}.`);
 		return pathToFileURL(realpathSync(path)).href + (statSync(path).isDirectory() ? '/' : '');
 	});
+	if (old === now)
+		throw new UsageError('OLD and NEW of --rollout are the same. Name two versions.');
 	if (old && now && !third && old.endsWith('/') === now.endsWith('/')) return { old, new: now };
 	throw new UsageError('--rollout takes OLD and NEW: two modules or two folders.');
 }

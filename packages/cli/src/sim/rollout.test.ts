@@ -1,24 +1,29 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { writeText } from '../contract/write-text.ts';
 import { flotilla, inFolder, simulationOf } from './testing-command.ts';
 
+/** Calls for longer than the rollout takes. */
+const STEADY = simulationOf(
+	'adds',
+	`const client = world.client(Counter);
+	for (const id of '0123456789') {
+		await world.insist(() => client.add({ id }, { idempotencyKey: id }));
+		await world.sleep(200);
+	}`,
+).replace('instances: 1', 'instances: 2');
+const ONE_SEED = ['--seed', '1', '--faults', 'none', '--jobs', '1', '--shrink-tries', '0'];
+
 /** Runs a test in a project whose app has one migration more than that in `old/`. */
 function withMigration(sql: string, use: (folder: string) => Promise<void>): Promise<void> {
-	return inFolder(
-		{ 'a.sim.ts': simulationOf('adds').replace('instances: 1', 'instances: 2') },
-		(folder) => {
-			const app = readFileSync(join(folder, 'app.ts'), 'utf8');
-			writeText(join(folder, 'old/app.ts'), app);
-			writeText(
-				join(folder, 'app.ts'),
-				app.replace('}] }', `}, { name: '0002', sql: '${sql}' }] }`),
-			);
-			return use(folder);
-		},
-	);
+	return inFolder({ 'a.sim.ts': STEADY }, (folder) => {
+		const app = readFileSync(join(folder, 'app.ts'), 'utf8');
+		writeText(join(folder, 'old/app.ts'), app);
+		writeText(join(folder, 'app.ts'), app.replace('}] }', `}, { name: '0002', sql: '${sql}' }] }`));
+		return use(folder);
+	});
 }
 
 test('a rollout takes each instance to the new version, back, and to the new one again', () =>
@@ -52,4 +57,70 @@ test('a version that cannot be rolled back is found by the first seed', () =>
 			(await flotilla(folder, 'sim', '--rollout', 'old', 'app.ts')).stderr,
 			/two modules or two folders/,
 		);
+	}));
+
+test('a rollout that no call has met is no success', () =>
+	withMigration('alter table added add column note text', async (folder) => {
+		writeText(join(folder, 'a.sim.ts'), simulationOf('brief').replace('1_000', '20_000'));
+		writeText(join(folder, 'b.sim.ts'), STEADY.replace('forMs', "faults: 'none', forMs"));
+		const { code, stderr } = await flotilla(folder, 'sim', '--rollout', 'old', '.', ...ONE_SEED);
+		assert.equal(code, 2);
+		assert.match(stderr, /did not test the rollout: brief, adds/);
+		assert.match((await flotilla(folder, 'sim', '--rollout', '.', './')).stderr, /are the same/);
+	}));
+
+test('each version uses its own workspaces, so rows that the old one cannot read are found', () =>
+	inFolder({ 'a.sim.ts': STEADY }, async (folder) => {
+		const app = readFileSync(join(folder, 'app.ts'), 'utf8')
+			.replace('const One', "import { format } from 'rows'; $&")
+			.replace('one.id', 'format + one.id')
+			.replace(
+				'return one;',
+				'for (const { id } of await t.all(One)`select id from added`) if (id[0] > format) throw new Error("unknown format"); $&',
+			);
+		for (const [version, format] of Object.entries({ old: 1, '.': 2 })) {
+			writeText(join(folder, version, 'app.ts'), app);
+			writeText(join(folder, version, 'rows/package.json'), '{"type":"module","exports":"./a.js"}');
+			writeText(join(folder, version, 'rows/a.js'), `export const format = '${format}';`);
+		}
+		mkdirSync(join(folder, 'node_modules'));
+		symlinkSync(join(folder, 'rows'), join(folder, 'node_modules/rows'), 'junction');
+		const { code, stdout, stderr } = await flotilla(
+			folder,
+			'sim',
+			'--rollout',
+			'old',
+			'.',
+			...ONE_SEED,
+		);
+		assert.equal(code, 1, stdout + stderr);
+		assert.match(stdout, /unknown format/);
+	}));
+
+test('an event that the other version cannot read is found, although a retry delivers it', () =>
+	inFolder({ 'a.sim.ts': STEADY }, async (folder) => {
+		const app = readFileSync(join(folder, 'app.ts'), 'utf8')
+			.replace(
+				'version: 1,',
+				"$& events: { added: { key: 'id', data: One.extend({ unit: z.enum(['kg', 'UNIT']) }) } },",
+			)
+			.replace('return one;', "t.emit.added({ ...one, unit: 'UNIT' }); $&")
+			.replace(
+				'[counter]',
+				`[counter, service(contract('reader', { version: 1 }), { needs: { counter: Counter }, migrations: [] },
+				() => ({ on: { counter: { added() {} } } }))]`,
+			);
+		writeText(join(folder, 'old/app.ts'), app.replaceAll('UNIT', 'kg'));
+		writeText(join(folder, 'app.ts'), app.replaceAll('UNIT', 'lb'));
+		const { stdout, stderr } = await flotilla(
+			folder,
+			'sim',
+			'--rollout',
+			'old',
+			'.',
+			...ONE_SEED,
+			'--seeds',
+			'3',
+		);
+		assert.match(stdout + stderr, /both versions work together.*The event .* does not match/s);
 	}));

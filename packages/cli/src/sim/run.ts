@@ -28,6 +28,7 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 	using interruption = new Interruption();
 	try {
 		const result = await runBatch({ ...request.batch, signal: interruption.signal, on: view });
+		if (typed.rollout !== undefined) requireRolled(result, view);
 		view.ended(result);
 		return interruption.exitCode ?? exitCodeOf(result);
 	} catch (error) {
@@ -39,6 +40,20 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 function viewOf(request: SimRequest, typed: SimArguments): View {
 	if (request.shows === 'json') return new JsonLines(request, typed);
 	return request.shows === 'trace' ? new TraceView(typed) : new TextView(request, typed);
+}
+
+/** Names the simulations that say nothing about a rollout. @throws {UsageError} These are all. */
+function requireRolled(
+	{ simulations, rolled, findings, isStopped }: BatchResult,
+	view: View,
+): void {
+	const names = simulations.filter((one) => !rolled.includes(one)).map(({ name }) => name);
+	if (names.length === 0 || findings.length > 0 || isStopped) return;
+	const text =
+		`These simulations did not test the rollout: ${names.join(', ')}. ` +
+		'A scenario needs the fault process.stop or process.crash, and must still call when the new version starts. A shorter --for starts it earlier.';
+	if (rolled.length === 0) throw new UsageError(text);
+	view.output?.(`${text}\n`);
 }
 
 function exitCodeOf({ findings, never, neverCounts }: BatchResult): number {

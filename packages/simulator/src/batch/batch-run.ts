@@ -68,6 +68,7 @@ export class Batch {
 			findings: this.#findings.inOrderOf(this.#simulations),
 			never: this.#simulations.flatMap((simulation) => this.#tally.neverIn(simulation)),
 			unused: this.#tally.unused,
+			rolled: this.#simulations.filter((simulation) => this.#tally.hasRolled(simulation)),
 			neverCounts: this.#options.seeds.length >= limits.seedsThatShowAll,
 			realMs: performance.now() - startedMs,
 			isStopped: signal?.aborted ?? false,

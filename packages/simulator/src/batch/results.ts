@@ -110,6 +110,8 @@ export interface BatchResult {
 	 * tested.
 	 */
 	readonly unused: readonly string[];
+	/** The simulations in which the new version handled a call during its `rollout`. */
+	readonly rolled: readonly SimulationName[];
 	/**
 	 * Whether enough seeds ran, at least 20, for `never` to count as a finding. Rare conditions may
 	 * need more.

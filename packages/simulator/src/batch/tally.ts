@@ -9,12 +9,14 @@ export class Tally {
 	/** The number of runs of each operation in all simulations, by address. */
 	readonly #operations: Record<string, number> = {};
 	readonly #sometimes = new Map<SimulationName, Record<string, number>>();
+	readonly #rolled = new Set<SimulationName>();
 
 	add({ simulation, report }: SeedRun): void {
 		this.#runs++;
 		if (report === undefined) return;
 		this.#events += report.events;
 		this.#virtualMs += report.virtualMs;
+		if (report.rolloutCalls) this.#rolled.add(simulation);
 		const sums = this.#sometimes.get(simulation) ?? {};
 		this.#sometimes.set(simulation, sums);
 		addTo(sums, report.sometimes);
@@ -28,6 +30,10 @@ export class Tally {
 	/** The addresses of operations that no run has called. */
 	get unused(): readonly string[] {
 		return neverHappened([{ sometimes: this.#operations }]);
+	}
+
+	hasRolled(simulation: SimulationName): boolean {
+		return this.#rolled.has(simulation);
 	}
 
 	neverIn(simulation: SimulationName): readonly NeverHappened[] {

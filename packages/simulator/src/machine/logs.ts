@@ -13,10 +13,12 @@ export class LogBook {
 	readonly #kernel: Kernel;
 	readonly #limit: number;
 	readonly #records: SimulatedLogRecord[] = [];
+	readonly #onRecord: (record: SimulatedLogRecord) => void;
 	#count = 0;
 
 	/** @param limit How many records to keep. */
-	constructor(kernel: Kernel, limit: number) {
+	constructor(kernel: Kernel, limit: number, onRecord: (record: SimulatedLogRecord) => void) {
+		this.#onRecord = onRecord;
 		this.#kernel = kernel;
 		this.#limit = limit;
 	}
@@ -39,7 +41,9 @@ export class LogBook {
 				this.#kernel.note(machine, 'log', message, () => lineOf(record));
 				if (this.#records.length >= this.#limit * 2) this.#records.splice(0, this.#limit);
 				const { nowMs: atMs } = this.#kernel;
-				this.#records.push({ atMs, machine, timeMs: record.timeMs, level, message, fields });
+				const kept = { atMs, machine, timeMs: record.timeMs, level, message, fields };
+				this.#records.push(kept);
+				this.#onRecord(kept);
 			},
 			flush: () => Promise.resolve(),
 		};

@@ -24,6 +24,8 @@ export interface LoadOptions {
 	 * keep random state between calls. None when absent.
 	 */
 	readonly ownPackages?: readonly string[] | undefined;
+	/** The URLs of folders with versions of one project. Each uses its own workspaces. */
+	readonly checkouts?: readonly string[];
 }
 
 /**
@@ -98,6 +100,8 @@ let loader: IncarnationLoader | undefined;
 /** The incarnation that evaluates apps once, for the packages that they share. */
 const WARM_UP = 0;
 
+const PATH_OR_PLATFORM = /^(?:[./]|file:|@?flotilla(?:\/|$))/;
+
 class IncarnationLoader {
 	readonly #resolved = new Map<string, Resolved>();
 	readonly #sources = new Map<string, Source>();
@@ -110,6 +114,7 @@ class IncarnationLoader {
 	readonly #ownPackages = new Map<number, readonly string[]>();
 	readonly #warm = new Set<string>();
 	readonly #hooks: ReturnType<typeof registerHooks>;
+	#checkouts: readonly string[] = [];
 	#modules = 0;
 	#sizeBytes = 0;
 
@@ -129,7 +134,9 @@ class IncarnationLoader {
 		incarnation: number,
 		options: LoadOptions,
 	): Promise<Record<string, unknown>> {
-		const { replacements, ownPackages } = options;
+		const { replacements, ownPackages, checkouts = [] } = options;
+		// One may be inside the other, so the inner one comes first.
+		this.#checkouts = checkouts.toSorted((a, b) => b.length - a.length);
 		// Before anything else, because shared packages may copy globals when they are evaluated.
 		installGlobals();
 		if (replacements !== undefined) this.#replacements.set(incarnation, replacements);
@@ -203,12 +210,22 @@ class IncarnationLoader {
 		}
 		const { url, format, importAttributes } = resolved;
 		return {
-			url: this.#urlFor(url, tag.incarnation),
+			url: this.#urlFor(this.#inCheckoutOf(tag.url, specifier, url), tag.incarnation),
 			shortCircuit: true,
 			...(format !== undefined && { format }),
 			...(importAttributes !== undefined && { importAttributes }),
 		};
 	};
+
+	/** A checkout without `node_modules` finds the links of the one around it, which lead to the other version. */
+	#inCheckoutOf(importer: string, specifier: string, url: string): string {
+		const [own, found] = [importer, url].map((one) =>
+			this.#checkouts.find((folder) => one.startsWith(folder)),
+		);
+		if (own === undefined || found === undefined) return url;
+		const isWorkspace = packageOf(url) === undefined && !PATH_OR_PLATFORM.test(specifier);
+		return isWorkspace ? own + url.slice(found.length) : url;
+	}
 
 	#load: LoadHookSync = (url, context, next) => {
 		const tag = readTag(url);

@@ -62,9 +62,12 @@ export class CallMonitor {
 		return sum;
 	}
 
-	/** Wraps an app so that its handlers report their responses. */
-	watched(app: App): App {
-		return { ...app, services: app.services.map((service) => this.#watchedService(service)) };
+	/** Wraps an app so that its handlers report their responses. `onRun` is called when one begins. */
+	watched(app: App, onRun?: () => void): App {
+		return {
+			...app,
+			services: app.services.map((service) => this.#watchedService(service, onRun)),
+		};
 	}
 
 	/** Wraps a client so that its responses are compared with those of the handlers. */
@@ -82,11 +85,11 @@ export class CallMonitor {
 		return { ...wrap(calls, (answer) => answer), try: wrap(tries, tried) } as Client<C>;
 	}
 
-	#watchedService(service: Service): Service {
+	#watchedService(service: Service, onRun?: () => void): Service {
 		const watch = (handlers: Handlers = {}): Handlers =>
 			mapped(handlers, (name, handler) => {
 				const operation = service.contract.operations.get(name);
-				return operation === undefined ? handler : this.#watchedHandler(operation, handler);
+				return operation === undefined ? handler : this.#watchedHandler(operation, handler, onRun);
 			});
 		return {
 			...service,
@@ -101,8 +104,13 @@ export class CallMonitor {
 		};
 	}
 
-	#watchedHandler({ address, kind, streaming }: Operation, handler: Handler): Handler {
+	#watchedHandler(
+		{ address, kind, streaming }: Operation,
+		handler: Handler,
+		onRun?: () => void,
+	): Handler {
 		return (input, call) => {
+			onRun?.();
 			this.#runs.set(address, (this.#runs.get(address) ?? 0) + 1);
 			if (call.peer !== undefined) return handler(input, call);
 			const question = this.#question(address, call.input, call.principal);

@@ -8,7 +8,7 @@ import { drawSwarm, selectFaults } from '../scenario/swarm.ts';
 import { inspect } from './inspect.ts';
 import { type AppUrl, checkInstances, defaults, type SimulateOptions } from './options.ts';
 import type { Report } from './report.ts';
-import { versionsOf } from './rollout.ts';
+import { checkoutsOf, versionsOf } from './rollout.ts';
 import { SimulatedWorld } from './simulated-world.ts';
 
 /** Runs a seed: prepares a world, drives it to its end, and returns the report. */
@@ -23,6 +23,7 @@ export async function runOnce(
 		...(replacements !== undefined && { replacements }),
 		...(ownPlatform !== undefined && { ownPlatform }),
 		ownPackages,
+		checkouts: checkoutsOf(options),
 	};
 	const urls = versionsOf(app, options);
 	selectFaults(faults);
@@ -52,6 +53,7 @@ export async function runOnce(
 		faults: kernel.faults.records,
 		sometimes: world.sometimesCounts,
 		operations: world.operations,
+		...(options.rollout && { rolloutCalls: world.rolloutCalls }),
 		events: trace.count,
 		virtualMs: nowMs,
 		realMs: performance.now() - startedMs,

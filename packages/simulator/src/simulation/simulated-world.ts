@@ -37,7 +37,7 @@ import type { ClientOptions, Effort, FaultsByHand, Scenario, World } from '../sc
 import { faultsByHand } from './faults-by-hand.ts';
 import { defaults, type SimulateOptions } from './options.ts';
 import { readRows } from './read-rows.ts';
-import { rollOut } from './rollout.ts';
+import { conflictIn, rollOut } from './rollout.ts';
 import { RunPhases } from './run-phases.ts';
 import { SimulatedHardware } from './simulated-hardware.ts';
 
@@ -102,6 +102,7 @@ export class SimulatedWorld implements World {
 	readonly #livenessChecks = new Map<string, () => unknown>();
 	readonly #sometimes = new Map<string, number>();
 	#isRolledOut = (): boolean => true;
+	#rolloutCalls = 0;
 	readonly #newVersion = new Set<string>();
 	readonly #clients: string[] = [];
 	#nextClient = 0;
@@ -117,7 +118,10 @@ export class SimulatedWorld implements World {
 		this.seed = kernel.seed;
 		this.#process = new MachineProcess(kernel, 'scenario', 0, { offsetMs: 0, drift: 0 });
 		this.random = traced(kernel, kernel.chance.stream('scenario'));
-		this.#log = new LogBook(kernel, LOG_RECORDS);
+		this.#log = new LogBook(kernel, LOG_RECORDS, (record) => {
+			const conflict = options.rollout && conflictIn(record, kernel.faults.records.length > 0);
+			if (conflict) this.fail('always', 'both versions work together', conflict);
+		});
 		this.#network = new SimulatedNetwork({
 			kernel,
 			zoneOf,
@@ -202,9 +206,13 @@ export class SimulatedWorld implements World {
 	): Promise<Fleet> {
 		const { machine } = process;
 		const { load, options } = this.#parts;
+		const isNew = this.#newVersion.has(machine);
+		const onRun = (): void => {
+			if (isNew && !this.#isRolledOut()) this.#rolloutCalls++;
+		};
 		const fleet = await start({
 			appUrl: this.#urlFor(machine),
-			watched: (app) => this.#monitor.watched(app),
+			watched: (app) => this.#monitor.watched(app, onRun),
 			load,
 			serve,
 			settings: options.settings,
@@ -247,6 +255,10 @@ export class SimulatedWorld implements World {
 
 	get sometimesCounts(): Readonly<Record<string, number>> {
 		return Object.fromEntries(this.#sometimes);
+	}
+
+	get rolloutCalls(): number {
+		return this.#rolloutCalls;
 	}
 
 	get operations(): Readonly<Record<string, number>> {

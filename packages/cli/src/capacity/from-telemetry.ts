@@ -35,9 +35,13 @@ export async function measurementOfTelemetry(
 	const toMs = Math.max(0, ...runs.map((run) => run.lastMs));
 	// Processes that were started one by one are several runs.
 	const starts = runs.filter((run) => run.lastMs >= toMs - lastMs).map((run) => run.firstMs);
-	const range = { fromMs: Math.max(0, toMs - lastMs, Math.min(toMs, ...starts)), toMs };
+	const startMs = Math.min(toMs, ...starts);
+	const wanted = { fromMs: Math.max(toMs - lastMs, startMs), toMs };
+	// The store counts in whole steps, and its own rates include the parts of them in which the app did not run.
+	const { stepMs } = await store.metric({ ...wanted, name: 'process.cpu.time', limit: 1 });
+	const range = { fromMs: Math.max(wanted.fromMs - (wanted.fromMs % stepMs), startMs), toMs };
 	const routes = await allRows((page) => store.operations({ ...range, ...page, service: EDGE }));
-	const rate = sum(routes, ({ perSecond }) => perSecond);
+	const rate = sum(routes, ({ calls }) => calls * 1_000) / (toMs - range.fromMs);
 	if (!(rate > 0 && toMs > range.fromMs))
 		refuse(`The last telemetry in ${shownPath(folder)} has no requests`);
 	return { rate, processes: await usagesOf(store, app.name, range) };
@@ -68,7 +72,8 @@ async function usagesOf(store: Store, app: string, range: Range): Promise<readon
 				(lived * cores(instance)) / threads.filter((one) => one.process === thread.process).length,
 			busy: lived * busy(instance),
 			// Little's law.
-			transactions: sum(own, ({ perSecond, meanMs }) => (perSecond * meanMs) / 1_000) / equals,
+			transactions:
+				sum(own, ({ calls, meanMs }) => calls * meanMs) / (range.toMs - range.fromMs) / equals,
 			memoryMiB: memory(instance) / 2 ** 20,
 		};
 	});

@@ -100,6 +100,8 @@ test('the image of the shop is small, takes an order as user 1000 on a read-only
 	const env = buildahIn(above);
 	const baseBytes = await makeBase(process.env.FLOTILLA_NODE_24 ?? process.execPath, above, env);
 	shopProject(folder, join(above, 'shop'));
+	const secrets = ['.env', 'src/.env', 'src/tls.key', 'src/.flotilla'];
+	for (const name of secrets) writeFileSync(join(above, 'shop', name), 'secret');
 	await must(
 		'node_modules/.bin/flotilla image ../shop --tag shop:1 --base localhost/base:1',
 		folder,
@@ -114,6 +116,9 @@ test('the image of the shop is small, takes an order as user 1000 on a read-only
 	const [, id, url = ''] = await shop.says(/runs in process (\d+).*OpenAPI +(\S+)\/openapi/s);
 	assert.match(readFileSync(`/proc/${id}/status`, 'utf8'), /^Uid:\s+1000\s/m);
 	assert.throws(() => writeFileSync(`/proc/${id}/root/app/written`, ''), { code: 'EROFS' });
+	for (const name of secrets) assert.ok(!existsSync(`/proc/${id}/root/app/${name}`), name);
+	assert.ok(existsSync(`/proc/${id}/root/data/telemetry`));
+	assert.doesNotMatch(shop.output(), /Telemetry is not kept/);
 	assert.ok(
 		/retrieving transpile cache for .*src\/app\.ts\W+success/.test(shop.output()),
 		'the app was compiled at its start',

@@ -11,9 +11,11 @@ export default {
 		edge: { serve: [], instances: [2, 10] },
 		orders: { serve: ['orders'], instances: [2, 20], busy: 0.6, memoryMiB: 512, cpus: 1 },
 		back: {
-			serve: ['users', 'products', 'payments', 'cards', 'wallets', 'visits'],
+			serve: ['users', 'products', 'payments', 'cards', 'wallets'],
 			instances: [2, 6],
 			waitingSeconds: 5,
 		},
+		// Apart, because its shared values need volumes.
+		visits: { serve: ['visits'], instances: 2 },
 	},
 } satisfies Config;

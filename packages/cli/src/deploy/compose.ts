@@ -1,5 +1,4 @@
 import type { ProcessGroup } from '../project/process-groups.ts';
-import { shellWord } from '../terminal/shown-path.ts';
 import { type Files, yamlOf } from './files.ts';
 import {
 	commandOf,
@@ -32,8 +31,13 @@ export function composeFiles(release: Release): Files {
 			services: { ...(storage === 'postgres' && { migrate }), ...Object.fromEntries(services) },
 			...(volumes.length > 0 && { volumes: Object.fromEntries(volumes) }),
 		}),
-		...(registry && { [`${app}.registry.json`]: registry }),
+		...(registry && { [registryName(release)]: registry }),
 	};
+}
+
+/** JSON cannot have the first line of generated files, so the name keeps it apart from a registry of the user. */
+function registryName({ app }: Release): string {
+	return `${app}.generated-registry.json`;
 }
 
 function containerOf(release: Release) {
@@ -53,7 +57,7 @@ function containerOf(release: Release) {
 
 function serviceOf(release: Release, group: ProcessGroup): object {
 	const container = containerOf(release);
-	const run = commandOf(release, 'run').map(shellWord).join(' ');
+	const run = commandOf(release, 'run').join(' ');
 	return {
 		...container,
 		// Only the container knows the name by which others reach it.
@@ -62,7 +66,7 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 		...(group.hasEdge && { ports: [`${PORTS.http}:${PORTS.http}`] }),
 		volumes: [
 			keepsData(release, group) ? `${group.name}-data:/data` : '/data',
-			...(registryOf(release) ? [`./${release.app}.registry.json:${REGISTRY_FILE}:ro`] : []),
+			...(registryOf(release) ? [`./${registryName(release)}:${REGISTRY_FILE}:ro`] : []),
 		],
 		...(release.storage === 'postgres' && {
 			depends_on: { migrate: { condition: 'service_completed_successfully' } },
@@ -71,8 +75,8 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 		restart: 'unless-stopped',
 		stop_grace_period: `${STOP_SECONDS}s`,
 		deploy: {
-			// Only one container can publish a port.
-			replicas: group.hasEdge ? 1 : group.min,
+			// Only one container can publish a port, or lock a volume.
+			replicas: group.hasEdge || keepsData(release, group) ? 1 : group.min,
 			resources: { limits: { memory: `${group.memoryMiB}M` } },
 		},
 	};

@@ -1,16 +1,21 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { app, contract, counter, service } from 'flotilla';
 import { parse } from 'yaml';
 import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { argumentsOf } from './arguments.ts';
 import { composeFiles } from './compose.ts';
 import { type Files, syncFiles } from './files.ts';
 import { githubFiles } from './github.ts';
+import { kubernetesFiles } from './kubernetes/manifests.ts';
 import { systemdFiles } from './systemd.ts';
 import { APART, releaseOn } from './testing-release.ts';
 
 const KUBERNETES = ['deploy', 'kubernetes', '--image', 'shop:1', '--out', 'k8s'];
+const CLUSTER = { namespace: 'a', gateway: 'a', prometheus: 'http://a.b', mesh: undefined };
 const CONFIG = `// processes: { back: { instances: 1 } }
 export default {
 	processes: {
@@ -59,6 +64,7 @@ test('up and deploy refuse two instances on SQLite with the line of the file, an
 				/flotilla.config.ts:7: processes.back.instances: .* PostgreSQL .* replicated/,
 			);
 		}
+		assert.match((await flotilla(folder, 'migrate')).stderr, /its own data folder/);
 		assert.ok(!existsSync(join(folder, 'k8s')) && !existsSync(join(folder, '.flotilla')));
 	}));
 
@@ -80,11 +86,13 @@ test('two runs make the same files, without secrets, and --check finds a change'
 	);
 });
 
-test('the file of a former process is removed, and files of the user stay', () =>
+test('the file of a former process is removed, and files of the user and of other apps stay', () =>
 	inFolder({ 'own.yaml': 'own' }, async (out) => {
-		const sync = (files: Files, check = false) =>
-			syncFiles(files, { out, target: 'kubernetes', check }).map(({ state }) => state);
+		const sync = (files: Files, check = false, app = 'shop') =>
+			syncFiles(files, { out, target: 'kubernetes', app, check }).map(({ state }) => state);
 		sync({ 'a.yaml': 'a', 'processes/b.yaml': 'b' });
+		assert.deepEqual(sync({}, false, 'other'), []);
+		assert.throws(() => sync({ 'c.yaml': 'c', 'a.yaml': 'a' }, false, 'other'), /another app/);
 		writeFileSync(join(out, 'a.yaml'), 'changed');
 		assert.deepEqual(sync({ 'a.yaml': 'a' }, true), ['yours', 'stale']);
 		assert.deepEqual(sync({ 'a.yaml': 'a' }), ['yours', 'removed']);
@@ -95,7 +103,7 @@ test('the file of a former process is removed, and files of the user stay', () =
 test('on SQLite, the registry of Compose names its services, and databases have volumes', () => {
 	const files = composeFiles(releaseOn('sqlite', APART));
 	const { services, volumes } = parse(files['compose.yaml'] ?? '');
-	const { prices } = JSON.parse(files['shop.registry.json'] ?? '');
+	const { prices } = JSON.parse(files['shop.generated-registry.json'] ?? '');
 	assert.equal(services[prices[1].host].environment.FLOTILLA_SERVE, 'prices');
 	assert.deepEqual(Object.keys(volumes), ['orders-data', 'users-data']);
 });
@@ -112,4 +120,42 @@ test('on PostgreSQL, nothing starts before the migrations and checks have passed
 		/^ExecStartPre=.* migrate$.*^ExecStart=.* up$/ms,
 	);
 	assert.equal(parse(githubFiles(release)['deploy.yaml'] ?? '').jobs.deploy.needs, 'check');
+});
+
+test('each instance with shared values gets a lasting volume, also on PostgreSQL', () => {
+	const visits = service(contract('visits', { version: 1 }), ({ shared }) => {
+		shared('views', counter);
+		return {};
+	});
+	const shop = app('shop', [visits]);
+	const processes = { edge: { serve: [] }, visits: { serve: ['visits'], instances: [2, 4] } };
+	const release = releaseOn('postgres', processes, shop);
+	const manifests = kubernetesFiles(release, CLUSTER)['processes/visits.yaml'] ?? '';
+	assert.match(manifests, /volumeClaimTemplates/);
+	assert.doesNotMatch(manifests, /Deployment/);
+	const { volumes, deploy } = parse(composeFiles(release)['compose.yaml'] ?? '').services[
+		'shop-visits'
+	];
+	assert.deepEqual([volumes, deploy.replicas], [['visits-data:/data'], 1]);
+	const whole = { all: { instances: 2, sharedValues: true } };
+	assert.throws(() => releaseOn('postgres', whole), /shared values would differ/);
+});
+
+test('a configuration is named from the root of its package, by a path that no reader expands', () =>
+	inFolder({ 'package.json': '{}', 'src/live.ts': '' }, async (root) => {
+		const folder = join(root, 'src');
+		const naming = (name: string) => argumentsOf({ folder, module: undefined }, join(folder, name));
+		assert.deepEqual(naming('live.ts'), ['--config', 'src/live.ts']);
+		for (const name of ['../../a.ts', 'a\nExecStartPre=+id', '%h.ts', '$(FLOTILLA_DATABASE)']) {
+			assert.throws(() => naming(name), /cannot be deployed/);
+		}
+	}));
+
+test('the script of a rollout passes no commands to sed', {
+	skip: process.platform === 'win32',
+}, () => {
+	const input = kubernetesFiles(releaseOn('sqlite'), CLUSTER)['rollout.sh'] ?? '';
+	const statusOf = (image: string) =>
+		spawnSync('sh', ['-s', image], { input: `kubectl() { exit 7; }\n${input}` }).status;
+	assert.deepEqual(['a:1|;e id #', 'a:latest', 'r.example/a-b:1'].map(statusOf), [2, 2, 7]);
 });

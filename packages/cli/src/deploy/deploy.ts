@@ -1,14 +1,16 @@
 import { existsSync } from 'node:fs';
-import { dirname, join, relative, sep } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { MeshPolicy } from '@flotilla/mesh';
 import { exitCodes } from '../exit-codes.ts';
 import { loadPolicy } from '../mesh/load-policy.ts';
 import { type OpenProject, openProject } from '../project/open-project.ts';
 import type { Storage } from '../project/process-groups.ts';
 import { moduleOf } from '../project/project.ts';
+import { configNamed } from '../project/settings-options.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
+import { argumentsOf } from './arguments.ts';
 import { composeFiles } from './compose.ts';
 import { syncFiles } from './files.ts';
 import { githubFiles } from './github.ts';
@@ -42,12 +44,16 @@ export async function deploy(
 	path: string | undefined,
 	options: DeployOptions,
 ): Promise<number> {
-	const { out, image = '', storage, config, check = false, json } = options;
+	const { out, image = '', storage, config = configNamed({}), check = false, json } = options;
 	if (image === '' && target !== 'systemd') {
 		throw new UsageError(`${target} needs --image, such as registry.example/shop:1.4.0.`);
 	}
 	const opened = await openProject(path, config === undefined ? {} : { config });
-	const release = releaseOf(opened, { image, storage, arguments: argumentsOf(opened, config) });
+	const release = releaseOf(opened, {
+		image,
+		storage,
+		arguments: argumentsOf(opened.project, config),
+	});
 	if (release.storage === 'replicated' && (target === 'compose' || target === 'systemd')) {
 		throw new UsageError(
 			`Replicated databases need several machines, but ${target} runs on one. Use --storage sqlite or postgres.`,
@@ -60,20 +66,16 @@ export async function deploy(
 		systemd: systemdFiles,
 		github: githubFiles,
 	};
-	const files = syncFiles(await makers[target](release), { out, target, check });
+	const files = syncFiles(await makers[target](release), { out, target, app: release.app, check });
 	printRows(files, json, () => table(files.map(({ path: file, state }) => [state, file])));
+	if (files.some(({ state }) => state === 'yours')) {
+		console.error(
+			"Files marked 'yours' were neither changed nor checked. Delete one to get the generated version.",
+		);
+	}
 	if (!files.some(({ state }) => state === 'stale')) return exitCodes.ok;
 	console.error('Files are out of date. Run the command without --check.');
 	return exitCodes.found;
-}
-
-/** Returns the arguments by which a command in the folder of the project finds the same app. */
-function argumentsOf({ project }: OpenProject, config: string | undefined): readonly string[] {
-	const inside = (file: string): string => relative(project.folder, file).replaceAll(sep, '/');
-	return [
-		...(project.module === undefined ? [] : [inside(project.module)]),
-		...(config === undefined ? [] : ['--config', inside(config)]),
-	];
 }
 
 /** Imports the `mesh.ts` beside the configuration or the app, if there is one. */

@@ -2,6 +2,7 @@ import { existsSync, globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { writeText } from '../contract/write-text.ts';
+import { UsageError } from '../usage-error.ts';
 
 /** Texts by their relative path. */
 export type Files = Readonly<Record<string, string>>;
@@ -18,19 +19,37 @@ export function yamlOf(...documents: readonly object[]): string {
 	return documents.map((document) => stringify(document, options)).join('---\n');
 }
 
-/** Writes files, and removes those of earlier runs that are no longer needed. With `check` it only compares. */
+interface SyncOptions {
+	readonly out: string;
+	readonly target: string;
+	readonly app: string;
+	/** Whether files are only compared. */
+	readonly check: boolean;
+}
+
+const MADE_BY = '# Made by `flotilla deploy';
+
+/**
+ * Writes files, and removes those of earlier runs for this app that are no longer needed.
+ *
+ * @throws {UsageError} A file was made for another app. Nothing was written.
+ */
 export function syncFiles(
 	files: Files,
-	{
-		out,
-		target,
-		check,
-	}: { readonly out: string; readonly target: string; readonly check: boolean },
+	{ out, target, app, check }: SyncOptions,
 ): readonly FileState[] {
-	const header = `# Made by \`flotilla deploy ${target}\`. Remove this line to keep your own changes.\n`;
+	const header = `${MADE_BY} ${target}\` for ${app}. Remove this line to keep your own changes.\n`;
 	const read = (path: string): string | undefined =>
 		existsSync(path) ? readFileSync(path, 'utf8').replaceAll('\r\n', '\n') : undefined;
 	const wanted = new Map(Object.entries(files).map(([name, text]) => [join(out, name), text]));
+	const foreign = wanted
+		.keys()
+		.find((path) => read(path)?.startsWith(MADE_BY) && !read(path)?.startsWith(header));
+	if (foreign !== undefined) {
+		throw new UsageError(
+			`${foreign} was made for another app, so nothing was written. Delete it, or choose another --out.`,
+		);
+	}
 	const earlier = globSync('{,processes/}*.{yaml,service}', { cwd: out })
 		.map((name) => join(out, name))
 		.filter((path) => read(path)?.startsWith(header));

@@ -1,5 +1,4 @@
 import { repositoryOf } from '../image/reference.ts';
-import { shellWord } from '../terminal/shown-path.ts';
 import { type Files, yamlOf } from './files.ts';
 import type { Release } from './release.ts';
 
@@ -34,7 +33,7 @@ export function githubFiles(release: Release): Files {
 }
 
 function checkJob({ storage, arguments: ofApp }: Release): object {
-	const migrate = ['npx flotilla migrate', ...ofApp.map(shellWord)].join(' ');
+	const migrate = ['npx flotilla migrate', ...ofApp].join(' ');
 	const hasOld = "hashFiles('.flotilla/old/package.json') != ''";
 	return {
 		'runs-on': 'ubuntu-latest',

@@ -17,7 +17,7 @@ export interface Release {
 	readonly image: string;
 	readonly storage: Storage;
 	readonly groups: readonly ProcessGroup[];
-	/** The arguments by which a command finds the app, if it is not the usual one. */
+	/** The arguments by which a command finds the app, if it is not the usual one. They need no quotes. */
 	readonly arguments: readonly string[];
 	/** The services that other programs run, with their configured addresses. */
 	readonly elsewhere: Readonly<Record<string, readonly object[]>>;
@@ -56,6 +56,7 @@ export function releaseOf(
 	for (const group of groups) {
 		if (storage === 'sqlite') checkAlone(group, refuse);
 		if (storage === 'replicated') checkMembers(group, refuse);
+		else if ((registry ?? settings.mesh) === undefined) checkSharing(group, refuse);
 	}
 	const known = typeof registry === 'string' ? fileRegistry(registry) : registry;
 	const elsewhere = app.elsewhere.map(({ name, version }) => [
@@ -74,6 +75,17 @@ function checkAlone(group: ProcessGroup, refuse: Refuse): void {
 	);
 }
 
+function checkSharing(
+	{ name, hasEdge, sharedValues, max, cpus }: ProcessGroup,
+	refuse: Refuse,
+): void {
+	if (!hasEdge || !sharedValues || max * cpus === 1) return;
+	refuse(
+		[name, max > 1 ? 'instances' : 'cpus'],
+		'Instances of the whole app do not connect to each other, so their shared values would differ. In `processes`, name the services in `serve`, and add `edge: { serve: [] }`.',
+	);
+}
+
 function checkMembers({ name, hasEdge, min, max, cpus }: ProcessGroup, refuse: Refuse): void {
 	if (!hasEdge)
 		refuse(
@@ -87,8 +99,11 @@ function checkMembers({ name, hasEdge, min, max, cpus }: ProcessGroup, refuse: R
 }
 
 /** Whether the data folder of a process must outlive it. */
-export function keepsData({ storage }: Release, { databases }: ProcessGroup): boolean {
-	return storage === 'replicated' || (storage === 'sqlite' && databases.length > 0);
+export function keepsData(
+	{ storage }: Release,
+	{ databases, sharedValues }: ProcessGroup,
+): boolean {
+	return sharedValues || storage === 'replicated' || (storage === 'sqlite' && databases.length > 0);
 }
 
 /** Returns the name by which other processes reach a group. */

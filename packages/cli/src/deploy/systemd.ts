@@ -1,4 +1,3 @@
-import { shellWord } from '../terminal/shown-path.ts';
 import type { Files } from './files.ts';
 import { commandOf, type Release, STOP_SECONDS, secretsOf } from './release.ts';
 
@@ -7,7 +6,7 @@ export function systemdFiles(release: Release): Files {
 	const { app, groups, storage } = release;
 	const instances = groups.reduce((sum, { max }) => sum + max, 0);
 	const line = (verb: 'run' | 'migrate' | 'up'): string =>
-		['/usr/bin/env', ...commandOf(release, verb)].map(shellWord).join(' ');
+		['/usr/bin/env', ...commandOf(release, verb)].join(' ');
 	const migrate = `ExecStartPre=${line('migrate')}\nTimeoutStartSec=1h\n`;
 	return {
 		[`${app}.service`]: `[Unit]

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { app, contract, service } from 'flotilla';
+import { type App, app, contract, service } from 'flotilla';
 import { groupsOf, type Refuse, type Storage } from '../project/process-groups.ts';
 import type { Settings } from '../project/settings.ts';
 import { type Release, releaseOf } from './release.ts';
@@ -21,9 +21,9 @@ export const APART: Readonly<Record<string, object>> = {
 	prices: { serve: ['prices'], cpus: 2 },
 };
 
-/** Returns a release of an app with two databases and one service without. */
-export function releaseOn(storage: Storage, processes?: typeof APART): Release {
-	const groups = processes && groupsOf(shop, processes, refuse);
-	const opened = { app: shop, settings: {} as Settings, groups, refuse };
+/** Returns a release of an app; by default, of one with two databases and one service without. */
+export function releaseOn(storage: Storage, processes?: typeof APART, of: App = shop): Release {
+	const groups = processes && groupsOf(of, processes, refuse);
+	const opened = { app: of, settings: {} as Settings, groups, refuse };
 	return releaseOf(opened, { storage, image: 'registry.example/shop:1.4.0', arguments: [] });
 }

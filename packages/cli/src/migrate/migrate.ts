@@ -25,11 +25,16 @@ export async function migrate(
 	typed: TypedSettings,
 	{ check = false, json }: MigrateOptions,
 ): Promise<number> {
-	const { project, settings, app } = await openProject(path, typed);
+	const { project, settings, app, groups } = await openProject(path, typed);
 	const databases = await databasesOf(app, settings, project);
 	if (databases !== undefined && !('open' in databases)) {
 		throw new UsageError(
 			'Replicated databases migrate when the first member of a new version starts. Nothing was changed.',
+		);
+	}
+	if (databases === undefined && groups !== undefined && settings.data === undefined) {
+		throw new UsageError(
+			'On SQLite, each of the `processes` has its own data folder, and migrates it at its start. Nothing was changed. Name one with --data and --serve, or a server with --database.',
 		);
 	}
 	const { serve } = partOf(settings).options;

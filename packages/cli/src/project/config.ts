@@ -152,6 +152,11 @@ export interface ProcessConfig {
 	 * on Kubernetes. When absent, `flotilla up` takes 5, and Kubernetes scales by `busy` alone.
 	 */
 	readonly waitingSeconds?: number;
+	/**
+	 * Whether its services have shared values, for which `flotilla deploy` gives each instance a lasting volume. When
+	 * absent: whether the function of a service has the text `shared(`.
+	 */
+	readonly sharedValues?: boolean;
 	/** The memory of its container: at least 128; 512 for each of `cpus` when absent. */
 	readonly memoryMiB?: number;
 	/** The cores that it uses, by an instance in a thread for each: 1 to 64, 1 when absent. */

@@ -108,7 +108,8 @@ function homeOf(folder: string): string {
 	return upwards(folder).find(isHome) ?? folder;
 }
 
-function packageFolderOf(folder: string): string | undefined {
+/** Returns the nearest folder with a `package.json`. */
+export function packageFolderOf(folder: string): string | undefined {
 	return upwards(folder).find((one) => existsSync(join(one, 'package.json')));
 }
 

@@ -13,6 +13,7 @@ export function rolloutScript(release: Release, { namespace }: Cluster): string 
 set -eu
 folder=$(dirname "$0")
 image=\${1:-${image}}
+case $image in *[!A-Za-z0-9_.:/@-]* | *:latest) echo "$image is not one version of an image. Nothing was changed." >&2; exit 2 ;; esac
 workloads='${workloads.join(' ')}'
 
 k() { kubectl --namespace ${namespace} "$@"; }

@@ -1,5 +1,5 @@
 import { hostOf } from '../release.ts';
-import { head, type Placed } from './cluster.ts';
+import { head, type Placed, workloadKind } from './cluster.ts';
 
 /** As near to the autoscaler of `flotilla up` as Kubernetes gets. */
 const behavior = {
@@ -19,7 +19,7 @@ export function scalingOf(placed: Placed): readonly object[] {
 	if (group.min === group.max) return [];
 	const scaleTargetRef = {
 		apiVersion: 'apps/v1',
-		kind: 'Deployment',
+		kind: workloadKind(placed),
 		name: hostOf(release, group),
 	};
 	// A pod requests a core for each event loop, so its use of them is about the time that they are busy.

@@ -345,6 +345,7 @@ test('the public interface matches its OpenAPI document', async () => {
 		'GET /v1/wallet',
 		'GET /v2/ledger',
 		'GET /v2/payment-limit',
+		'POST /v1/cash-reports',
 		'POST /v1/gift-cards',
 		'POST /v1/orders',
 		'POST /v1/orders/{id}/cancel',

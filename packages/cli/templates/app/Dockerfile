@@ -1,5 +1,5 @@
 # One image for all processes: FLOTILLA_SERVE chooses their services. `flotilla image` builds it.
-ARG BASE=docker.io/library/node:24-slim
+ARG BASE=node:24-slim
 
 FROM $BASE AS packages
 WORKDIR /app

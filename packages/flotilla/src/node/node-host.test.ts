@@ -9,7 +9,7 @@ test('a host has all its members and holds nothing open', async () => {
 	const host = nodeHost();
 	assert.deepEqual(Object.keys(host), [
 		...['clock', 'random', 'crypto', 'network', 'disk', 'databases', 'logs'],
-		...['environment', 'userFolder'],
+		...['end', 'environment', 'userFolder'],
 	]);
 	await host.logs.flush();
 });

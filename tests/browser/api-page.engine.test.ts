@@ -89,6 +89,7 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		assert.equal(await links.count(), operations.length);
 		await page.keyboard.press('ArrowDown');
 		await page.keyboard.press('ArrowDown');
+		await page.keyboard.press('ArrowDown');
 		await page.keyboard.press('Enter');
 		await titled(page, 'orders.ofCustomer');
 	});

@@ -16,16 +16,16 @@ const nothing: ReadonlyMap<string, string> = new Map();
 
 test('each command of the tutorial runs the seeds that this test runs', () => {
 	const seeds = commands.flatMap((command) => /--seeds? \d+/.exec(command) ?? []);
-	assert.deepEqual(seeds, ['--seeds 5', '--seeds 5', '--seed 1', '--seeds 5']);
+	assert.deepEqual(seeds, ['--seeds 5', '--seeds 5', '--seed 2', '--seeds 5']);
 });
 
 test('the bug that the tutorial plants is found as it says', async () => {
-	const { findings } = await runSeeds(shop, planted, [1]);
+	const { findings } = await runSeeds(shop, planted, [2]);
 	expectFinding(findings, 'eventually', 'every correction counts');
 });
 
 test('the sharper question finds it sooner', async () => {
-	const { findings } = await runSeeds(sharper, planted, [1]);
+	const { findings } = await runSeeds(sharper, planted, [2]);
 	const { failure } = expectFinding(findings, 'always', 'no answered correction is lost');
 	assert.ok(failure.atMs < 30_000, `only after ${failure.atMs} ms`);
 });

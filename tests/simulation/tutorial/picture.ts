@@ -8,7 +8,7 @@ const { planted, sharper } = readTutorial('picture');
 const { findings } = await runBatch({
 	files: [sharper],
 	simulations: ['clerks correct the stock'],
-	seeds: [1],
+	seeds: [2],
 	jobs: 1,
 	options: { replacements: planted },
 });

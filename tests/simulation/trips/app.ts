@@ -96,7 +96,7 @@ const trips = service(
 				name: '0001-trips',
 				// A unique `id` would hide a trip that is recorded twice.
 				sql: `
-					create table trips (number bigint primary key, id text not null);
+					create table trips (mark text primary key, id text not null);
 					create table requests (id text primary key, saga text not null);
 				`,
 			},
@@ -119,7 +119,7 @@ const trips = service(
 					const paid = await s.step('charge', () => call.purses.try.charge(payment));
 					if (!paid.ok) throw errors.declined(paid.error.data);
 					return s.tx('record', async (t) => {
-						await t.run`insert into trips values (abs(random() % 1000000000000), ${id})`;
+						await t.run`insert into trips values (cast(random() as text), ${id})`;
 						return { id, seats: [out.seat, back.seat] };
 					});
 				}),
@@ -143,7 +143,7 @@ const trips = service(
 					if (typeof guide !== 'string') throw errors.noGuide({ id });
 					await s.tx(
 						'record',
-						(t) => t.run`insert into trips values (abs(random() % 1000000000000), ${id})`,
+						(t) => t.run`insert into trips values (cast(random() as text), ${id})`,
 					);
 					// Meanwhile the first sleep ends too, which must not change what has happened.
 					await s.sleep(guideWithinMs);

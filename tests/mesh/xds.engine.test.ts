@@ -66,13 +66,11 @@ describe('xDS', { concurrency: true }, () => {
 				JSON.stringify({ ...bootstrap, certificate_providers: {} }),
 			);
 			void start({ GRPC_XDS_BOOTSTRAP: `${mesh.folder}/wrong.json` })('products Quote 1');
-			assert.match(
-				await until(() => mesh.control.status().processes.find(({ nack }) => nack)?.nack),
-				/^Cluster: .*instance/,
-			);
-
 			const works = async () =>
 				assert.deepEqual(await ask('products Quote 5'), { 'erp for undefined': 5 });
+			const reason = () => mesh.control.status().processes.find(({ nack }) => nack)?.nack;
+			assert.match(await until(() => works().then(reason)), /^Cluster: .*instance/);
+
 			while (mesh.control.status().authorities.length > 1) await sleep(250).then(works);
 			await mesh.change({ split: { products: { stable: 100 } } });
 			await mesh.run('products-d', { fabric: { release: 'stable' } });

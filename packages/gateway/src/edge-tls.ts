@@ -19,7 +19,7 @@ export interface EdgeTlsOptions {
 export interface RenewedTls {
 	/** The texts that count now, with `authority` and `onRenewal`. */
 	readonly current: () => TlsOptions;
-	/** An HTTP/2 connection takes new requests for so long. Its client then shows its renewed certificate. */
+	/** An HTTP/2 connection takes new requests for at most so long. Its client then shows its renewed certificate. */
 	readonly connectionMs: number;
 	/** Whether the handshake refuses clients without a certificate of the authority. */
 	readonly isMutual: boolean;

@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import type { Server } from 'node:http';
 import {
 	constants,
@@ -13,7 +14,7 @@ import { RateLimiter } from 'flotilla/edge';
 import type { Clock, Timer } from 'flotilla/engine';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 
-/** A connection takes new requests for `connectionMs`, or for ever. */
+/** A connection takes new requests for at most `connectionMs`, or for ever. */
 type SessionLimits = GatewayLimits & { readonly connectionMs?: number | undefined };
 
 const PING_FRAME_BYTES = 17;
@@ -76,11 +77,7 @@ export class Http2Sessions {
 	#watch(session: ServerHttp2Session): void {
 		this.#open.add(session);
 		const idle = new IdleTimer(this.#clock, this.#limits.keepAliveTimeoutMs, () => session.close());
-		const { connectionMs } = this.#limits;
-		const age =
-			connectionMs === undefined
-				? undefined
-				: this.#clock.setTimer(connectionMs, () => session.close());
+		this.#limitAge(session);
 		const frames = new RateLimiter({ count: fixedLimits.controlFrames, periodMs: 10_000 });
 		const count = (): void => {
 			if (session.destroyed || frames.take('', this.#clock.monotonicMs()) === 0) return;
@@ -104,9 +101,23 @@ export class Http2Sessions {
 		});
 		session.once('close', () => {
 			idle.stop();
-			age?.cancel();
 			this.#open.delete(session);
 		});
+	}
+
+	/**
+	 * Ends an old connection, if possible together with an answer. The gRPC client in C reads GOAWAY late unless it
+	 * waits for one, and repeats a refused call only once. The jitter keeps its connections from ending together.
+	 */
+	#limitAge(session: ServerHttp2Session): void {
+		const { connectionMs } = this.#limits;
+		if (connectionMs === undefined) return;
+		const oldAtMs = this.#clock.monotonicMs() + (connectionMs * randomInt(500, 600)) / 1_000;
+		session.on('stream', () => {
+			if (this.#clock.monotonicMs() >= oldAtMs) session.close();
+		});
+		const timer = this.#clock.setTimer(connectionMs, () => session.close());
+		session.once('close', () => timer.cancel());
 	}
 
 	/** Gives a request the headers that it would have in HTTP/1.1, and limits the time for its body. */

@@ -43,7 +43,7 @@ export const bench: Bench = {
 	],
 	unit: 'commands/s',
 	concurrencies,
-	plan: { rounds: 3, roundMs: 500 },
+	plan: { rounds: 5, roundMs: 600, warmUpMs: 4_000 },
 	latencyUnit: 'ms',
 	subjects: [
 		flotilla('Raft', { command: 'put', databases: 'raft' }),

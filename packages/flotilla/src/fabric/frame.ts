@@ -32,24 +32,15 @@ export type Body = string | Uint8Array;
 const headBytes = 9;
 const lengthBytes = 4;
 const firstBytes = 4_096;
-/** The largest buffer that a connection keeps for its next frames. */
-const keptBytes = 65_536;
 
 const known: ReadonlySet<number> = new Set(Object.values(frameKind));
-const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Encodes frames into one buffer after another. */
+/** Collects frames, and encodes them into one buffer of the exact size. */
 export class FrameWriter {
-	#bytes: Uint8Array = new Uint8Array(firstBytes);
-	/** The place of the first byte that was not taken. */
-	#start = 0;
-	#end = 0;
-
+	#frames: { kind: FrameKind; exchange: number; head: string; body: string | Buffer }[] = [];
 	/** The number of bytes since the last `take`. */
-	get sizeBytes(): number {
-		return this.#end - this.#start;
-	}
+	sizeBytes = 0;
 
 	/**
 	 * @param exchange 0 to 2^32 - 1.
@@ -58,39 +49,30 @@ export class FrameWriter {
 	 *   are unchanged.
 	 */
 	add(kind: FrameKind, exchange: number, body: Body, name = ''): void {
-		// Refuse an oversized body before making room for it.
-		if (body.length > limits.frameBytes) throw tooLarge(body.length);
 		const head = name === '' ? '' : `${name}\n`;
-		const isText = typeof body === 'string';
-		const text = isText ? head + body : head;
-		this.#makeRoom(headBytes + text.length * 3 + (isText ? 0 : body.length));
-		const bytes = this.#bytes;
-		const start = this.#end;
-		const { written } = encoder.encodeInto(text, bytes.subarray(start + headBytes));
-		if (!isText) bytes.set(body, start + headBytes + written);
-		const sizeBytes = headBytes - lengthBytes + written + (isText ? 0 : body.length);
+		const sizeBytes = headBytes - lengthBytes + Buffer.byteLength(head) + Buffer.byteLength(body);
 		if (sizeBytes > limits.frameBytes) throw tooLarge(sizeBytes);
-		writeUint32(bytes, start, sizeBytes);
-		bytes[start + 4] = kind;
-		writeUint32(bytes, start + 5, exchange);
-		this.#end = start + lengthBytes + sizeBytes;
+		const kept = typeof body === 'string' ? body : Buffer.from(body);
+		this.#frames.push({ kind, exchange, head, body: kept });
+		this.sizeBytes += lengthBytes + sizeBytes;
 	}
 
-	/** Returns all frames so far. The next ones follow in the same memory while there is room. */
+	/** Returns all frames so far. */
 	take(): Uint8Array {
-		const taken = this.#bytes.subarray(this.#start, this.#end);
-		this.#start = this.#end;
-		return taken;
-	}
-
-	#makeRoom(moreBytes: number): void {
-		if (this.#end + moreBytes <= this.#bytes.length) return;
-		const waiting = this.#bytes.subarray(this.#start, this.#end);
-		const usualBytes = Math.min(this.#bytes.length, keptBytes);
-		this.#bytes = new Uint8Array(Math.max(usualBytes, (waiting.length + moreBytes) * 2));
-		this.#bytes.set(waiting);
-		this.#start = 0;
-		this.#end = waiting.length;
+		const bytes = Buffer.allocUnsafe(this.sizeBytes);
+		let end = 0;
+		for (const { kind, exchange, head, body } of this.#frames) {
+			const start = end;
+			end += headBytes;
+			if (head !== '') end += bytes.write(head, end);
+			end += typeof body === 'string' ? bytes.write(body, end) : body.copy(bytes, end);
+			bytes.writeUint32BE(end - start - lengthBytes, start);
+			bytes[start + 4] = kind;
+			bytes.writeUint32BE(exchange, start + 5);
+		}
+		this.#frames = [];
+		this.sizeBytes = 0;
+		return new Uint8Array(bytes.buffer, bytes.byteOffset, end);
 	}
 }
 
@@ -211,8 +193,8 @@ const lineFeed = 10;
  * @throws {FlotillaError} `FLOTILLA_FRAME_MALFORMED`
  */
 export function parseBody(body: Uint8Array): unknown {
-	checkDepth(body);
 	const text = textOf(body);
+	checkDepth(text);
 	try {
 		return JSON.parse(text);
 	} catch {
@@ -220,47 +202,36 @@ export function parseBody(body: Uint8Array): unknown {
 	}
 }
 
-function checkDepth(body: Uint8Array): void {
+function checkDepth(json: string): void {
 	// Each level has two brackets.
-	if (body.length <= limits.frameDepth * 2) return;
+	if (json.length <= limits.frameDepth * 2) return;
 	let depth = 0;
-	for (let at = 0; at < body.length; at++) {
-		const byte = body[at] as number;
-		if (byte === quotationMark) at = endOfText(body, at + 1);
+	for (let at = 0; at < json.length; at++) {
+		const code = json.charCodeAt(at);
+		if (code === quotationMark) at = endOfText(json, at + 1);
 		// Brackets and braces differ in one bit.
-		else if ((byte | 0x20) === openingBrace) {
+		else if ((code | 0x20) === openingBrace) {
 			if (++depth > limits.frameDepth) {
 				throw malformed(`it is nested deeper than ${limits.frameDepth} levels`);
 			}
-		} else if ((byte | 0x20) === closingBrace) depth--;
+		} else if ((code | 0x20) === closingBrace) depth--;
 	}
 }
 
 /** Returns the place of the quotation mark that ends a text, which begins at `start`. */
-function endOfText(body: Uint8Array, start: number): number {
-	let plainBytes = 0;
-	for (let at = start; at < body.length; at++) {
-		const byte = body[at] as number;
-		if (byte === quotationMark) return at;
-		if (byte === backslash) at++;
-		if (byte === backslash || ++plainBytes < nativeFromBytes) continue;
-		// The native search is faster, but costs more to begin.
-		const end = body.indexOf(quotationMark, at);
-		if (end < 0 || !isEscaped(body, end)) return end < 0 ? body.length : end;
-		at = end;
-		plainBytes = 0;
-	}
-	return body.length;
+function endOfText(json: string, start: number): number {
+	let end = json.indexOf('"', start);
+	while (end >= 0 && isEscaped(json, end)) end = json.indexOf('"', end + 1);
+	return end < 0 ? json.length : end;
 }
 
 /** Whether an odd number of backslashes stands before this place. */
-function isEscaped(body: Uint8Array, place: number): boolean {
+function isEscaped(json: string, place: number): boolean {
 	let first = place;
-	while (body[first - 1] === backslash) first--;
+	while (json.charCodeAt(first - 1) === backslash) first--;
 	return (place - first) % 2 === 1;
 }
 
-const nativeFromBytes = 64;
 const quotationMark = 0x22;
 const backslash = 0x5c;
 const openingBrace = 0x7b;
@@ -274,13 +245,6 @@ export function malformed(reason: string): FlotillaError {
 function tooLarge(sizeBytes: number): FlotillaError {
 	const message = `A frame of ${sizeBytes} bytes exceeds the limit of ${limits.frameBytes}.`;
 	return new FlotillaError('FLOTILLA_BODY_TOO_LARGE', message);
-}
-
-function writeUint32(bytes: Uint8Array, at: number, value: number): void {
-	bytes[at] = value >>> 24;
-	bytes[at + 1] = value >>> 16;
-	bytes[at + 2] = value >>> 8;
-	bytes[at + 3] = value;
 }
 
 function readUint32(bytes: Uint8Array, at: number): number {

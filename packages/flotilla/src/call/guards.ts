@@ -87,66 +87,71 @@ class OutsideGuard implements Guard {
 			const message = `'${this.#name}' was not called: ${this.#options.concurrent} requests to it are in progress already.`;
 			throw new FlotillaError('FLOTILLA_OVERLOADED', message, { details: this.#details });
 		}
-		this.#budget.called(this.#nowMs());
 		try {
-			return await this.#repeat(work, context);
+			for (let tries = 1; ; tries++) {
+				if (context?.cancellation.reason !== undefined) throw context.cancellation.reason;
+				const beganMs = this.#nowMs();
+				if (tries === 1) this.#budget.called(beganMs);
+				if (!this.#breaker.allows(beganMs)) throw this.#refusal(tries);
+				const period = this.#breaker.begin();
+				const attempt = new Cancellation();
+				try {
+					const answer = await this.#attempt(work, attempt, context?.cancellation);
+					this.#breaker.end(period, 'succeeded', this.#nowMs());
+					return answer;
+				} catch (error) {
+					const tookMs = this.#nowMs() - beganMs;
+					this.#failed(period, endOf(error, attempt, tookMs, this.#options.attemptMs), error);
+					await this.#beforeRetry(error, tries, context);
+				}
+			}
 		} finally {
 			this.#bulkhead.leave();
 		}
 	}
 
-	async #repeat<T>(
-		work: (signal: AbortSignal) => Promise<T> | T,
-		context: Context | undefined,
-	): Promise<T> {
+	/** Waits for the next attempt. Throws the error if there is none. */
+	#beforeRetry(error: unknown, tries: number, context: Context | undefined): Promise<void> {
 		const { clock, random } = this.#parts.host;
-		for (let tries = 1; ; tries++) {
-			if (context?.cancellation.reason !== undefined) throw context.cancellation.reason;
-			const beganMs = this.#nowMs();
-			if (!this.#breaker.allows(beganMs)) throw this.#refusal(tries);
-			try {
-				return await this.#attempt(work, context?.cancellation, beganMs);
-			} catch (error) {
-				const waitMs = random.next() * maxPauseMs(tries, PAUSE_FIRST_MS, PAUSE_MAX_MS);
-				const remainingMs = (context?.deadlineMs ?? Number.POSITIVE_INFINITY) - this.#nowMs();
-				const isLast = tries > this.#options.retries || isDeclaredError(error);
-				const isLeft = context?.cancellation.reason !== undefined || waitMs >= remainingMs;
-				if (isLast || isLeft || !this.#budget.take(this.#nowMs())) throw error;
-				await pause(clock, waitMs, context?.cancellation);
-			}
-		}
+		const waitMs = random.next() * maxPauseMs(tries, PAUSE_FIRST_MS, PAUSE_MAX_MS);
+		const remainingMs = (context?.deadlineMs ?? Number.POSITIVE_INFINITY) - this.#nowMs();
+		const isLast = tries > this.#options.retries || isDeclaredError(error);
+		const isLeft = context?.cancellation.reason !== undefined || waitMs >= remainingMs;
+		if (isLast || isLeft || !this.#budget.take(this.#nowMs())) throw error;
+		return pause(clock, waitMs, context?.cancellation);
 	}
 
 	/** Runs `work` once, until it settles, its time is over, or the caller stops waiting. */
-	async #attempt<T>(
+	#attempt<T>(
 		work: (signal: AbortSignal) => Promise<T> | T,
+		attempt: Cancellation,
 		caller: Cancellation | undefined,
-		beganMs: number,
 	): Promise<T> {
-		const attempt = new Cancellation();
-		const cancel = (reason: FlotillaError): void => attempt.cancel(reason);
 		const { attemptMs } = this.#options;
-		const timer = this.#parts.host.clock.setTimer(attemptMs, () => {
-			const message = `'${this.#name}' did not answer within ${attemptMs} ms.`;
-			const options = { effect: 'unknown', details: this.#details } as const;
-			cancel(new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', message, options));
-		});
-		const period = this.#breaker.begin();
-		try {
-			const answer = await new Promise<T>((resolve, reject) => {
-				attempt.subscribe(reject);
-				caller?.subscribe(cancel);
-				Promise.try(work, attempt.signal).then(resolve, reject);
+		return new Promise((resolve, reject) => {
+			const release = (): void => {
+				timer.cancel();
+				caller?.unsubscribe(cancel);
+			};
+			const fail = (error: unknown): void => {
+				release();
+				reject(error);
+			};
+			const cancel = (reason: FlotillaError): void => {
+				attempt.cancel(reason);
+				fail(reason);
+			};
+			const timer = this.#parts.host.clock.setTimer(attemptMs, () => {
+				const message = `'${this.#name}' did not answer within ${attemptMs} ms.`;
+				const options = { effect: 'unknown', details: this.#details } as const;
+				cancel(new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', message, options));
 			});
-			this.#breaker.end(period, 'succeeded', this.#nowMs());
-			return answer;
-		} catch (error) {
-			this.#failed(period, endOf(error, attempt, this.#nowMs() - beganMs, attemptMs), error);
-			throw error;
-		} finally {
-			timer.cancel();
-			caller?.unsubscribe(cancel);
-		}
+			caller?.subscribe(cancel);
+			Promise.try(work, attempt.signal).then((answer) => {
+				release();
+				resolve(answer);
+			}, fail);
+		});
 	}
 
 	#failed(period: number, end: CallEnd, error: unknown): void {

@@ -29,11 +29,14 @@ export class NodeClock implements Clock {
 
 class NodeTimer implements Timer {
 	readonly #dueMs: number;
+	/** An empty list stays until it is due, so only short delays may leave one. */
+	readonly #isShort: boolean;
 	readonly #callback: () => void;
 	#handle: NodeJS.Timeout;
 
 	constructor(delayMs: number, callback: () => void) {
 		this.#dueMs = performance.now() + delayMs;
+		this.#isShort = delayMs <= 10_000;
 		this.#callback = callback;
 		// Node.js drops the fractions of the delay and of the present time, so it may fire almost a millisecond early. A timer
 		// that had to wait again would lose its place among those with the same delay.
@@ -47,6 +50,9 @@ class NodeTimer implements Timer {
 	}
 
 	cancel(): void {
+		// Node.js has a list for each delay, and drops it with its last timer unless that is unreferenced. Time limits
+		// are set and cancelled all the time, and a new list costs more than the timer.
+		if (this.#isShort) this.#handle.unref();
 		clearTimeout(this.#handle);
 	}
 

@@ -129,7 +129,7 @@ export class StoredSessions implements Sessions {
 	}
 
 	#proof(family: string, seed: string, turn: number): string {
-		return base64url(this.#host.crypto.hmac(Buffer.from(seed), `${family}.${turn}`));
+		return base64url(this.#host.crypto.hmac(seed, `${family}.${turn}`));
 	}
 
 	#idOf(family: string): string {

@@ -142,9 +142,7 @@ export class CallContext implements Context {
 		if (this.command === undefined) return this.id;
 		const { issuer, subject } = this.principal ?? {};
 		const text = JSON.stringify([this.operation.address, issuer, subject]);
-		this.#commandId ??= uuidV8(
-			this.#host.crypto.hmac(new TextEncoder().encode(this.idempotencyKey), text),
-		);
+		this.#commandId ??= uuidV8(this.#host.crypto.hmac(this.idempotencyKey, text));
 		return this.#commandId;
 	}
 

@@ -53,7 +53,7 @@ export class InnerCommands {
 		const number = this.#repeated(address, input) ?? this.#next(address);
 		const { address: calledBy, idempotencyKey: outerKey, takesGuests, saga } = this.#outer;
 		const text = JSON.stringify([calledBy, this.#inputDigest, address, number]);
-		const key = this.#crypto.hmac(new TextEncoder().encode(outerKey), text);
+		const key = this.#crypto.hmac(outerKey, text);
 		const start = takesGuests ? madeKeys.belowGuests : madeKeys.belowMembers;
 		return {
 			calledBy,

@@ -6,7 +6,7 @@ import type { Cryptography } from '../host/cryptography.ts';
  * inputs may contain passwords, which could be guessed from a plain digest.
  */
 export function digestOf(input: unknown, key: string, crypto: Cryptography): string {
-	return hex(crypto.hmac(new TextEncoder().encode(key), canonicalJson(input)));
+	return hex(crypto.hmac(key, canonicalJson(input)));
 }
 
 function canonicalJson(value: unknown): string {

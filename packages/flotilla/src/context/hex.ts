@@ -1,11 +1,11 @@
-/** A table is several times faster than `toString(16)`, and every command needs some digests as text. */
-const digits = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
-
-/** Returns two lower-case hexadecimal digits for each byte. */
+/** Returns two lower-case hexadecimal digits for each byte of a digest or a key. */
 export function hex(bytes: Uint8Array): string {
-	let text = '';
-	for (const byte of bytes) text += digits[byte];
-	return text;
+	const codes = new Array<number>(bytes.length * 2);
+	for (let at = 0; at < bytes.length; at++) {
+		codes[at * 2] = digit((bytes[at] as number) >>> 4);
+		codes[at * 2 + 1] = digit(bytes[at] as number);
+	}
+	return String.fromCharCode(...codes);
 }
 
 /** Returns the eight lower-case hexadecimal digits of a 32-bit word. */

@@ -13,14 +13,14 @@ export function uuidV7(clock: Clock, random: RandomSource): string {
 
 /** Creates a UUID of version 8 (RFC 9562) from the first 16 of some random-looking bytes, such as a digest. */
 export function uuidV8(bytes: Uint8Array): string {
-	const digits = hex(bytes.subarray(0, 16));
+	const digits = hex(bytes);
 	const variant = lastDigits(0x8 | (Number.parseInt(digits.slice(16, 17), 16) & 0x3), 1);
 	const parts = [
 		digits.slice(0, 8),
 		digits.slice(8, 12),
 		`8${digits.slice(13, 16)}`,
 		`${variant}${digits.slice(17, 20)}`,
-		digits.slice(20),
+		digits.slice(20, 32),
 	];
 	return parts.join('-');
 }

@@ -14,13 +14,12 @@ export interface Origin {
 
 /** The origin of work that is stored now, as JSON. */
 export function originOf({ trace, principal }: Context, cause?: Cause): string {
-	const origin: Origin = {
+	return JSON.stringify({
 		traceparent: trace.traceparent,
-		...(trace.state === undefined ? {} : { tracestate: trace.state }),
-		...(principal === undefined ? {} : { principal }),
-		...(cause === undefined ? {} : { cause }),
-	};
-	return JSON.stringify(origin);
+		tracestate: trace.state,
+		principal,
+		cause,
+	});
 }
 
 /** Reads an origin. The trace is that of the causing call; `undefined` when it is malformed. */

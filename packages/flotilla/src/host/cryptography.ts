@@ -9,8 +9,8 @@ export interface Cryptography {
 	/** Computes the SHA-256 of bytes, or of text in UTF-8: 32 bytes. */
 	digest(data: Uint8Array | string): Uint8Array;
 
-	/** Computes the HMAC-SHA-256 (RFC 2104): 32 bytes. */
-	hmac(key: Uint8Array, data: Uint8Array | string): Uint8Array;
+	/** Computes the HMAC-SHA-256 (RFC 2104): 32 bytes. Texts count as UTF-8. */
+	hmac(key: Uint8Array | string, data: Uint8Array | string): Uint8Array;
 
 	/**
 	 * Encrypts bytes, or text in UTF-8, with AES-256-GCM (NIST SP 800-38D): a random nonce of 12 bytes, the ciphertext,

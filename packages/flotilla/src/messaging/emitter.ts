@@ -91,5 +91,5 @@ export class Emitter implements TransactionPart {
 /** Encodes the changed ordering keys. An empty message means that any key may have changed. */
 function messageOf(keys: readonly string[]): string {
 	const message = JSON.stringify(keys);
-	return new TextEncoder().encode(message).length <= limits.notificationBytes ? message : '';
+	return Buffer.byteLength(message) <= limits.notificationBytes ? message : '';
 }

@@ -42,6 +42,8 @@ export function eventName(address: string): string {
 	return address.slice(address.indexOf('/') + 1);
 }
 
+const newestPosition = sql`(select coalesce(max(position), 0) from flotilla_log)`;
+
 /** Rows per insert statement, to save round trips. */
 const rowsAtOnce = 100;
 
@@ -57,36 +59,28 @@ export async function appendEvents(
 	events: readonly AppendedEvent[],
 	isShared: boolean,
 ): Promise<readonly StoredEvent[]> {
-	if (!isShared) return Promise.all(events.map((event) => appendNext(session, event)));
-	for (let first = 0; first < events.length; first += rowsAtOnce) {
-		const rows = events.slice(first, first + rowsAtOnce).map(rowOf);
+	// The statement computes the position, because that of a prepared transaction runs again later.
+	const [position, atOnce] = isShared ? [sql`null`, rowsAtOnce] : [sql`${newestPosition} + 1`, 1];
+	for (let first = 0; first < events.length; first += atOnce) {
+		const rows = events.slice(first, first + atOnce).map((event) => rowOf(position, event));
 		issue(
 			session,
 			sql`
-			insert into flotilla_log (id, event, ordering_key, data, context, emitted_at_ms,
+			insert into flotilla_log (position, id, event, ordering_key, data, context, emitted_at_ms,
 				stream, version, hash, person, personal)
 			values ${rows.reduce((left, row) => sql`${left}, ${row}`)}`,
 		);
 	}
-	return [];
+	if (isShared) return [];
+	// SQLite builds a table for `returning`, which costs more than this statement.
+	const { rows } = await session.query(sql`select ${newestPosition} as newest`);
+	const first = Number(rows[0]?.newest) - events.length + 1;
+	return events.map((event, index) => ({ ...event, position: first + index }));
 }
 
-/** Appends an event with the next position. */
-async function appendNext(session: SqlSession, event: AppendedEvent): Promise<StoredEvent> {
+function rowOf(position: Sql, event: AppendedEvent): Sql {
 	const { id, event: address, orderingKey, data, context, emittedAtMs } = event;
-	const { rows } = await session.query(sql`
-		insert into flotilla_log (position, id, event, ordering_key, data, context, emitted_at_ms,
-			stream, version, hash, person, personal)
-		values ((select coalesce(max(position), 0) + 1 from flotilla_log),
-			${id}, ${address}, ${orderingKey}, ${data}, ${context}, ${emittedAtMs},
-			${event.stream}, ${event.version}, ${event.hash}, ${event.person}, ${event.personal})
-		returning position`);
-	return { ...event, position: Number(rows[0]?.position) };
-}
-
-function rowOf(event: AppendedEvent): Sql {
-	const { id, event: address, orderingKey, data, context, emittedAtMs } = event;
-	return sql`(${id}, ${address}, ${orderingKey}, ${data}, ${context}, ${emittedAtMs},
+	return sql`(${position}, ${id}, ${address}, ${orderingKey}, ${data}, ${context}, ${emittedAtMs},
 		${event.stream}, ${event.version}, ${event.hash}, ${event.person}, ${event.personal})`;
 }
 

@@ -42,11 +42,11 @@ export class NodeCryptography implements Cryptography {
 	}
 
 	digest(data: Uint8Array | string): Uint8Array {
-		return plainBytes(hash('sha256', data, 'buffer'));
+		return digestBytes(hash('sha256', data, 'binary'));
 	}
 
-	hmac(key: Uint8Array, data: Uint8Array | string): Uint8Array {
-		return plainBytes(createHmac('sha256', key).update(data).digest());
+	hmac(key: Uint8Array | string, data: Uint8Array | string): Uint8Array {
+		return digestBytes(createHmac('sha256', key).update(data).digest('binary'));
 	}
 
 	encrypt(key: Uint8Array, data: Uint8Array | string): Uint8Array {
@@ -160,6 +160,13 @@ function readKey(half: 'private' | 'public', read: () => KeyObject): KeyObject {
 		throw new TypeError(`This is not an Ed25519 ${half} key in JSON Web Key form.`);
 	}
 	return key;
+}
+
+/** A small array lives in the heap. A buffer from OpenSSL does not, and costs as much as the digest itself. */
+function digestBytes(binary: string): Uint8Array {
+	const bytes = new Uint8Array(binary.length);
+	for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
+	return bytes;
 }
 
 function toBytes(data: Uint8Array | string): Uint8Array {

@@ -27,6 +27,8 @@ export function openSqliteWriter(path: string): ChangesetConnection {
 	try {
 		makeDurable(connection);
 		connection.exec(`pragma journal_size_limit = ${LOG_SIZE_BYTES}`);
+		// 16 MB instead of 4: a checkpoint syncs twice, and copies a page once however often it has changed.
+		connection.exec('pragma wal_autocheckpoint = 4000');
 		// Overwrites deleted rows, so that erased personal data does not stay in free space.
 		connection.exec('pragma secure_delete = on');
 		// Without it, a sync on macOS only reaches the volatile cache of the drive.

@@ -66,9 +66,11 @@ export async function findRecord(
 	{ scope, key, asGuest, untilSwept }: RecordKey,
 	nowMs: number,
 ): Promise<IdempotencyRecord | undefined> {
+	// SQLite builds a table for each `in`, which costs several times the look-up.
+	const scopes = asGuest ? sql`in (${scope}, ${asGuest.scope})` : sql`= ${scope}`;
 	const { rows } = await session.query(sql`
 		select scope, input_digest, outcome, value from flotilla_once
-		where scope in (${scope}, ${asGuest?.scope ?? scope}) and key = ${key}
+		where scope ${scopes} and key = ${key}
 			and expires_at_ms >= ${untilSwept ? 0 : nowMs}`);
 	const ofGuest = rows.find(
 		({ outcome, input_digest }) =>

@@ -140,8 +140,8 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/messaging/log.ts',
 		changes: [
 			[
-				'	return [];\n}\n\n/** Appends an event with',
-				'	issue(session, sql`update flotilla_log set position = entry where position is null`);\n	return [];\n}\n\n/** Appends an event with',
+				'	if (isShared) return [];',
+				'	issue(session, sql`update flotilla_log set position = entry where position is null`);\n	if (isShared) return [];',
 			],
 		],
 		simulations: [choreography],

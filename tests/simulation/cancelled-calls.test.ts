@@ -25,7 +25,7 @@ test('an overloaded database does nothing for cancelled calls', async () => {
 	});
 	assert.deepEqual(failures, []);
 	const asked = entries.filter(
-		({ kind, text }) => kind === 'sql' && /from flotilla_once where scope in/.test(text),
+		({ kind, text }) => kind === 'sql' && /from flotilla_once where scope /.test(text),
 	);
 	assert.ok(asked.length > 0 && asked.length <= CONNECTIONS, `${asked.length} were looked up`);
 	const wrote = entries.filter(({ kind, text }) => kind === 'sql' && /^update accounts/.test(text));

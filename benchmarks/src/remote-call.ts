@@ -97,7 +97,7 @@ export const bench: Bench = {
 	],
 	unit: 'calls/s',
 	concurrencies,
-	plan: { rounds: 5, roundMs: 150, warmUpMs: 500 },
+	plan: { rounds: 5 },
 	engines: ['grpc-peers'],
 	subjects: (Object.keys(sizes) as Size[]).flatMap((size) =>
 		systems.map((listed) => subjectOf(size, listed)),

@@ -1,16 +1,25 @@
 import { readFileSync } from 'node:fs';
 import { findPackageJSON } from 'node:module';
-import { arch, cpus, loadavg, platform, release, totalmem } from 'node:os';
+import { arch, cpus, platform, release, totalmem } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Describes the machine and its load. Results from a busy machine are only useful as ratios. */
-export function machineText(): string {
+export async function machineText(): Promise<string> {
 	const cores = cpus();
 	const model = cores[0]?.model.trim() ?? 'unknown processor';
 	const memoryGiB = Math.round(totalmem() / 2 ** 30);
-	const load = loadavg()[0] ?? 0;
-	const busy = load > cores.length / 2 ? ' (busy: only the ratios count)' : '';
+	const percent = Math.round((await busyShare()) * 100);
+	const busy = percent > 25 ? ' (only the ratios count)' : '';
 	const system = `${platform()} ${release()} ${arch()}`;
-	return `${cores.length} x ${model}, ${memoryGiB} GiB, ${system}, load ${load.toFixed(1)} at the start${busy}`;
+	return `${cores.length} x ${model}, ${memoryGiB} GiB, ${system}, ${percent} % busy at the start${busy}`;
+}
+
+/** Watches the cores for a second, from 0 to 1. The load average would still show the previous benchmark. */
+async function busyShare(): Promise<number> {
+	const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
+	const [idleBeforeMs, beganMs] = [idleMs(), performance.now()];
+	await sleep(1_000);
+	return Math.max(0, 1 - (idleMs() - idleBeforeMs) / (performance.now() - beganMs));
 }
 
 /** Returns the installed versions, not the requested ones. */

@@ -28,7 +28,7 @@ export interface Absent {
 
 /** @throws {Error} A subject does not work correctly. There are no results then. */
 export async function runBench(bench: Bench, plan: Plan): Promise<BenchResult> {
-	const machine = machineText();
+	const machine = await machineText();
 	const date = new Date().toISOString();
 	const children: SubjectChild[] = [];
 	const absent: Absent[] = [];

@@ -24,18 +24,25 @@ export function documentText(
 	const kept = page.trimEnd().split(/\n\n(?=## )/);
 	const chapters = names.flatMap((name) =>
 		name === result.bench.name
-			? chapter(result)
+			? chapter(result).join('\n\n')
 			: kept.filter((text) => text.startsWith(`## ${name}\n`)),
 	);
-	return `${[...opening(), ...chapters].join('\n\n')}\n`;
+	return `${[...opening(chapters), ...chapters].join('\n\n')}\n`;
 }
 
-function opening(): string[] {
+function opening(chapters: readonly string[]): string[] {
 	return [
 		'# Benchmarks',
 		'Each chapter shows Flotilla beside its peers, measured in one run of one command, which also wrote the chapter:',
 		'```sh\nnpm run bench -- NAME --write   # or all\n```',
 		'Absolute figures belong to one machine in one minute, so do not compare them between chapters. Only the ratios carry over to another machine, and only roughly: run the command on yours.',
+		'## At a glance',
+		'A budget is the ratio that we want. Above 1x, Flotilla is ahead. Each row has the ratio of its chapter that is furthest below its budget, or nearest to it.',
+		markdown({
+			head: ['chapter', 'budgets met', 'weakest ratio', 'measured', 'budget'],
+			isNumber: [false, true, false, true, true],
+			rows: chapters.flatMap(summaryRows),
+		}),
 		'## How it is measured',
 		[
 			`- Every subject runs in a process of its own, so that neither the just-in-time compiler nor the collector mixes them up. The processes stand ready together and work one at a time: ${planText({})}, interleaved, every other round in reverse order. Where a chapter wants another plan, it says so.`,
@@ -45,6 +52,17 @@ function opening(): string[] {
 			'- Where a subject serves HTTP, the process of its own makes the load: one client for all of them, on bare sockets, a connection kept alive for each caller. Its own work is not counted. CPU and RSS are then those of the processes that serve, all of them: every service, the gateway, every worker of nginx, every process of the database server. Shared pages count in each process, so RSS is an upper bound.',
 		].join('\n'),
 	];
+}
+
+/** Sums up the text of a chapter, which an earlier run may have written. A chapter without budgets has no row. */
+function summaryRows(text: string): string[][] {
+	const ratios = [...text.matchAll(/^\| (.+) \| ([\d.]+)x \| ([\d.]+)x \| (met|missed) \|$/gm)];
+	const share = ([, , measured, budget]: string[]): number => Number(measured) / Number(budget);
+	const [weakest] = ratios.toSorted((one, other) => share(one) - share(other));
+	if (weakest === undefined) return [];
+	const name = text.slice('## '.length, text.indexOf('\n'));
+	const met = `${ratios.filter((ratio) => ratio[4] === 'met').length} of ${ratios.length}`;
+	return [[`[${name}](#${name})`, met, `${weakest[1]}`, `${weakest[2]}x`, `${weakest[3]}x`]];
 }
 
 function chapter(result: BenchResult): string[] {

@@ -31,7 +31,10 @@ export interface DriveOptions {
 	 * is faster. `macrotask` uses only documented functions, but cannot stop an endless event.
 	 */
 	readonly drain?: 'tick' | 'macrotask';
-	/** Real milliseconds after which other code of the thread gets a turn; 20 when absent. */
+	/**
+	 * Real milliseconds after which other code of the thread gets a turn; 200 when absent. Each slice
+	 * starts a thread for its timeout and waits for its end, which is slow when all cores are busy.
+	 */
 	readonly sliceMs?: number;
 	/**
 	 * Real milliseconds after which an endless event is stopped, unless a debugger may have paused
@@ -167,7 +170,7 @@ class Drive {
 
 	/** Runs many events, and drains each separately. */
 	readonly #slice = (): void => {
-		const endMs = performance.now() + (this.#options.sliceMs ?? 20);
+		const endMs = performance.now() + (this.#options.sliceMs ?? 200);
 		do {
 			for (let count = 0; count < EVENTS_PER_LOOK; count++) {
 				if (!this.#step()) return;

@@ -110,7 +110,7 @@ export const bench: Bench = {
 	],
 	unit: 'requests/s',
 	concurrencies,
-	plan: { rounds: 5, warmUpMs: 800 },
+	plan: { rounds: 5, warmUpMs: 4_000 },
 	engines: ['nginx'],
 	subjects: methods.flatMap((method) => servers.map((listed) => subjectOf(method, listed))),
 	own: methods.map((method) => `flotilla ${method}`),

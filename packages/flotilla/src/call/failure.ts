@@ -2,6 +2,7 @@ import type { DeclaredErrorType, Operation } from '../contract/compile-operation
 import { DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
 import type { Checked, Issue } from '../contract/schema.ts';
 import { type ErrorCode, errorTable, isErrorCode } from '../errors/error-table.ts';
+import { stringOf, withCauses } from '../errors/error-text.ts';
 import { type Effect, FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { CallContext } from './call-context.ts';
 
@@ -95,10 +96,10 @@ function checkedAtOnce(type: DeclaredErrorType, data: unknown): Checked {
 /** A thrown value as text for a log, with the causes of an error. */
 export function describe(thrown: unknown): string {
 	try {
-		const { stack, cause } = (thrown ?? {}) as Partial<Error>;
-		const text = typeof stack === 'string' ? stack : String(thrown);
 		// The message of a failed `fetch` says nothing; its cause does.
-		return cause === undefined ? text : `${text}\nCaused by: ${describe(cause)}`;
+		return withCauses(thrown)
+			.map((one) => stringOf((one as Partial<Error> | undefined)?.stack ?? one))
+			.join('\nCaused by: ');
 	} catch {
 		return 'a value without a text';
 	}

@@ -3,6 +3,7 @@ import type { Context } from '../context/context.ts';
 import { currentContext } from '../context/current.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
 import { BOUND_MAX } from '../discovery/policy.ts';
+import { stringOf } from '../errors/error-text.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
@@ -159,7 +160,7 @@ class OutsideGuard implements Guard {
 		if (end === 'failed') this.#failure = error;
 		this.#breaker.end(period, end, this.#nowMs());
 		if (before !== 'closed' || this.#breaker.state !== 'open') return;
-		const fields = { guard: this.#name, error: String(error) };
+		const fields = { guard: this.#name, error: stringOf(error) };
 		this.#parts.log.warn('requests to the outside are paused, because half of them failed', fields);
 	}
 

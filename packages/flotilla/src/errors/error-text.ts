@@ -1,15 +1,34 @@
 import { limits } from '../limits.ts';
 
-/**
- * An error and its causes as one text that every database can hold: an error may quote anything, such as half
- * of an emoji.
- */
-export function errorText(thrown: unknown): string {
-	let text = String(thrown);
-	let { cause } = (thrown ?? {}) as Partial<Error>;
-	while (cause !== undefined && text.length < limits.errorLength) {
-		text += ` Caused by: ${cause}`;
-		({ cause } = (cause ?? {}) as Partial<Error>);
+/** The most errors of one chain of causes in a text. */
+const CHAIN_MAX = 20;
+
+/** Like `String`, but never throws. `String` refuses an object without a prototype, for example. */
+export function stringOf(thrown: unknown): string {
+	try {
+		return String(thrown);
+	} catch {
+		return 'a value without a text';
 	}
-	return text.slice(0, limits.errorLength).replaceAll('\0', '\ufffd').toWellFormed();
+}
+
+/** A thrown value and its causes, each once: they may form a cycle. */
+export function withCauses(thrown: unknown): readonly unknown[] {
+	const chain = new Set([thrown]);
+	for (const one of chain) {
+		const cause = (one as Partial<Error> | undefined)?.cause;
+		if (cause !== undefined && chain.size < CHAIN_MAX) chain.add(cause);
+	}
+	return [...chain];
+}
+
+/** A text that every database can hold: without U+0000 and half of an emoji. */
+export function storableText(text: string): string {
+	return text.replaceAll('\0', '\ufffd').toWellFormed();
+}
+
+/** An error and its causes as one text that every database can hold: an error may quote anything. */
+export function errorText(thrown: unknown): string {
+	const text = withCauses(thrown).map(stringOf).join(' Caused by: ');
+	return storableText(text.slice(0, limits.errorLength));
 }

@@ -5,6 +5,7 @@ import { runInContext } from '../context/current.ts';
 import { readOrigin } from '../context/origin.ts';
 import { TraceContext } from '../context/trace-context.ts';
 import type { EventType } from '../contract/compile-events.ts';
+import { stringOf } from '../errors/error-text.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
@@ -157,7 +158,7 @@ async function deliver(
 		ended('ok');
 	} catch (error) {
 		const { code = 'exception' } = (error ?? {}) as { code?: unknown };
-		ended(String(code), { error: String(error), stack: describe(error) });
+		ended(String(code), { error: stringOf(error), stack: describe(error) });
 		throw error;
 	}
 }

@@ -1,4 +1,5 @@
 import { type DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
+import { storableText } from '../errors/error-text.ts';
 import type { Clock, Timer } from '../host/clock.ts';
 import { limits } from '../limits.ts';
 import type { Changes, Entry, Journal } from './journal.ts';
@@ -159,7 +160,8 @@ export class Attempt {
 	}
 
 	/** The second step of one name is another step. */
-	#stepOf(name: string): string {
+	#stepOf(given: string): string {
+		const name = storableText(`${given}`);
 		let count = this.#names.get(name) ?? 0;
 		let step: string;
 		do {

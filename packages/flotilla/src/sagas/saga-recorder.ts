@@ -3,6 +3,7 @@ import type { Logger } from '../call/logger.ts';
 import { runInContext } from '../context/current.ts';
 import { sharedNow } from '../database/shared-clock.ts';
 import type { Sql } from '../database/sql.ts';
+import { storableText, stringOf } from '../errors/error-text.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
 import { limits } from '../limits.ts';
@@ -87,7 +88,7 @@ export class SagaRecorder {
 			case 'block': {
 				const { attempts, bugs } = decision;
 				const isBlocked = decision.next === 'block';
-				const error = describe(decision.error).slice(0, limits.sagaErrorLength);
+				const error = storableText(describe(decision.error).slice(0, limits.sagaErrorLength));
 				const message = isBlocked ? 'a saga is blocked' : 'a saga failed and will go on';
 				// A later try runs in the context of the saga that woke the keeper, which has another trace.
 				runInContext(
@@ -129,6 +130,6 @@ export class SagaRecorder {
 	}
 
 	#log(message: string, { id, operation }: OwnedSaga, error: unknown): void {
-		this.#logger.warn(message, { saga: id, operation, error: String(error) });
+		this.#logger.warn(message, { saga: id, operation, error: stringOf(error) });
 	}
 }

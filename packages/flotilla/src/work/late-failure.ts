@@ -1,5 +1,6 @@
 import { CallContext } from '../call/call-context.ts';
 import { currentContext } from '../context/current.ts';
+import { stringOf } from '../errors/error-text.ts';
 
 /**
  * Lets a handler forget to await a member of its environment, such as `tx`: its failure does not end the process.
@@ -11,7 +12,7 @@ export function logLateFailure<T>(result: Promise<T>): Promise<T> {
 		if (!(context instanceof CallContext) || context.command?.isAnswered !== true) return;
 		context.log.error('a transaction failed after its command had been answered', {
 			operation: context.operation.address,
-			error: String(error),
+			error: stringOf(error),
 		});
 	});
 	return result;

@@ -6,6 +6,7 @@ import { isDeclaredError } from '../contract/declared-error.ts';
 import { reader, writer } from '../database/reading.ts';
 import type { Reader, Writer } from '../database/session.ts';
 import { singleStatement } from '../database/single-statement.ts';
+import { stringOf } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Database, Isolation, SqlSession } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
@@ -208,7 +209,7 @@ export class UnitOfWork {
 			return result;
 		} catch (error) {
 			const { code = 'exception' } = (error ?? {}) as { code?: unknown };
-			activity.ended(trace, startMs, String(code), { error: String(error) }, 'info');
+			activity.ended(trace, startMs, String(code), { error: stringOf(error) }, 'info');
 			throw error;
 		}
 	}

@@ -160,7 +160,8 @@ function handleOf(attempt: Attempt): Saga<unknown, Needs> {
 	} as never;
 }
 
+/** Rounds up, because the database holds whole milliseconds. */
 function checkedMs(ms: number): number {
-	if (ms >= 0 && (ms <= limits.jobDelayMs || ms === Number.POSITIVE_INFINITY)) return ms;
+	if (ms >= 0 && (ms <= limits.jobDelayMs || ms === Number.POSITIVE_INFINITY)) return Math.ceil(ms);
 	throw new TypeError(`A saga was to wait for ${ms} ms, but may wait for 0 to 10 years.`);
 }

@@ -62,8 +62,8 @@ export function nextRun(
 }
 
 /**
- * Inserts the schedules that are new, and corrects those whose times have changed or whose clock was set back.
- * A time that was missed stays due.
+ * Inserts the schedules that are new, and corrects those whose version or times have changed, or whose clock was
+ * set back. A run that is due stays due: it was missed, or an operator has asked for it.
  */
 export async function declareSchedules(
 	session: SqlSession,
@@ -77,13 +77,12 @@ export async function declareSchedules(
 			insert into flotilla_jobs (id, service, operation, ordering_key, input, context,
 				idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms)
 			values (${id}, ${service}, ${operation}, null, '', '{}', ${key}, 1, 'waiting', ${dueMs}, 0, '', ${nowMs})
-			on conflict (id) do nothing`);
+			on conflict (id) do update set operation = excluded.operation`);
 		const { rows } = await session.query(sql`select due_ms from flotilla_jobs where id = ${id}`);
 		const knownMs = Number(rows[0]?.due_ms);
-		if (knownMs <= dueMs && next(knownMs - 1) === knownMs) continue;
+		if (knownMs <= nowMs || knownMs === dueMs) continue;
 		await session.query(sql`
-			update flotilla_jobs
-			set operation = ${operation}, idempotency_key = ${key}, due_ms = ${dueMs}
+			update flotilla_jobs set idempotency_key = ${key}, due_ms = ${dueMs}
 			where id = ${id} and attempts = 0`);
 	}
 }

@@ -1,6 +1,7 @@
 import { backgroundContext } from '../context/background.ts';
 import { runInContext } from '../context/current.ts';
 import { TraceContext } from '../context/trace-context.ts';
+import { stringOf } from '../errors/error-text.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
@@ -21,21 +22,34 @@ interface Started {
 export class Lifecycle implements Feature {
 	readonly #parts: LifecycleParts;
 	readonly #implementations = new Map<string, AnyImplementation>();
+	readonly #needs = new Map<string, readonly string[]>();
 	readonly #started: Started[] = [];
 
 	constructor(parts: LifecycleParts) {
 		this.#parts = parts;
 	}
 
-	implemented({ contract }: Service, implementation: AnyImplementation): void {
+	implemented({ contract, needs }: Service, implementation: AnyImplementation): void {
 		this.#implementations.set(contract.name, implementation);
+		this.#needs.set(
+			contract.name,
+			Object.values(needs).map(({ name }) => name),
+		);
 	}
 
 	async start(): Promise<void> {
-		for (const [service, { start, stop }] of this.#implementations) {
-			await this.#run(start);
-			this.#started.push({ service, stop });
-		}
+		for (const service of this.#implementations.keys()) await this.#start(service);
+	}
+
+	/** Starts a service once, after those of this process that it needs. In a cycle, the first one of the app is last. */
+	async #start(service: string): Promise<void> {
+		const implementation = this.#implementations.get(service);
+		if (implementation === undefined) return;
+		this.#implementations.delete(service);
+		for (const needed of this.#needs.get(service) ?? []) await this.#start(needed);
+		const { start, stop } = implementation;
+		await this.#run(start);
+		this.#started.push({ service, stop });
 	}
 
 	async close(): Promise<void> {
@@ -43,7 +57,7 @@ export class Lifecycle implements Feature {
 			try {
 				await this.#inTime(this.#run(stop));
 			} catch (error) {
-				const fields = { service, error: String(error) };
+				const fields = { service, error: stringOf(error) };
 				this.#parts.telemetry.log('warn', 'a service did not stop properly', fields);
 			}
 		}

@@ -15,6 +15,7 @@ import { pause } from './pause.ts';
 import { isRetried, maxPauseMs, mayRetry } from './retry.ts';
 
 const retryFirstMs = 20;
+const always = (): boolean => true;
 
 /** Sends a request to an instance, and resolves with its answer. */
 export type Attempt<T> = (connection: ClientConnection) => Promise<T>;
@@ -46,6 +47,7 @@ export class Attempts {
 		if (!service.bulkhead.enter(call.priority)) throw overloaded(this.#operation, service);
 		service.budget.called(this.#nowMs());
 		const failed: Failed[] = [];
+		const isHeld = this.#releaseWhenQuiet(() => service.bulkhead.leave());
 		try {
 			for (;;) {
 				let target: Target | undefined;
@@ -59,7 +61,7 @@ export class Attempts {
 				}
 			}
 		} finally {
-			service.bulkhead.leave();
+			if (isHeld()) service.bulkhead.leave();
 		}
 	}
 
@@ -146,11 +148,13 @@ export class Attempts {
 		}
 		const beganMs = this.#nowMs();
 		const end = target.begin(beganMs);
+		const isHeld = this.#releaseWhenQuiet(() => end('cancelled', this.#nowMs()));
 		try {
 			const answer = await attempt(connection);
-			end('succeeded', this.#nowMs());
+			if (isHeld()) end('succeeded', this.#nowMs());
 			return answer;
 		} catch (error) {
+			if (!isHeld()) throw error;
 			const nowMs = this.#nowMs();
 			end(
 				endOf(operation, error, nowMs - beganMs),
@@ -159,6 +163,25 @@ export class Attempts {
 			);
 			throw error;
 		}
+	}
+
+	/**
+	 * A streaming result may have nothing to say for hours. So it soon stops counting as a call in progress, which would
+	 * fill the bulkhead, make its instance look slow, or be the probe of a circuit breaker for all that time.
+	 *
+	 * @returns A function for the end of the wait, which says whether `release` has not run.
+	 */
+	#releaseWhenQuiet(release: () => void): () => boolean {
+		if (!this.#operation.streaming) return always;
+		let isHeld = true;
+		const timer = this.#host.clock.setTimer(limits.queryAttemptMs, () => {
+			isHeld = false;
+			release();
+		});
+		return () => {
+			timer.cancel();
+			return isHeld;
+		};
 	}
 
 	#nowMs(): number {

@@ -40,12 +40,24 @@ function* rowsOf(connection: SqliteConnection, { name, sql, key }: Table): Gener
 	const hasRowid =
 		!/\bwithout\s+rowid\b/i.test(withoutTextsAndComments(sql)) && !/"_rowid_"/i.test(`${columns}`);
 	const order = hasRowid ? ['_rowid_'] : key;
+	const size = columns.map((column) => `ifnull(octet_length(${column}), 0)`).join(' + ');
+	/** Measures the rows before it reads them: earlier ones say nothing about their sizes. */
+	const countFitting = (rest: string): number => {
+		const select = `select ${size} as size from ${quoted(name)} ${rest} limit ${PAGE_ROWS}`;
+		let [count, length] = [0, 0];
+		for (const row of connection.prepare(select).all([])) {
+			if (length < PAGE_LENGTH) count++;
+			length += Number(row.size);
+		}
+		return count;
+	};
 	const read = (rest: string, literal: (column: string) => string) => {
 		const [row, place] = [columns, order].map((list) => `concat_ws(',', ${list.map(literal)})`);
 		const select = `select ${row} as flotilla_row, ${place} as flotilla_place from ${quoted(name)}`;
 		return connection.prepare(`${select} ${rest}`).all([]);
 	};
-	for (let where = '', count = 16; ; ) {
+	for (let where = ''; ; ) {
+		const count = countFitting(`${where} order by ${order}`);
 		const rest = `${where} order by ${order} limit ${count}`;
 		let page = read(rest, shortLiteral);
 		// The driver has replaced bytes that are not UTF-8.
@@ -53,9 +65,7 @@ function* rowsOf(connection: SqliteConnection, { name, sql, key }: Table): Gener
 		if (page.length === 0) return;
 		const values = page.map((row) => `(${row.flotilla_row})`).join();
 		yield `insert into ${quoted(name)} (${columns}) values ${values}`;
-		if (page.length < count) return;
 		where = `where (${order}) > (${page.at(-1)?.flotilla_place})`;
-		count = Math.min(PAGE_ROWS, Math.ceil((count * PAGE_LENGTH) / values.length));
 	}
 }
 

@@ -95,7 +95,15 @@ export function responseHeaders(
 	Object.assign(headers, own);
 	if (vary !== undefined && own.vary !== undefined) headers.vary = [own.vary, vary].flat();
 	if (typeof location === 'string') headers.location = locationOf(location);
-	return headers;
+	for (const name in headers) {
+		const value = headers[name];
+		// node:http2 throws on a second `ETag` or `Date`. Only cookies need lines of their own (RFC 9110, 5.3).
+		if (Array.isArray(value) && name !== 'set-cookie')
+			headers[name] = [...new Set(value)].join(', ');
+	}
+	// After a length, node:http refuses or changes a `Content-Disposition` that is not ASCII.
+	const { 'content-length': length, ...others } = headers;
+	return length === undefined ? headers : { ...others, 'content-length': length };
 }
 
 function passedOn(

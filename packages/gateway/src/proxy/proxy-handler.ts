@@ -78,8 +78,9 @@ export class ProxyHandler {
 		} catch (error) {
 			const isRead = request.method === 'GET' || request.method === 'HEAD';
 			const hasFailed = isFlotillaError(error, 'FLOTILLA_UPSTREAM_FAILED');
-			const other = isRead && hasFailed ? this.#turns.otherThan(origin) : undefined;
-			if (other === undefined) throw error;
+			if (!isRead || !hasFailed) throw error;
+			// The only target may just have closed an idle connection.
+			const other = this.#turns.otherThan(origin) ?? origin;
 			const leftMs = endMs - clock.monotonicMs();
 			await this.#forward(forwarded, exchange, { origin: other, timeoutMs: leftMs });
 		}

@@ -188,7 +188,7 @@ test('a response that is no valid HTTP gives 502', async () => {
 	}
 });
 
-test('only a read is tried again, once and at another target', async () => {
+test('only a read is tried again, once, and at another target if there is one', async () => {
 	await using breaking = await Upstream.open((request) => request.socket.destroy());
 	await using working = await Upstream.open((_request, response) => response.end('fine'));
 	const to = { [breaking.origin]: 999, [working.origin]: 1 };
@@ -202,7 +202,7 @@ test('only a read is tried again, once and at another target', async () => {
 	assert.equal((await edge.fetch('/both/a', { method: 'DELETE' })).status, 502);
 	assert.equal(breaking.requests.length, 2);
 	assert.equal((await edge.fetch('/one/a')).status, 502);
-	assert.equal(breaking.requests.length, 3);
+	assert.equal(breaking.requests.length, 4);
 });
 
 test('a service that is too slow to respond gives 504', async () => {

@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:http2';
+import type { Socket } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { proxy } from '@flotilla/gateway';
+import { Upstream } from '../../packages/gateway/src/proxy/testing-upstream.ts';
+import { openTestEdge } from '../../packages/gateway/src/testing-edge.ts';
+
+const edgeBefore = ({ origin }: Upstream) =>
+	openTestEdge({
+		routes: [proxy('/erp/*', { to: origin, auth: 'public', bodyBytes: 50_000_000 })],
+	});
+
+// https://github.com/envoyproxy/envoy/issues/6190: a service closed an idle connection just as a request came, which got 503.
+for (const ending of ['end', 'resetAndDestroy'] as const) {
+	test(`a read succeeds although the only target closes its idle connection: ${ending}`, async () => {
+		const used = new Set<Socket>();
+		await using erp = await Upstream.open(({ socket }, response) => {
+			if (used.has(socket)) socket[ending]();
+			else response.end('fine');
+			used.add(socket);
+		});
+		await using edge = await edgeBefore(erp);
+		while (erp.requests.length === used.size) {
+			assert.equal(await (await edge.fetch('/erp/a')).text(), 'fine');
+		}
+	});
+}
+
+// https://github.com/fastify/fastify-reply-from/issues/287: a proxy changed the bytes of a file name in a header.
+test('headers arrive byte for byte, however the body is framed, in both versions of HTTP', async () => {
+	const names = ['attachment; filename="år.pdf"', Buffer.from('中文.pdf').toString('latin1')];
+	const large = 'x'.repeat(100_000);
+	const answers = names.flatMap((name) => {
+		const own = `Content-Disposition: ${name}\r\nX-Name: ${name}\r\n`;
+		return [
+			`Content-Length: 2\r\n${own}\r\nok`,
+			`${own}Content-Length: 2\r\n\r\nok`,
+			`Content-Length: ${large.length}\r\n${own}\r\n${large}`,
+			`${own}Transfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n`,
+			`${own}ETag: "a"\r\nETag: "a"\r\nContent-Length: 0\r\n\r\n`,
+		].map((rest) => ({ name, bytes: `HTTP/1.1 200 OK\r\nConnection: close\r\n${rest}` }));
+	});
+	await using erp = await Upstream.open(({ socket, url = '' }) => {
+		socket.end(answers[Number(url.slice('/erp/'.length))]?.bytes ?? '', 'latin1');
+	});
+	await using edge = await edgeBefore(erp);
+	const session = connect(edge.edge.url);
+	const got = [];
+	for (const index of answers.keys()) {
+		const first = await edge.fetch(`/erp/${index}`);
+		await first.arrayBuffer();
+		const stream = session.request({ ':path': `/erp/${index}` });
+		const [second] = await once(stream, 'response');
+		await text(stream);
+		got.push(['content-disposition', 'x-name'].flatMap((n) => [first.headers.get(n), second[n]]));
+	}
+	session.close();
+	assert.deepEqual(
+		got,
+		answers.map(({ name }) => [name, name, name, name]),
+	);
+});
+
+// https://github.com/envoyproxy/envoy/issues/2929: a service refused an upload with 413 before its end, and the client got 503.
+test('a refusal reaches the client while it still uploads', async () => {
+	await using erp = await Upstream.open((_request, response) => {
+		response.writeHead(413, { connection: 'close', 'content-length': 16 }).end('{"code":"large"}');
+	});
+	await using edge = await edgeBefore(erp);
+	using client = await edge.connect();
+	client.write('POST /erp/a HTTP/1.1\r\nHost: a\r\nContent-Length: 28576635\r\n\r\nthe first part');
+	const { status, problem } = await client.answer();
+	assert.deepEqual([status, problem.code], [413, 'large']);
+});

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { app, contract, service } from 'flotilla';
+import { run } from 'flotilla/run';
+import { oddErrors, Replay } from './testing-replay.ts';
+
+/** An app that closes the books every five minutes. The clock of a replay begins at 22:13. */
+function books(version: number, close: () => unknown, cron = '*/5 * * * *') {
+	const Books = contract('books', { version, commands: { close: { idempotent: true } } });
+	return app('books', [
+		service(Books, { migrations: [] }, () => ({
+			commands: { close: async () => void (await close()) },
+			every: { close: { cron, zone: 'UTC' } },
+		})),
+	]);
+}
+
+// https://github.com/timgit/pg-boss/issues/339: the queue could not record the error of a job, which had a cycle.
+for (const [name, make] of Object.entries(oddErrors)) {
+	test(`a job that throws ${name} runs again`, async () => {
+		await using replay = new Replay();
+		let runs = 0;
+		await replay.start(
+			books(1, () => {
+				if (++runs === 1) throw make();
+			}),
+		);
+		await replay.until(() => runs === 2, 1_000);
+		assert.equal(replay.logged('a job failed and will run again').length, 1);
+	});
+}
+
+// https://github.com/taskforcesh/bullmq/issues/3381: schedules stopped without a word after a deployment.
+test('a schedule goes on after a deployment of the next major version, and after its rollback', async () => {
+	await using replay = new Replay();
+	for (const version of [1, 2, 1]) {
+		let runs = 0;
+		const fleet = await replay.start(books(version, () => runs++));
+		await replay.until(() => runs > 0, 1_000);
+		await replay.stop(fleet);
+	}
+	assert.deepEqual(replay.logged('a job failed and will run again'), []);
+});
+
+// https://github.com/taskforcesh/bullmq/issues/2744: a restart broke a schedule whose run an operator had brought forward.
+test('a run that an operator has asked for survives a restart, and so does its schedule', async () => {
+	await using replay = new Replay();
+	const [begun, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+	const close = (): Promise<void> => {
+		begun.resolve();
+		return ended.promise;
+	};
+	const slow = books(1, close, '0 0 29 2 *');
+	const dataDir = join(replay.folder, 'data');
+	await using fleet = await run(slow, { dataDir, logLevel: 'error' });
+	const { token } = JSON.parse(await readFile(join(dataDir, 'operations.json'), 'utf8'));
+	const request = { method: 'POST', headers: { authorization: `Bearer ${token}` } };
+	const again = `${fleet.operationsUrl}/jobs/again?id=every/close`;
+	// The schedule may not be declared yet.
+	while ((await (await fetch(again, request)).text()) === '[]\n');
+	await begun.promise;
+	// The files as a crash would leave them.
+	cpSync(dataDir, join(replay.folder, 'crashed'), { recursive: true });
+	ended.resolve();
+	const minutes: number[] = [];
+	await replay.start(
+		books(1, () => minutes.push(new Date(replay.clock.wallMs()).getUTCMinutes())),
+		'crashed',
+	);
+	await replay.until(() => minutes.length === 1);
+	await replay.until(() => minutes.length === 2, 1_000);
+	assert.deepEqual(minutes, [13, 15]);
+});

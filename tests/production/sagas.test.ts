@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { app, contract, type Saga, service } from 'flotilla';
+import { z } from 'zod';
+import { oddErrors, Replay } from './testing-replay.ts';
+
+const Flows = contract('flows', {
+	version: 1,
+	commands: {
+		begin: { output: z.array(z.string()), timeoutMs: 3_600_000 },
+		tell: { input: z.object({ name: z.string() }) },
+	},
+});
+
+/** Begins a saga with this code. */
+async function begin(
+	replay: Replay,
+	code: (s: Pick<Saga<never, never>, 'step' | 'sleep' | 'wait'>) => Promise<string[]>,
+) {
+	let id = '';
+	const flows = service(Flows, { migrations: [] }, ({ saga, tx }) => ({
+		commands: {
+			begin: (_, { commandId }) => {
+				id = commandId;
+				return saga(code);
+			},
+			tell: ({ name }) => tx((t) => t.signal(id, name, name)),
+		},
+	}));
+	const client = (await replay.start(app('flows', [flows]))).client(Flows);
+	const ended: unknown[] = [];
+	const end = (outcome: unknown) => ended.push(outcome);
+	void client.begin().then(end, end);
+	return { ended, tell: (name: string) => client.tell({ name }) };
+}
+
+// https://github.com/temporalio/sdk-typescript/issues/1325: a thrown value could not be serialized, and hid the failure.
+for (const [name, make] of Object.entries(oddErrors)) {
+	test(`a step that throws ${name} runs five times, then its saga is blocked`, async () => {
+		await using replay = new Replay();
+		let runs = 0;
+		await begin(replay, (s) =>
+			s.step('charge', () => {
+				runs++;
+				throw make();
+			}),
+		);
+		await replay.until(() => runs > 5 || replay.logged('a saga is blocked').length > 0, 100);
+		assert.equal(runs, 5);
+		assert.deepEqual(replay.logged('a saga could not be recorded'), []);
+	});
+}
+
+test('the name of a step may end in half an emoji', async () => {
+	await using replay = new Replay();
+	const name = 'greet 😀'.slice(0, 7);
+	const { ended } = await begin(replay, async (s) => [await s.step(name, () => 'greeted')]);
+	await replay.until(() => ended.length + replay.logged('a saga could not be recorded').length > 0);
+	assert.deepEqual(ended, [['greeted']]);
+});
+
+// https://github.com/dapr/java-sdk/issues/967: in a loop, the wait that had lost a race took the next event.
+test('a wait that has lost a race takes the next signal, so a loop keeps it for its next race', async () => {
+	await using replay = new Replay();
+	const { ended, tell } = await begin(replay, async (s) => {
+		const waits = new Map(['yes', 'no'].map((name) => [name, s.wait(name, z.string())]));
+		const votes: string[] = [];
+		while (votes.length < 6) {
+			const vote = await Promise.race(waits.values());
+			votes.push(vote);
+			waits.set(vote, s.wait(vote, z.string()));
+		}
+		return votes;
+	});
+	await replay.until(() => replay.clock.timers > 0);
+	const votes = ['yes', 'no', 'yes', 'no', 'no', 'yes'];
+	for (const vote of votes) {
+		await tell(vote);
+		replay.clock.advance(5_000);
+	}
+	await replay.until(() => ended.length > 0, 100);
+	assert.deepEqual(ended, [votes]);
+});

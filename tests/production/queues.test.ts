@@ -66,10 +66,8 @@ test('a run that an operator has asked for survives a restart, and so does its s
 	cpSync(dataDir, join(replay.folder, 'crashed'), { recursive: true });
 	ended.resolve();
 	const minutes: number[] = [];
-	await replay.start(
-		books(1, () => minutes.push(new Date(replay.clock.wallMs()).getUTCMinutes())),
-		'crashed',
-	);
+	const note = () => minutes.push(new Date(replay.clock.wallMs()).getUTCMinutes());
+	await replay.start(books(1, note, '15 * * * *'), 'crashed');
 	await replay.until(() => minutes.length === 1);
 	await replay.until(() => minutes.length === 2, 1_000);
 	assert.deepEqual(minutes, [13, 15]);

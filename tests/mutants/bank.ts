@@ -600,8 +600,8 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/call/attempts.ts',
 		changes: [
 			[
-				"			end('succeeded', this.#nowMs());",
-				"			end('succeeded', this.#nowMs());\n			connection.retire();",
+				"			if (isHeld()) end('succeeded', this.#nowMs());",
+				"			if (isHeld()) end('succeeded', this.#nowMs());\n			connection.retire();",
 			],
 		],
 		simulations: [quiet],

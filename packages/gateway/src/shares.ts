@@ -15,6 +15,10 @@ export class Shares {
 		return true;
 	}
 
+	isFull(client: string): boolean {
+		return (this.#held.get(client) ?? 0) >= this.#max;
+	}
+
 	/** Gives back what `take` took. */
 	release(client: string): void {
 		const held = this.#held.get(client) ?? 0;

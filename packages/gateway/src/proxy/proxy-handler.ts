@@ -77,10 +77,11 @@ export class ProxyHandler {
 			await this.#forward(forwarded, exchange, { origin, timeoutMs });
 		} catch (error) {
 			const isRead = request.method === 'GET' || request.method === 'HEAD';
-			const hasFailed = isFlotillaError(error, 'FLOTILLA_UPSTREAM_FAILED');
-			if (!isRead || !hasFailed) throw error;
+			if (!isRead || !isFlotillaError(error, 'FLOTILLA_UPSTREAM_FAILED')) throw error;
 			// The only target may just have closed an idle connection.
-			const other = this.#turns.otherThan(origin) ?? origin;
+			const isStale = error.effect !== 'none' && !this.#parts.upstreams.waiting.isFull(origin);
+			const other = this.#turns.otherThan(origin) ?? (isStale ? origin : undefined);
+			if (other === undefined) throw error;
 			const leftMs = endMs - clock.monotonicMs();
 			await this.#forward(forwarded, exchange, { origin: other, timeoutMs: leftMs });
 		}

@@ -25,8 +25,11 @@ const CONNECT_TIMEOUT_S = 10;
 /** How long to wait for the response after the server should have ended a statement. */
 const ANSWER_GRACE_MS = 5_000;
 
-/** After this time the server ends a transaction whose client has stopped, to release its locks. */
-const IDLE_IN_TRANSACTION_MS = 60_000;
+/**
+ * After this time the server ends a transaction whose client has stopped, and releases its locks before others give up
+ * on them. A transaction awaits only its statements, so a running process is never idle for so long.
+ */
+const IDLE_IN_TRANSACTION_MS = limits.preparedAwaitedMs - 1_000;
 
 /** The driver's limit. It finds out only after it has accepted the next statement. */
 const PARAMETERS_MAX = 65_533;

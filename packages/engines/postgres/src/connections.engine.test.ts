@@ -7,7 +7,9 @@ import { test } from 'node:test';
 import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import connect from 'postgres';
+import { PostgresConnection } from './connection.ts';
 import { postgres } from './postgres-databases.ts';
+import { StatementTexts } from './statement-texts.ts';
 
 const server = process.env.FLOTILLA_POSTGRES_URL;
 const skip = server === undefined && 'FLOTILLA_POSTGRES_URL is not set';
@@ -53,4 +55,22 @@ test('busy services of one process stay within its connections', { skip }, async
 	const [row] = await admin`
 		select count(*)::int as count from pg_stat_activity where application_name in ${admin(names)}`;
 	assert.equal(row?.count, CONNECTIONS);
+});
+
+test('a process that stalls in a transaction loses its locks while others still wait', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const lock = {
+		strings: ['select pg_advisory_xact_lock(hashtext(', '))::text'],
+		values: [randomUUID()],
+	};
+	for (const name of ['stalled', 'waiting']) {
+		const connection = await PostgresConnection.open({
+			...{ url: server ?? '', name, physicalName: name },
+			...{ statementTimeoutMs: 30_000, texts: new StatementTexts() },
+		});
+		opened.defer(() => connection.close());
+		await connection.execute(lock, { readOnly: false, losses: 0 });
+	}
 });

@@ -41,6 +41,7 @@ const retried: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 	'FLOTILLA_CONNECTION_LOST',
 	'FLOTILLA_DATABASE_UNAVAILABLE',
 	'FLOTILLA_COMMIT_UNKNOWN',
+	'FLOTILLA_ATOMIC_ABORTED',
 ]);
 
 /** The longest pause before the next attempt. It doubles each time; the caller picks a random part of it (full jitter). */

@@ -194,7 +194,7 @@ export const errorTable = {
 			'Call one command of each service, directly from `atomic`, without an idempotency key. It must have a transaction, so it is not `idempotent: true`.',
 	},
 	FLOTILLA_ATOMIC_ABORTED: {
-		when: 'A participant, or an operator, ended a transaction of several services before it was decided.',
+		when: 'A transaction of several services lost a participant, or a participant or an operator ended it before it was decided.',
 		effect: 'none',
 		status: 503,
 		remedy: 'Retry with the same idempotency key: nothing was changed in any service.',

@@ -1,7 +1,8 @@
 import type { AtomicCalls, Branch } from '../call/atomic-calls.ts';
+import { isRetried } from '../call/retry.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
-import { FlotillaError } from '../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { mayJoin, toldOf, type Vote, type Votes, verdictOf, withVote } from './protocol.ts';
 
 /** The commands of one run of `atomic`, and their votes. */
@@ -53,6 +54,8 @@ export class AtomicRun implements AtomicCalls {
 			await this.#allVoted();
 			if (verdictOf(this.#votes) === 'abort') throw this.#failure;
 			return result;
+		} catch (error) {
+			throw error === this.#failure ? abortedBy(error) : error;
 		} finally {
 			await this.#allVoted();
 		}
@@ -70,6 +73,13 @@ export class AtomicRun implements AtomicCalls {
 		this.#failure ??= error;
 		this.#vote(service, 'unknown');
 	}
+}
+
+/** A command that may have prepared its changes is not repeated. The caller repeats the whole transaction instead. */
+function abortedBy(error: unknown): unknown {
+	if (!isFlotillaError(error) || !isRetried(error.code) || error.effect === 'none') return error;
+	const message = `The transaction was aborted, because ${error.details.operation} ended with ${error.code}.`;
+	return new FlotillaError('FLOTILLA_ATOMIC_ABORTED', message, { cause: error });
 }
 
 function refusalOf(

@@ -21,7 +21,7 @@ databaseSuite('Replicated SQLite', async () => {
 	};
 });
 
-// Thousands of commits, one after another: `npm run soak:replicated`.
+// Thousands of commits, one after another: `npm run soak -- replicated`.
 if (process.argv.includes('--services')) {
 	serviceSuite('replicated SQLite', async () => {
 		const number = count++;

@@ -1,0 +1,27 @@
+// `npm run soak -- [PART] [options]`: the tests that are too long for CI.
+import { runCommand } from './run-command.mjs';
+
+const sim = 'packages/flotilla/bin/flotilla.js sim';
+
+/** The arguments of Node for each command of a part. */
+const parts = {
+	cores: [
+		`${sim} --cores raft --random --seeds 10000`,
+		`${sim} --cores paxos --random --seeds 10000`,
+		`${sim} --cores pbft --random --seeds 2000`,
+	],
+	replicated: ['tests/behaviour/replicated.long.test.ts --services'],
+	simulations: [`${sim} . --random --seeds 2000`],
+	everything: ['scripts/engines.mjs postgres -- node tests/soak/everything.ts'],
+};
+
+const [part, ...options] = process.argv.slice(2);
+if (part !== undefined && !Object.hasOwn(parts, part)) {
+	console.error(`There is no part '${part}'. The parts are: ${Object.keys(parts).join(', ')}.`);
+	process.exit(2);
+}
+const names = part === undefined ? ['cores', 'replicated', 'simulations'] : [part];
+for (const command of names.flatMap((name) => parts[name])) {
+	const code = await runCommand(['node', ...command.split(' '), ...options]);
+	if (code !== 0) process.exit(code);
+}

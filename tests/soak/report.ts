@@ -1,0 +1,62 @@
+import { summaryOf } from '../../packages/cli/src/load/summary.ts';
+import { table } from '../../packages/cli/src/terminal/table.ts';
+import type { Calls } from './calls.ts';
+import type { Fleet } from './fleet.ts';
+import type { Usage } from './program.ts';
+
+/** A younger process still warms up, so its growth says nothing. */
+const JUDGED_AFTER_MS = 300_000;
+
+/** No process may ever use more than `most`, or grow by more than half and `slack`. */
+const bounds = {
+	memoryMiB: { most: 1_024, slack: 0 },
+	descriptors: { most: 1_000, slack: 20 },
+} as const;
+
+export function callsReport({ samples, excused }: Calls): string {
+	const rows = [...samples.keys()].toSorted().map((kind) => {
+		const { requests, failed, p50Ms, p99Ms, longestMs } = summaryOf(samples.get(kind) ?? []);
+		return [
+			kind,
+			...[requests, failed, p50Ms, p99Ms, longestMs].map((n) => `${Math.round(n ?? 0)}`),
+		];
+	});
+	return [
+		table([['CALL', 'COUNT', 'FAILED', 'P50 MS', 'P99 MS', 'LONGEST MS'], ...rows]),
+		...[...excused].map(([excuse, count]) => `${count} attempts were repeated because ${excuse}.`),
+	].join('\n');
+}
+
+/** Compares the second fifth of the life of each process with the last one, and shows the longest life of each program. */
+export function judgeResources({ programs, journal }: Fleet): string {
+	const rows = [...programs.values()].map(({ name, lives }) => {
+		const longest = lives.toSorted((a, b) => lengthMs(b) - lengthMs(a))[0] ?? [];
+		const cells = (['memoryMiB', 'descriptors'] as const).map((what) => {
+			const { most, slack } = bounds[what];
+			const peak = Math.round(Math.max(...lives.flat().map((usage) => usage[what])));
+			if (peak > most) journal.violation(`${what} of ${name} reached ${peak}`);
+			for (const life of lives.filter((one) => lengthMs(one) > JUDGED_AFTER_MS)) {
+				const [early, late] = [medianOf(life, 1, what), medianOf(life, 4, what)];
+				if (late > 1.5 * early + slack)
+					journal.violation(`${what} of ${name} grew from ${early} to ${late}`);
+			}
+			return `${medianOf(longest, 1, what)}, ${medianOf(longest, 4, what)}, ${peak}`;
+		});
+		const isJudged = lengthMs(longest) > JUDGED_AFTER_MS;
+		const life = `${Math.round(lengthMs(longest) / 1_000)} s${isJudged ? '' : ', too short to judge'}`;
+		return [name, `${lives.length}`, life, ...cells];
+	});
+	const head = ['PROGRAM', 'STARTS', 'LONGEST LIFE', 'MIB EARLY, LATE, PEAK', 'DESCRIPTORS'];
+	return table([head, ...rows]);
+}
+
+function lengthMs(life: readonly Usage[]): number {
+	return (life.at(-1)?.atMs ?? 0) - (life[0]?.atMs ?? 0);
+}
+
+/** @param fifth 0 to 4. */
+function medianOf(life: readonly Usage[], fifth: number, what: keyof typeof bounds): number {
+	const part = life.slice((life.length * fifth) / 5, (life.length * (fifth + 1)) / 5);
+	const values = part.map((usage) => usage[what]).toSorted((a, b) => a - b);
+	return Math.round(values[values.length >> 1] ?? 0);
+}

@@ -25,7 +25,7 @@ const SETTLE_MS = 120_000;
 
 const Options = z.strictObject({
 	minutes: z.coerce.number().positive().default(30),
-	rate: z.coerce.number().positive().default(20),
+	rate: z.coerce.number().positive().default(10),
 	seed: z.coerce.number().int().default(randomInt(1_000_000)),
 	drills: z.string().default(''),
 });

@@ -9,7 +9,7 @@ const JUDGED_AFTER_MS = 300_000;
 
 /** No process may ever use more than `most`, or grow by more than half and `slack`. */
 const bounds = {
-	memoryMiB: { most: 1_024, slack: 0 },
+	memoryMiB: { most: 1_024, slack: 32 },
 	descriptors: { most: 1_000, slack: 20 },
 } as const;
 

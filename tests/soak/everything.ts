@@ -48,8 +48,9 @@ try {
 	await customers.prepare();
 	journal.say(`the console is at ${fleet.consoleUrl}`);
 	const drilled = await underLoad(runDrills);
+	const resources = judgeResources(fleet);
 	const orders = await settle();
-	console.log(`\n${callsReport(calls)}\n\n${judgeResources(fleet)}\n`);
+	console.log(`\n${callsReport(calls)}\n\n${resources}\n`);
 	console.log(`${drilled} drills, an update and its rollback; ${orders}.`);
 } catch (error) {
 	journal.violation(`the soak broke off: ${(error as Error).stack}`);

@@ -36,11 +36,11 @@ export function judgeResources({ programs, journal }: Fleet): string {
 			const peak = Math.round(Math.max(...lives.flat().map((usage) => usage[what])));
 			if (peak > most) journal.violation(`${what} of ${name} reached ${peak}`);
 			for (const life of lives.filter((one) => lengthMs(one) > JUDGED_AFTER_MS)) {
-				const [early, late] = [medianOf(life, 1, what), medianOf(life, 4, what)];
+				const [early, late] = [floorOf(life, 1, what), floorOf(life, 4, what)];
 				if (late > 1.5 * early + slack)
 					journal.violation(`${what} of ${name} grew from ${early} to ${late}`);
 			}
-			return `${medianOf(longest, 1, what)}, ${medianOf(longest, 4, what)}, ${peak}`;
+			return `${floorOf(longest, 1, what)}, ${floorOf(longest, 4, what)}, ${peak}`;
 		});
 		const isJudged = lengthMs(longest) > JUDGED_AFTER_MS;
 		const life = `${Math.round(lengthMs(longest) / 1_000)} s${isJudged ? '' : ', too short to judge'}`;
@@ -54,9 +54,9 @@ function lengthMs(life: readonly Usage[]): number {
 	return (life.at(-1)?.atMs ?? 0) - (life[0]?.atMs ?? 0);
 }
 
-/** @param fifth 0 to 4. */
-function medianOf(life: readonly Usage[], fifth: number, what: keyof typeof bounds): number {
+/** The lower quartile in a fifth of a life, 0 to 4. A leak raises it; the backlog of a drill does not. */
+function floorOf(life: readonly Usage[], fifth: number, what: keyof typeof bounds): number {
 	const part = life.slice((life.length * fifth) / 5, (life.length * (fifth + 1)) / 5);
 	const values = part.map((usage) => usage[what]).toSorted((a, b) => a - b);
-	return Math.round(values[values.length >> 1] ?? 0);
+	return Math.round(values[values.length >> 2] ?? 0);
 }

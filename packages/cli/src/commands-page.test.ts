@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { setMaxListeners } from 'node:events';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import type { CommanderError } from 'commander';
 import { commands } from './main.ts';
 
-const page = readFileSync(new URL('../../../docs/reference/commands.md', import.meta.url), 'utf8');
+const root = join(import.meta.dirname, '../../..');
+const page = readFileSync(join(root, 'docs/reference/commands.md'), 'utf8');
 
 /** Returns the section of the page about a command. */
 function sectionOf(name: string): string {
@@ -49,13 +53,103 @@ test('every command tells examples, and those that scripts read have --json', ()
 	// The node for Maelstrom speaks nothing but JSON.
 	const withOneFormat = new Set(['contract export', 'completion', 'new', 'maelstrom']);
 	for (const { command, path } of deeds(commands())) {
-		let help = '';
-		command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
-		assert.match(help, new RegExp(`Examples:\\n[\\s\\S]*flotilla ${path}`), path);
+		assert.match(helpOf(command), new RegExp(`Examples:\\n[\\s\\S]*flotilla ${path}`), path);
 		const hasJson = command.options.some(({ long }) => long === '--json');
 		assert.ok(hasJson || withOneFormat.has(path), path);
 	}
 });
+
+test('every command line in the documents and in the help is one that the parser accepts', async () => {
+	const texts = [
+		...globSync(['*.md', '{docs,examples,packages,benchmarks}/**/*.md'], {
+			cwd: root,
+			exclude: ['**/node_modules', '**/dist'],
+		}).map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') })),
+		...deeds(commands()).map(({ command, path }) => ({
+			path: `flotilla ${path} --help`,
+			text: `\`\`\`sh\n${helpOf(command).split('Examples:')[1]}\`\`\``,
+		})),
+	];
+	const lines = texts.flatMap(({ path, text }) => linesOf(text).map((line) => ({ path, ...line })));
+	assert.ok(lines.length > 300, `only ${lines.length} lines`);
+	const program = commands();
+	disarm(program);
+	const refused: string[] = [];
+	for (const { path, words, isWhole } of lines) {
+		const refusal = isWhole ? await refusalOf(program, words) : unknownName(program, words);
+		if (refusal !== undefined) refused.push(`${path}: flotilla ${words.join(' ')}: ${refusal}`);
+	}
+	assert.deepEqual(refused, []);
+});
+
+const FENCE = /^ *```(?<language>\w*).*\n(?<code>[\s\S]*?)^ *```$/gm;
+/** A command line ends at a pipe, a redirection, a comment, or the gap before a description. */
+const LINE =
+	/(?:^\s*|npx |[("|] ?)flotilla +(?<rest>(?:'[^']*'|"[^"]*"|[^|>#&;)'"\\\n ]| (?! ))+)/gm;
+
+/** Finds the lines to run, in fences, and those that a sentence names, which may lack parts. */
+function linesOf(markdown: string): { words: string[]; isWhole: boolean }[] {
+	const find = (code: string, isWhole: boolean) =>
+		[...code.matchAll(LINE)].map(({ groups }) => ({
+			words: (groups?.rest?.match(/'[^']*'|"[^"]*"|\S+/g) ?? []).map((word) =>
+				word.replace(/^(['"])(.*)\1$/s, '$2'),
+			),
+			isWhole,
+		}));
+	const fences = [...markdown.matchAll(FENCE)].map(({ groups }) => groups ?? {});
+	const spans = markdown.replaceAll(FENCE, '').match(/`[^`]+`/g) ?? [];
+	return [
+		...fences.flatMap(({ language, code = '' }) =>
+			language === 'sh' || language === 'yaml'
+				? find(code.replaceAll(/ *\\\n\s*/g, ' '), true)
+				: [],
+		),
+		...spans.flatMap((span) => find(span.slice(1, -1).replaceAll(/\s+/g, ' '), false)),
+	];
+}
+
+/** Lets the commands parse, but neither print nor act. */
+function disarm(command: Command): void {
+	// `verify` adds a listener at each parse.
+	setMaxListeners(0, command as never);
+	command.configureOutput({ writeOut: () => {}, writeErr: () => {}, outputError: () => {} });
+	if (command.commands.length === 0) command.action(() => {});
+	command.commands.forEach(disarm);
+}
+
+async function refusalOf(program: Command, words: readonly string[]): Promise<string | undefined> {
+	const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words;
+	try {
+		await program.parseAsync(own, { from: 'user' });
+		return undefined;
+	} catch (error) {
+		const { exitCode, message } = error as CommanderError;
+		const isPlaceholder = /argument '(?:[A-Z]+|.*…)' is invalid/.test(message);
+		return exitCode === 0 || isPlaceholder ? undefined : message;
+	}
+}
+
+function unknownName(program: Command, words: readonly string[]): string | undefined {
+	let command = program;
+	for (const word of words) {
+		if (word.startsWith('--') && word !== '--help') {
+			// `flotilla members` stands for one of its commands.
+			const options = [command, ...command.commands].flatMap((one) => one.options);
+			if (!options.some(({ long }) => long === word)) return `no option ${word}`;
+		} else if (command.commands.length > 0 && /^[a-z]/.test(word)) {
+			const below = command.commands.find((one) => one.name() === word);
+			if (below === undefined) return `no command ${word}`;
+			command = below;
+		}
+	}
+	return undefined;
+}
+
+function helpOf(command: Command): string {
+	let help = '';
+	command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
+	return help;
+}
 
 function argumentsOf({ registeredArguments }: Command): readonly string[] {
 	return registeredArguments.map((one) => (one.required ? `<${one.name()}>` : `[${one.name()}]`));

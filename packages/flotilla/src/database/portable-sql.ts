@@ -24,6 +24,19 @@ const notNames =
 	'having|if|in|index|into|is|join|key|like|limit|not|null|on|or|order|references|rename|returning|' +
 	'select|set|table|temp|temporary|then|to|union|unique|update|using|values|view|when|where';
 
+/** Makes a rule for the name of a new column. */
+function column(name: string, flags: string, instead: string): Rule {
+	const types = 'text|bigint|double|boolean|jsonb|bytea';
+	const before = '(?<=(?:^|[(,]|\\b(?:add|column|ADD|COLUMN)\\s)\\s*)';
+	const after = `(?=\\s+(?:${types}|${types.toUpperCase()})\\b)`;
+	return { pattern: new RegExp(`${before}(?:${name})${after}`, flags), instead };
+}
+
+/** Names that SQLite accepts and PostgreSQL reserves. */
+const reservedNames =
+	'analyze|any|array|asc|authorization|binary|both|cross|desc|do|end|fetch|for|full|grant|inner|' +
+	'leading|left|like|natural|offset|only|outer|overlaps|right|similar|some|trailing|user|window|with';
+
 /**
  * SQL that one of the two dialects lacks or interprets differently, and the portable replacement.
  */
@@ -42,6 +55,16 @@ const rules: readonly Rule[] = [
 	type('timestamp|timestamptz|datetime|date|time|interval', '`bigint` milliseconds'),
 	type('numeric|decimal|money', '`bigint` of the smallest unit'),
 	type('uuid', '`text`'),
+	column(reservedNames, 'i', 'another name, or double quotes: PostgreSQL reserves it'),
+	{
+		pattern: new RegExp(
+			`(?<=\\bcreate\\s+table\\s+(?:if\\s+not\\s+exists\\s+)?)(?:${reservedNames})\\b`,
+			'i',
+		),
+		instead: 'another name, or double quotes: PostgreSQL reserves it',
+	},
+	// PostgreSQL would return `roomid`, which no property of a schema matches.
+	column('[a-z]\\w*[A-Z]\\w*', '', 'snake_case: `room_id` becomes `roomId` in a row'),
 	{
 		pattern: /\bboolean\b[^,;)]*\bdefault\s+\(?\s*[01]\b/i,
 		instead: '`true` or `false`',

@@ -51,7 +51,9 @@ function problemOf(value: SqlValue): string | undefined {
 		case 'object':
 			if (value === null || value instanceof Uint8Array) return undefined;
 			if (typeof value.json === 'string') return problemOfJson(value.json);
-			return 'an object; objects and arrays go through json(value)';
+			if (Array.isArray(value)) return 'an array; pass list(values) after `in`, or json(value)';
+			if ('getTime' in value) return 'a Date; pass its getTime(), for a `bigint` column';
+			return 'an object; pass json(value)';
 		default:
 			return `of type ${typeof value}`;
 	}

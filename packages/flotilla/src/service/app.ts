@@ -26,8 +26,8 @@ export interface App {
  *   a `fabric` find their instances in its registry, and the edge serves their routes.
  * @param options.features Capabilities of each process, such as messaging: each a `FeatureFactory` of
  *   `flotilla/run`. They start in this order, after those of the platform.
- * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: two services have the same name, or nothing serves an older
- *   version.
+ * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: an entry is no service, two have the same name, or nothing
+ *   serves an older version.
  * @example
  * export const shop = app('shop', [users, products, orders, olderVersion(OrdersV1, Orders, {}), payments]);
  */
@@ -41,6 +41,12 @@ export function app(
 	};
 	if (!/^[a-z][a-z0-9-]{0,39}$/.test(name)) {
 		refuse(`The app name '${name}' must be 1 to 40 of a-z, 0-9 and -, starting with a letter.`);
+	}
+	const stray = services.findIndex(
+		(one) => one?.['~flotilla'] !== 'service' && one?.['~flotilla'] !== 'older-version',
+	);
+	if (stray !== -1) {
+		refuse(`Entry ${stray + 1} of the app '${name}' is no service: list the results of service().`);
 	}
 	const own = services.filter((one) => one['~flotilla'] === 'service');
 	const older = services.filter((one) => one['~flotilla'] === 'older-version');

@@ -116,9 +116,18 @@ function invokerOf(peer: string, calls: CallPipeline): Invoker {
 	};
 }
 
+const MEMBERS = ['queries', 'commands', 'on', 'every', 'elect', 'start', 'stop'];
+
 /** Finds missing handlers in plain JavaScript, where the compiler does not. */
 function checkComplete(service: Service, implementation: AnyImplementation): void {
-	const { contract, needs } = service;
+	const { contract, needs, relays } = service;
+	// The compiler allows further members in the result of a function.
+	const stray = Object.keys(implementation).find((name) => !MEMBERS.includes(name));
+	if (stray !== undefined && relays === undefined) {
+		refuse(
+			`'${contract.name}' returns the unknown member '${stray}'; known are ${MEMBERS.join(', ')}`,
+		);
+	}
 	for (const { kind, name, address } of contract.operations.values()) {
 		const handlers = kind === 'query' ? implementation.queries : implementation.commands;
 		if (typeof handlers?.[name] !== 'function') refuse(`${address} has no handler`);

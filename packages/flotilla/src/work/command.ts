@@ -282,7 +282,10 @@ export async function recordOfAnswer(
 	inputDigest: string,
 	result: unknown,
 ): Promise<IdempotencyRecord> {
-	const { output } = call.operation;
+	const { output, address } = call.operation;
+	if (isDeclaredError(result)) {
+		throw new TypeError(`${address} returned the error '${result.code}': write \`throw\` instead.`);
+	}
 	if (output === undefined) return { inputDigest, outcome: 'answer', value: undefined };
 	const checked = await output.check(result);
 	if (checked.issues !== undefined && result === undefined) throw noAnswer(call.operation);

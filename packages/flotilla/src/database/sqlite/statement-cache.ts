@@ -77,7 +77,7 @@ export class StatementCache {
 		const known = this.#byTemplate.get(template);
 		if (known !== undefined) return known;
 		const sql = textOf(template);
-		const compiled = this.#byText.get(sql) ?? this.#compile(sql);
+		const compiled = this.#byText.get(sql) ?? this.#compile(sql, template.length - 1);
 		this.#byText.delete(sql);
 		this.#byText.set(sql, compiled);
 		if (this.#byText.size > limits.statementsKept) {
@@ -88,10 +88,18 @@ export class StatementCache {
 		return compiled;
 	}
 
-	#compile(sql: string): Compiled {
+	#compile(sql: string, parameters: number): Compiled {
 		const verb = refuseReservedVerb(sql);
+		const code = withoutLiterals(sql);
+		// SQLite would take the number of the parameter for a part of the text.
+		if ((code.match(ownParameter)?.length ?? 0) < parameters) {
+			throw new FlotillaError(
+				'FLOTILLA_DATABASE_STATEMENT',
+				'A statement has a parameter inside quotes or a comment. Remove the quotes; for `like`, put the % into the value.',
+			);
+		}
 		// Unlike our own parameters, such a one has no value, and SQLite would treat it as null.
-		if (withoutLiterals(sql).replaceAll(ownParameter, '').includes('?')) {
+		if (code.replaceAll(ownParameter, '').includes('?')) {
 			throw new FlotillaError(
 				'FLOTILLA_DATABASE_STATEMENT',
 				'A statement contains `?`. Put the value itself into the template instead.',

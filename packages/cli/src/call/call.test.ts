@@ -103,7 +103,7 @@ async function unknowns(t: TestContext, { call }: Place): Promise<void> {
 			assert.match(stderr, pattern);
 		};
 		await refused(
-			/no operation 'greeter\.gret' .* Did you mean greeter\.greet\?\ngreeter has: count, greet, hold, keep, tick\./,
+			/no operation 'greeter\.gret' .* Did you mean greeter\.greet\?\ngreeter has: count, greet, hold, keep, tick\. An operation needs `http`/,
 			'greeter.gret',
 		);
 		await refused(/Did you mean greeter\.keep\?\nThe services are: greeter\./, 'greter.keep');

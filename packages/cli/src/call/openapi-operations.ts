@@ -64,5 +64,6 @@ export async function findOperation(
 		ofService.length > 0
 			? `${service} has: ${ofService.map((one) => one.slice(service.length + 1)).join(', ')}.`
 			: `The services are: ${services.join(', ')}.`;
-	throw new UsageError(`There is no operation '${id}' at the edge.${question}\n${list}`);
+	const rule = 'An operation needs `http` in its contract to be called here.';
+	throw new UsageError(`There is no operation '${id}' at the edge.${question}\n${list} ${rule}`);
 }

@@ -277,7 +277,7 @@ export const errorTable = {
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Restore the original migration, and add a new one for the change; or start the newer version.',
+			'Restore the original migration, and add a new one for the change; or start the newer version. In development you may delete the data instead.',
 	},
 	FLOTILLA_MIGRATION_FAILED: {
 		when: 'The database rejected a migration.',

@@ -1,5 +1,4 @@
-// Simulates the app with many customers while machines crash and the network fails: npx flotilla
-// sim
+// `npm run sim` runs this: many customers, while machines crash and the network fails.
 import assert from 'node:assert/strict';
 import { type Simulation, simulation } from '@flotilla/simulator';
 import { Cards } from './contracts.ts';

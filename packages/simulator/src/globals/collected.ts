@@ -19,12 +19,5 @@ export function patchCollected(patches: Patches): void {
 			},
 		}),
 	);
-	patches.method(
-		FinalizationRegistry.prototype,
-		'register',
-		(original) =>
-			function (this: unknown, ...args: unknown[]) {
-				return inside() === undefined ? Reflect.apply(original, this, args) : undefined;
-			},
-	);
+	patches.virtual(FinalizationRegistry.prototype, 'register', () => {});
 }

@@ -49,9 +49,7 @@ function patchTemporal(patches: Patches): void {
 	if (temporal === undefined) return;
 	const { Now: now, Instant: instants } = temporal;
 	const patch = (name: string, virtual: (instant: Instant, zone: unknown) => unknown): void => {
-		patches.method(now, name, (original) => (...args) => {
-			const process = inside();
-			if (process === undefined) return Reflect.apply(original, now, args);
+		patches.virtual(now, name, (process, args) => {
 			const microseconds = BigInt(Math.floor(process.wallMs() * 1_000));
 			return virtual(instants.fromEpochNanoseconds(microseconds * 1_000n), args[0] ?? 'UTC');
 		});

@@ -1,6 +1,6 @@
 import type { SimulatedProcess } from '../kernel/kernel.ts';
-import { refuse, reportEscape } from './escape.ts';
-import type { Callable, Patches } from './patch.ts';
+import { refuse, refuseMember } from './escape.ts';
+import type { Patches } from './patch.ts';
 import { inside } from './run.ts';
 
 const USE_NOW = 'Use performance.now(), or a span.';
@@ -10,13 +10,8 @@ export function patchElapsed(patches: Patches, perfHooks: Readonly<Record<string
 	const { performance } = globalThis;
 	const realNow = performance.now.bind(performance);
 	patches.value(performance, 'now', () => inside()?.monotonicMs() ?? realNow());
-	patches.getter(performance, 'timeOrigin', (_self, original) => {
-		const process = inside();
-		return process === undefined ? original() : originOf(process);
-	});
-	patches.method(performance, 'mark', (original) => (name, options) => {
-		const process = inside();
-		if (process === undefined) return Reflect.apply(original, performance, [name, options]);
+	patches.getter(performance, 'timeOrigin', originOf);
+	patches.virtual(performance, 'mark', (process, [name, options]) => {
 		// Not recorded, because the timeline belongs to the whole thread.
 		return new PerformanceMark(String(name), {
 			startTime: process.monotonicMs(),
@@ -27,19 +22,9 @@ export function patchElapsed(patches: Patches, perfHooks: Readonly<Record<string
 		refuse(patches, performance, name, `performance.${name}`, USE_NOW);
 	}
 	for (const name of ['getEntries', 'getEntriesByName', 'getEntriesByType']) {
-		patches.method(
-			performance,
-			name,
-			(original) =>
-				(...args) =>
-					inside() === undefined ? Reflect.apply(original, performance, args) : [],
-		);
+		patches.virtual(performance, name, () => []);
 	}
-	patches.getter(performance, 'nodeTiming', (_self, original) => {
-		const process = inside();
-		if (process !== undefined) throw reportEscape(process, 'performance.nodeTiming', USE_NOW);
-		return original();
-	});
+	refuseMember(patches, performance, 'nodeTiming', 'performance.nodeTiming', USE_NOW);
 	for (const name of [
 		'monitorEventLoopDelay',
 		'PerformanceObserver',
@@ -48,10 +33,7 @@ export function patchElapsed(patches: Patches, perfHooks: Readonly<Record<string
 	]) {
 		refuse(patches, perfHooks, name, `node:perf_hooks ${name}`, USE_NOW);
 	}
-	patches.getter(Event.prototype, 'timeStamp', (_self, original) => {
-		const process = inside();
-		return process === undefined ? original() : process.monotonicMs();
-	});
+	patches.getter(Event.prototype, 'timeStamp', (process) => process.monotonicMs());
 }
 
 interface PerformanceMarkOptions {
@@ -73,25 +55,15 @@ function originOf(process: SimulatedProcess): number {
 
 /** Patches `process.hrtime` and `process.uptime`. */
 export function patchProcessClock(patches: Patches): void {
-	const real = process.hrtime;
 	const nanoseconds = (machine: SimulatedProcess): bigint =>
 		BigInt(Math.round(machine.monotonicMs() * 1_000)) * 1_000n;
-	const hrtime: Callable = (previous) => {
-		const machine = inside();
-		if (machine === undefined) return real(previous as [number, number] | undefined);
+	patches.virtual(process, 'hrtime', (machine, [previous]) => {
 		const [seconds, rest] = (previous ?? [0, 0]) as [number, number];
 		const passed = nanoseconds(machine) - (BigInt(seconds) * BILLION + BigInt(rest));
 		return [Number(passed / BILLION), Number(passed % BILLION)];
-	};
-	const bigint = (): bigint => {
-		const machine = inside();
-		return machine === undefined ? real.bigint() : nanoseconds(machine);
-	};
-	patches.value(process, 'hrtime', Object.assign(hrtime, { bigint }));
-	patches.method(process, 'uptime', (original) => () => {
-		const machine = inside();
-		return machine === undefined ? original() : machine.monotonicMs() / 1_000;
 	});
+	patches.virtual(process.hrtime, 'bigint', nanoseconds);
+	patches.virtual(process, 'uptime', (machine) => machine.monotonicMs() / 1_000);
 }
 
 const BILLION = 1_000_000_000n;

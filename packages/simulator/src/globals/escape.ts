@@ -57,6 +57,19 @@ export function refuse(
 	);
 }
 
+/** Makes a member throw when code of a process reads it. */
+export function refuseMember(
+	patches: Patches,
+	target: object,
+	key: string,
+	name: string,
+	remedy: string,
+): void {
+	patches.getter(target, key, (process) => {
+		throw reportEscape(process, name, remedy);
+	});
+}
+
 /** Whether Node itself makes the call in order to load a module, which is allowed. */
 function isNodeLoading(): boolean {
 	const frames = framesOfCaller();

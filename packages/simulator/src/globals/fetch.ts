@@ -1,6 +1,6 @@
 import { reportEscape } from './escape.ts';
 import type { Patches } from './patch.ts';
-import { currentRun, inside } from './run.ts';
+import { currentRun } from './run.ts';
 
 // Node loads `fetch` on first use, which must not happen in code of a process.
 const { Request } = globalThis;
@@ -10,9 +10,7 @@ const NO_NETWORK =
 
 /** Sends requests of processes through the simulated network. */
 export function patchFetch(patches: Patches): void {
-	patches.method(globalThis, 'fetch', (original) => (...given) => {
-		const process = inside();
-		if (process === undefined) return original(...given);
+	patches.virtual(globalThis, 'fetch', (process, given) => {
 		return new Promise((resolve) => {
 			const { fetch } = currentRun();
 			if (fetch === undefined) throw reportEscape(process, 'fetch', NO_NETWORK);

@@ -5,9 +5,8 @@ import zlib from 'node:zlib';
 import type { FlotillaError } from 'flotilla';
 import { isVirtual, replaceImpureFunctions } from '../database/virtual-functions.ts';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
-import { refuse, reportEscape } from './escape.ts';
+import { refuse, refuseMember, reportEscape } from './escape.ts';
 import type { Patches } from './patch.ts';
-import { inside } from './run.ts';
 
 /** A forbidden part of the real world, and its replacement. */
 export interface Forbidden {
@@ -153,18 +152,10 @@ export function forbid(patches: Patches): void {
 	for (const [target, owner, names, remedy] of METHODS) {
 		for (const name of names) refuse(patches, target, name, `${owner}.${name}`, remedy);
 	}
-	forbidStorage(patches);
-	patchDatabases(patches);
-}
-
-function forbidStorage(patches: Patches): void {
 	for (const name of ['localStorage', 'sessionStorage']) {
-		patches.getter(globalThis, name, (_self, original) => {
-			const machine = inside();
-			if (machine !== undefined) throw reportEscape(machine, name, STORAGE);
-			return original();
-		});
+		refuseMember(patches, globalThis, name, name, STORAGE);
 	}
+	patchDatabases(patches);
 }
 
 /**
@@ -177,17 +168,8 @@ function patchDatabases(patches: Patches): void {
 	if (sqlite === undefined) return;
 	const { prototype } = sqlite.DatabaseSync;
 	for (const name of ['prepare', 'exec', 'createTagStore']) {
-		patches.method(
-			prototype,
-			name,
-			(original) =>
-				function (this: unknown, ...args: unknown[]) {
-					const machine = inside();
-					const run = (): unknown => Reflect.apply(original, this, args);
-					return machine === undefined
-						? run()
-						: runVirtually(this as DatabaseSync, machine, args[0], run);
-				},
+		patches.virtual(prototype, name, (machine, [sql], original, database) =>
+			runVirtually(database as DatabaseSync, machine, sql, original),
 		);
 	}
 	refuse(patches, prototype, 'loadExtension', 'node:sqlite loadExtension', STORAGE);

@@ -36,26 +36,15 @@ export function patchLocale(patches: Patches): void {
 		if (original !== undefined) patches.value(Intl, name, withLocale(original));
 	}
 	for (const [target, name, place] of [...METHODS, ...temporalMethods()]) {
-		patches.method(
-			target,
-			name,
-			(original) =>
-				function (this: unknown, ...args: unknown[]) {
-					if (args[place] === undefined && inside() !== undefined) args[place] = LOCALE;
-					return Reflect.apply(original, this, args);
-				},
-		);
+		patches.virtual(target, name, (_, args, original) => {
+			if (args[place] === undefined) args[place] = LOCALE;
+			return original();
+		});
 	}
 	// Their results end with the name of the time zone in the machine's language.
 	for (const name of ['toString', 'toTimeString']) {
-		patches.method(
-			Date.prototype,
-			name,
-			(original) =>
-				function (this: unknown) {
-					const text = Reflect.apply(original, this, []) as string;
-					return inside() === undefined ? text : text.replace(/\(.*\)$/, ZONE);
-				},
+		patches.virtual(Date.prototype, name, (_, _args, original) =>
+			String(original()).replace(/\(.*\)$/, ZONE),
 		);
 	}
 	patchNow(patches);
@@ -87,16 +76,12 @@ function patchNow(patches: Patches): void {
 		const process = args[0] === undefined ? inside() : undefined;
 		return process === undefined ? args : [Math.floor(process.wallMs())];
 	};
-	patches.getter(prototype, 'format', (_self, original) => {
+	patches.getter(prototype, 'format', (_, original) => {
 		const format = original() as Callable;
-		return inside() === undefined ? format : (...args: unknown[]) => format(...present(args));
+		return (...args: unknown[]) => format(...present(args));
 	});
-	patches.method(
-		prototype,
-		'formatToParts',
-		(original) =>
-			function (this: unknown, ...args: unknown[]) {
-				return Reflect.apply(original, this, present(args));
-			},
-	);
+	patches.virtual(prototype, 'formatToParts', (_, args, original) => {
+		[args[0]] = present(args);
+		return original();
+	});
 }

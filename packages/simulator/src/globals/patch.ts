@@ -1,5 +1,16 @@
+import type { SimulatedProcess } from '../kernel/kernel.ts';
+import { inside } from './run.ts';
+
 /** A function with unknown arguments. */
 export type Callable = (...args: unknown[]) => unknown;
+
+/** Runs in place of a function. `original` calls that function with `args`, which may be changed before. */
+type VirtualFunction = (
+	process: SimulatedProcess,
+	args: unknown[],
+	original: () => unknown,
+	self: unknown,
+) => unknown;
 
 /** Replaces members of objects, and restores them. */
 export class Patches {
@@ -15,17 +26,19 @@ export class Patches {
 		}));
 	}
 
-	/** Replaces a member by a getter, which gets the original. */
+	/** Replaces a member by a getter for code of processes. Other code gets the original. */
 	getter(
 		target: object,
 		name: PropertyKey,
-		get: (self: unknown, original: () => unknown) => unknown,
+		get: (process: SimulatedProcess, original: () => unknown) => unknown,
 	): void {
 		this.#define(target, name, (old) => {
 			let value: unknown = old.value;
 			return {
 				get(this: unknown) {
-					return get(this, () => (old.get === undefined ? value : old.get.call(this)));
+					const original = (): unknown => (old.get === undefined ? value : old.get.call(this));
+					const process = inside();
+					return process === undefined ? original() : get(process, original);
 				},
 				set(this: unknown, assigned: unknown) {
 					if (old.set !== undefined) old.set.call(this, assigned);
@@ -47,6 +60,20 @@ export class Patches {
 			if (key !== 'prototype') Object.defineProperty(replacement, key, own);
 		}
 		this.value(target, name, replacement);
+	}
+
+	/** Replaces a function for code of processes. Other code gets the original. */
+	virtual(target: object, name: PropertyKey, virtual: VirtualFunction): void {
+		this.method(
+			target,
+			name,
+			(original) =>
+				function (this: unknown, ...args: unknown[]) {
+					const process = inside();
+					if (process === undefined) return Reflect.apply(original, this, args);
+					return virtual(process, args, () => Reflect.apply(original, this, args), this);
+				},
+		);
 	}
 
 	/** Adds a function that undoes another kind of change. */

@@ -1,6 +1,6 @@
 import { format } from 'node:util';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
-import { refuse, reportEscape } from './escape.ts';
+import { refuse, refuseMember, reportEscape } from './escape.ts';
 import type { Callable, Patches } from './patch.ts';
 import { currentRun, inside } from './run.ts';
 import { framesOfCaller } from './stacks.ts';
@@ -98,25 +98,16 @@ const SETTINGS = 'Pass settings as arguments: the environment is the same for al
 export function patchProcessInfo(patches: Patches, os: Readonly<Record<string, unknown>>): void {
 	pin(patches, process, PROCESS);
 	pin(patches, os, MACHINE);
-	patches.method(
-		process.memoryUsage,
-		'rss',
-		(original) => () => (inside() === undefined ? original() : 0),
-	);
-	pinTo(patches, os, 'hostname', ({ machine }) => machine);
-	pinTo(patches, os, 'uptime', (machine) => machine.monotonicMs() / 1_000);
-	patches.getter(process, 'pid', (_self, real) => {
-		const machine = inside();
-		return machine === undefined ? real() : FIRST_PID + machine.incarnation;
-	});
-	patches.getter(process, 'ppid', (_self, real) => (inside() === undefined ? real() : 1));
+	patches.virtual(process.memoryUsage, 'rss', () => 0);
+	patches.virtual(os, 'hostname', ({ machine }) => machine);
+	patches.virtual(os, 'uptime', (machine) => machine.monotonicMs() / 1_000);
+	patches.getter(process, 'pid', ({ incarnation }) => FIRST_PID + incarnation);
+	patches.getter(process, 'ppid', () => 1);
 	for (const [target, values] of [
 		[process, STARTED],
 		[Navigator.prototype, NAVIGATOR],
 	] as const) {
-		for (const [name, value] of Object.entries(values)) {
-			patches.getter(target, name, (_self, real) => (inside() === undefined ? real() : value));
-		}
+		for (const [name, value] of Object.entries(values)) patches.getter(target, name, () => value);
 	}
 	refuse(patches, os, 'setPriority', 'node:os setPriority', CONFIGURE);
 	for (const name of ['getReport', 'writeReport']) {
@@ -126,11 +117,7 @@ export function patchProcessInfo(patches: Patches, os: Readonly<Record<string, u
 	for (const name of LISTENING) refuse(patches, process, name, `process.${name}`, SIGNALS);
 	refuseCapture(patches);
 	patchWarnings(patches);
-	patches.getter(process, 'stdin', (_self, real) => {
-		const machine = inside();
-		if (machine !== undefined) throw reportEscape(machine, 'process.stdin', TERMINAL);
-		return real();
-	});
+	refuseMember(patches, process, 'stdin', 'process.stdin', TERMINAL);
 	patches.value(process, 'env', guarded(process.env));
 }
 
@@ -140,12 +127,9 @@ export function patchProcessInfo(patches: Patches, os: Readonly<Record<string, u
  */
 function refuseCapture(patches: Patches): void {
 	const name = 'setUncaughtExceptionCaptureCallback';
-	patches.method(process, name, (original) => (callback) => {
-		const machine = inside();
-		if (machine !== undefined && framesOfCaller()[0]?.includes('node:') !== true) {
-			throw reportEscape(machine, `process.${name}`, SIGNALS);
-		}
-		return original(callback);
+	patches.virtual(process, name, (machine, _, original) => {
+		if (isCalledByNode()) return original();
+		throw reportEscape(machine, `process.${name}`, SIGNALS);
 	});
 }
 
@@ -154,30 +138,19 @@ function refuseCapture(patches: Patches): void {
  * a thread, so they would depend on earlier runs.
  */
 function patchWarnings(patches: Patches): void {
-	patches.method(process, 'emitWarning', (original) => (...args) => {
-		const machine = inside();
-		if (machine === undefined) return Reflect.apply(original, process, args);
-		if (framesOfCaller()[0]?.includes('node:') === true) return undefined;
-		return write(machine, 'warning', String(args[0]));
+	patches.virtual(process, 'emitWarning', (machine, [warning]) => {
+		if (!isCalledByNode()) write(machine, 'warning', String(warning));
 	});
+}
+
+function isCalledByNode(): boolean {
+	return framesOfCaller()[0]?.includes('node:') === true;
 }
 
 function pin(patches: Patches, target: object, values: Readonly<Record<string, unknown>>): void {
 	for (const [name, value] of Object.entries(values)) {
-		pinTo(patches, target, name, () => structuredClone(value));
+		patches.virtual(target, name, () => structuredClone(value));
 	}
-}
-
-function pinTo(
-	patches: Patches,
-	target: object,
-	name: string,
-	virtual: (machine: SimulatedProcess) => unknown,
-): void {
-	patches.method(target, name, (original) => (...args) => {
-		const machine = inside();
-		return machine === undefined ? original(...args) : virtual(machine);
-	});
 }
 
 /** Makes the environment variables read-only for code of processes. */
@@ -207,32 +180,19 @@ function guarded(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 export function patchConsole(patches: Patches): void {
 	for (const [name, method] of Object.entries(console)) {
 		if (typeof method !== 'function' || name === 'Console') continue;
-		patches.method(console, name, (original) => (...args) => {
-			const machine = inside();
-			if (machine === undefined) return Reflect.apply(original, console, args);
+		patches.virtual(console, name, (machine, args) => {
 			if (name === 'assert' && args.shift()) return undefined;
 			return write(machine, name, format(...args));
 		});
 	}
 	for (const name of ['stdout', 'stderr'] as const) {
-		patches.method(
-			process[name],
-			'write',
-			(original) =>
-				function (this: unknown, ...args: unknown[]) {
-					const machine = inside();
-					if (machine === undefined) return Reflect.apply(original, this, args);
-					const [chunk, ...rest] = args;
-					write(
-						machine,
-						name,
-						typeof chunk === 'string' ? chunk : Buffer.from(chunk as Uint8Array).toString(),
-					);
-					const written = rest.find((one) => typeof one === 'function') as Callable | undefined;
-					if (written !== undefined) process.nextTick(written);
-					return true;
-				},
-		);
+		patches.virtual(process[name], 'write', (machine, [chunk, ...rest]) => {
+			const text = typeof chunk === 'string' ? chunk : Buffer.from(chunk as Uint8Array).toString();
+			write(machine, name, text);
+			const written = rest.find((one) => typeof one === 'function') as Callable | undefined;
+			if (written !== undefined) process.nextTick(written);
+			return true;
+		});
 	}
 }
 

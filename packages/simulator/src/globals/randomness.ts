@@ -2,7 +2,6 @@ import { constants, createPrivateKey, KeyObject } from 'node:crypto';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
 import { refuse, reportEscape } from './escape.ts';
 import type { Callable, Patches } from './patch.ts';
-import { inside } from './run.ts';
 
 type Random = SimulatedProcess['random'];
 
@@ -44,17 +43,7 @@ export function patchRandomness(patches: Patches, crypto: Readonly<Record<string
 		target: object,
 		name: string,
 		virtual: (random: Random, ...args: unknown[]) => unknown,
-	) =>
-		patches.method(
-			target,
-			name,
-			(original) =>
-				function (this: unknown, ...args: unknown[]) {
-					const process = inside();
-					if (process === undefined) return Reflect.apply(original, this, args);
-					return virtual(process.random, ...args);
-				},
-		);
+	) => patches.virtual(target, name, ({ random }, args) => virtual(random, ...args));
 	draw(Math, 'random', (random) => random.next());
 	for (const target of [crypto, Crypto.prototype]) {
 		draw(target, 'randomUUID', (random) => uuid(bytes(random, 16), 4));
@@ -80,9 +69,8 @@ export function patchRandomness(patches: Patches, crypto: Readonly<Record<string
 	for (const name of UNSEEDED) refuse(patches, crypto, name, `node:crypto ${name}`, KEYS);
 	for (const name of BESIDE) refuse(patches, crypto, name, `node:crypto ${name}`, BLOCKING);
 	for (const name of BESIDE_WITH_CALLBACK) {
-		patches.method(crypto, name, (original) => (...args) => {
-			const process = isCallable(args.at(-1)) ? inside() : undefined;
-			if (process === undefined) return original(...args);
+		patches.virtual(crypto, name, (process, args, original) => {
+			if (!isCallable(args.at(-1))) return original();
 			throw reportEscape(process, `node:crypto ${name} with a callback`, BLOCKING);
 		});
 	}
@@ -100,18 +88,10 @@ function patchSigning(patches: Patches, crypto: Readonly<Record<string, unknown>
 		[crypto, 2],
 		[Sign.prototype, 0],
 	] as const) {
-		patches.method(
-			target,
-			'sign',
-			(original) =>
-				function (this: unknown, ...args: unknown[]) {
-					const process = inside();
-					if (process !== undefined && hasRandomSignatures(args[keyAt])) {
-						throw reportEscape(process, 'node:crypto sign with a random signature', SIGNATURES);
-					}
-					return Reflect.apply(original, this, args);
-				},
-		);
+		patches.virtual(target, 'sign', (process, args, original) => {
+			if (!hasRandomSignatures(args[keyAt])) return original();
+			throw reportEscape(process, 'node:crypto sign with a random signature', SIGNATURES);
+		});
 	}
 }
 

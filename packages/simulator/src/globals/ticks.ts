@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Callable, Patches } from './patch.ts';
-import { currentRun, inside } from './run.ts';
+import { currentRun } from './run.ts';
 
 /**
  * A separate queue for `process.nextTick` of processes. An exception from Node's own queue, or
@@ -9,10 +9,8 @@ import { currentRun, inside } from './run.ts';
 let queue: (() => void)[] = [];
 
 export function patchNextTick(patches: Patches): void {
-	patches.method(process, 'nextTick', (original) => (callback, ...args) => {
-		if (inside() === undefined || typeof callback !== 'function') {
-			return Reflect.apply(original, process, [callback, ...args]);
-		}
+	patches.virtual(process, 'nextTick', (_, [callback, ...args], original) => {
+		if (typeof callback !== 'function') return original();
 		const resume = AsyncLocalStorage.snapshot();
 		queue.push(() => resume(() => (callback as Callable)(...args)));
 		return undefined;

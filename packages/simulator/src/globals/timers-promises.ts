@@ -1,5 +1,4 @@
 import type { Callable, Patches } from './patch.ts';
-import { inside } from './run.ts';
 
 interface WaitOptions {
 	readonly signal?: AbortSignal | undefined;
@@ -10,23 +9,15 @@ export function patchTimerPromises(
 	patches: Patches,
 	module: Readonly<Record<string, unknown>>,
 ): void {
-	const replace = (target: object, name: string, virtual: Callable): void => {
-		patches.method(
-			target,
-			name,
-			(original) =>
-				function (this: unknown, ...args: unknown[]) {
-					return inside() === undefined ? Reflect.apply(original, this, args) : virtual(...args);
-				},
-		);
-	};
-	replace(module, 'setTimeout', (delayMs, value, options) => sleep(delayMs, value, options));
-	replace(module, 'setImmediate', (value, options) => turn(value, options));
-	replace(module, 'setInterval', (delayMs, value, options) => ticks(delayMs, value, options));
+	const replace = (target: object, name: string, virtual: Callable): void =>
+		patches.virtual(target, name, (_, args) => virtual(...args));
+	replace(module, 'setTimeout', sleep);
+	replace(module, 'setImmediate', turn);
+	replace(module, 'setInterval', ticks);
 	const { scheduler } = module as { scheduler: object };
 	replace(scheduler, 'wait', (delayMs, options) => sleep(delayMs, undefined, options));
 	replace(scheduler, 'yield', () => turn(undefined, undefined));
-	replace(AbortSignal, 'timeout', (delayMs) => timeoutSignal(delayMs));
+	replace(AbortSignal, 'timeout', timeoutSignal);
 }
 
 function sleep(delayMs: unknown, value: unknown, options: unknown): Promise<unknown> {

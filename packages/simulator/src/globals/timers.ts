@@ -175,37 +175,26 @@ class VirtualTimer {
 
 /** Makes the timers of `node:timers` use virtual time, by the clock of the machine. */
 export function patchTimers(patches: Patches, timers: Readonly<Record<string, unknown>>): void {
-	const replace = (name: string, make: (original: Callable) => Callable): void => {
-		patches.method(timers as object, name, make);
-		patches.value(globalThis, name, (timers as Record<string, unknown>)[name]);
-	};
-	for (const name of ['setTimeout', 'setInterval']) {
-		replace(name, (original) => (callback, delayMs, ...args) => {
-			const process = inside();
-			if (process === undefined || typeof callback !== 'function') {
-				return original(callback, delayMs, ...args);
-			}
+	for (const name of ['setTimeout', 'setInterval', 'setImmediate']) {
+		patches.virtual(timers, name, (process, [callback, ...args], original) => {
+			if (typeof callback !== 'function') return original();
+			const delayMs = name === 'setImmediate' ? IMMEDIATELY : ownDelay(args.shift());
+			const repeats = name === 'setInterval';
 			return new VirtualTimer(timersOfProcess(process), callback as Callable, args, {
-				delayMs: ownDelay(delayMs),
-				repeats: name === 'setInterval',
+				delayMs,
+				repeats,
 			});
 		});
+		patches.value(globalThis, name, timers[name]);
 	}
-	replace('setImmediate', (original) => (callback, ...args) => {
-		const process = inside();
-		if (process === undefined || typeof callback !== 'function') return original(callback, ...args);
-		return new VirtualTimer(timersOfProcess(process), callback as Callable, args, {
-			delayMs: IMMEDIATELY,
-			repeats: false,
-		});
-	});
 	for (const name of ['clearTimeout', 'clearInterval', 'clearImmediate']) {
-		replace(name, (original) => (timer) => {
+		patches.method(timers, name, (original) => (timer) => {
 			const virtual = timer instanceof VirtualTimer ? timer : findVirtual(timer);
 			if (virtual === undefined) return original(timer);
 			virtual.clear();
 			return undefined;
 		});
+		patches.value(globalThis, name, timers[name]);
 	}
 }
 

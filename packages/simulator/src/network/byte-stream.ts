@@ -1,6 +1,7 @@
 import { type Address, type ByteStream, type ByteStreamHandlers, limits } from 'flotilla/engine';
 import { hashOf } from '../kernel/chance.ts';
 import { type ConnectionEnd, type EndUser, joined, type Segment } from './connection-end.ts';
+import { Lifecycle } from './lifecycle.ts';
 
 /** The maximum number of bytes in transit or unread. The sender keeps the rest. */
 const windowBytes = 256 * 1024;
@@ -15,11 +16,8 @@ const cutSalt = hashOf('cut');
 export class SimulatedByteStream implements ByteStream, EndUser {
 	readonly remote: Address;
 	readonly #end: ConnectionEnd;
-	#handlers: ByteStreamHandlers | undefined;
-	#state: 'waiting' | 'started' | 'closing' | 'closed' = 'waiting';
+	readonly #life: Lifecycle<ByteStreamHandlers>;
 	#paused = false;
-	#lost: string | undefined;
-	#destroyedHere = false;
 
 	#outgoing: Uint8Array[] = [];
 	#outgoingBytes = 0;
@@ -40,32 +38,27 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 	constructor(end: ConnectionEnd) {
 		this.#end = end;
 		this.remote = end.remote;
+		this.#life = new Lifecycle(end, () => {
+			this.#outgoing = [];
+			this.#incoming = [];
+		});
 		end.user = this;
 	}
 
 	/** Whether the owner has called `start`. */
 	get started(): boolean {
-		return this.#handlers !== undefined;
+		return this.#life.handlers !== undefined;
 	}
 
 	start(handlers: ByteStreamHandlers): void {
-		if (this.#handlers !== undefined || this.#state === 'closed') {
-			throw new TypeError('A byte stream is started exactly once.');
-		}
-		this.#handlers = handlers;
-		if (this.#state === 'waiting') {
-			this.#state = 'started';
-			this.#flowSoon(0);
-		} else {
-			this.#closeSoon();
-		}
+		if (this.#life.start(handlers)) this.#flowSoon(0);
 	}
 
 	write(bytes: Uint8Array): boolean {
-		if (this.#endedHere || this.#endedThere || this.#isOver()) return true;
-		if (this.#lost !== undefined) {
+		if (this.#endedHere || this.#endedThere || this.#life.isOver) return true;
+		if (this.#life.lost !== undefined) {
 			// A writer notices the loss even if it does not read.
-			if (this.#state === 'started') this.#finish();
+			if (this.#life.state === 'started') this.#life.finish();
 			return true;
 		}
 		if (bytes.length > 0) {
@@ -89,23 +82,20 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 	}
 
 	end(): void {
-		if (this.#endedHere || this.#isOver()) return;
+		if (this.#endedHere || this.#life.isOver) return;
 		this.#endedHere = true;
 		this.#send();
 		this.#finishWhenEnded();
 	}
 
 	destroy(): void {
-		if (this.#isOver()) return;
-		this.#destroyedHere = true;
-		this.#end.abort({ unread: this.#incomingBytes > 0 });
-		this.#finish();
+		this.#life.destroy({ unread: this.#incomingBytes > 0 });
 	}
 
 	// Called by the connection.
 
 	arrived(segment: Segment): void {
-		if (this.#isOver()) return;
+		if (this.#life.isOver) return;
 		this.#take(segment);
 		// Several waiting segments, for example after a pause, are sometimes delivered as one.
 		while (!this.#incomingEnds && this.#draw() < 1 / 2) {
@@ -117,8 +107,8 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 	}
 
 	lost(reason: string): void {
-		if (this.#isOver()) return;
-		this.#lost = reason;
+		if (this.#life.isOver) return;
+		this.#life.lost = reason;
 		this.#flow();
 	}
 
@@ -131,11 +121,6 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 		for (const part of bytes) this.#incoming.push(part);
 		this.#incomingBytes += sizeBytes;
 		this.#incomingEnds ||= ends;
-	}
-
-	/** Whether no events can follow, except perhaps `closed`. */
-	#isOver(): boolean {
-		return this.#state === 'closing' || this.#state === 'closed' || !this.#end.process.alive;
 	}
 
 	#send(): void {
@@ -175,7 +160,7 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 		this.#acknowledging = true;
 		this.#end.onAcknowledgement(() => {
 			this.#acknowledging = false;
-			if (this.#state === 'closing' || this.#state === 'closed') return;
+			if (this.#life.state === 'closing' || this.#life.state === 'closed') return;
 			this.#send();
 			if (this.#outgoingBytes > 0) {
 				if (this.#underWayBytes < windowBytes) this.#sendWhenAcknowledged();
@@ -183,7 +168,7 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 			}
 			if (this.#full) {
 				this.#full = false;
-				this.#handlers?.drain?.();
+				this.#life.handlers?.drain?.();
 			}
 			this.#finishWhenEnded();
 		});
@@ -201,16 +186,16 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 
 	/** Delivers the received bytes. */
 	#flow(): void {
-		const handlers = this.#handlers;
-		if (this.#state !== 'started' || this.#paused || handlers === undefined) return;
+		const handlers = this.#life.handlers;
+		if (this.#life.state !== 'started' || this.#paused || handlers === undefined) return;
 		if (this.#incomingBytes > 0) {
 			const bytes = this.#takeIncoming();
 			if (this.#incomingBytes > 0) this.#flowSoon(cutDelayMs * this.#draw());
 			this.#end.acknowledge(bytes.length);
 			handlers.data(bytes);
 		}
-		if (this.#incomingBytes > 0 || this.#paused || this.#isOver()) return;
-		if (this.#lost !== undefined) this.#close();
+		if (this.#incomingBytes > 0 || this.#paused || this.#life.isOver) return;
+		if (this.#life.lost !== undefined) this.#life.close();
 		else if (this.#incomingEnds && !this.#endedThere) this.#onEnd();
 	}
 
@@ -236,35 +221,9 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 	}
 
 	#finishWhenEnded(): void {
-		if (this.#state !== 'started' || !this.#endedThere || !this.#endSent) return;
+		if (this.#life.state !== 'started' || !this.#endedThere || !this.#endSent) return;
 		this.#end.close();
-		this.#finish();
-	}
-
-	/** Not synchronously, because the owner may not be ready for the event yet. */
-	#finish(): void {
-		const started = this.#state === 'started';
-		this.#state = 'closing';
-		if (started) this.#closeSoon();
-	}
-
-	#closeSoon(): void {
-		const { kernel } = this.#end.medium;
-		kernel.after(0, this.#end.process, 'closed', this.#lost ?? '', () => this.#close());
-	}
-
-	#close(): void {
-		if (this.#state === 'closed') return;
-		this.#state = 'closed';
-		this.#outgoing = [];
-		this.#incoming = [];
-		this.#handlers?.closed(this.#reason());
-	}
-
-	#reason(): Error | undefined {
-		if (this.#lost === undefined || this.#destroyedHere) return undefined;
-		const { host, port } = this.remote;
-		return new Error(`The connection with ${host}:${port} broke: ${this.#lost}.`);
+		this.#life.finish();
 	}
 
 	#draw(): number {

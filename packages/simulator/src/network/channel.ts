@@ -1,5 +1,6 @@
 import type { Address } from 'flotilla/engine';
 import type { ChannelMessage, ConnectionEnd, EndUser, Segment } from './connection-end.ts';
+import { Lifecycle } from './lifecycle.ts';
 
 /**
  * A connection for whole messages in order. It behaves like a byte stream (it may be delayed,
@@ -39,127 +40,86 @@ export interface ChannelListener {
 export class SimulatedChannel implements Channel, EndUser {
 	readonly remote: Address;
 	readonly #end: ConnectionEnd;
-	#handlers: ChannelHandlers | undefined;
-	#state: 'waiting' | 'started' | 'closing' | 'closed' = 'waiting';
+	readonly #life: Lifecycle<ChannelHandlers>;
 	#early: Segment[] = [];
-	#lost: string | undefined;
-	#destroyedHere = false;
 	#endedHere = false;
 	#endedThere = false;
 
 	constructor(end: ConnectionEnd) {
 		this.#end = end;
 		this.remote = end.remote;
+		this.#life = new Lifecycle(end, () => {
+			this.#early = [];
+		});
 		end.user = this;
 	}
 
 	/** Whether the owner has called `start`. */
 	get started(): boolean {
-		return this.#handlers !== undefined;
+		return this.#life.handlers !== undefined;
 	}
 
 	start(handlers: ChannelHandlers): void {
-		if (this.#handlers !== undefined || this.#state === 'closed') {
-			throw new TypeError('A channel is started exactly once.');
-		}
-		this.#handlers = handlers;
-		if (this.#state === 'closing') {
-			this.#closeSoon();
-			return;
-		}
-		this.#state = 'started';
-		if (this.#early.length > 0 || this.#lost !== undefined) this.#later('flow', this.#flowEarly);
+		if (!this.#life.start(handlers)) return;
+		const { lost } = this.#life;
+		if (this.#early.length === 0 && lost === undefined) return;
+		this.#end.medium.kernel.after(0, this.#end.process, 'flow', lost ?? '', this.#flowEarly);
 	}
 
 	send(message: ChannelMessage): void {
-		if (this.#endedHere || this.#endedThere || this.#isOver()) return;
+		if (this.#endedHere || this.#endedThere || this.#life.isOver) return;
 		this.#end.send({ message });
 	}
 
 	end(): void {
-		if (this.#endedHere || this.#isOver()) return;
+		if (this.#endedHere || this.#life.isOver) return;
 		this.#endedHere = true;
 		this.#end.send({ ends: true });
 		this.#finishWhenEnded();
 	}
 
 	destroy(): void {
-		if (this.#isOver()) return;
-		this.#destroyedHere = true;
-		this.#end.abort({ unread: this.#early.length > 0 });
-		this.#finish();
+		this.#life.destroy({ unread: this.#early.length > 0 });
 	}
 
 	// Called by the connection.
 
 	arrived(segment: Segment): void {
-		if (this.#isOver()) return;
+		if (this.#life.isOver) return;
 		// Keeps the order: messages from before `start` go first.
-		if (this.#state === 'waiting' || this.#early.length > 0) this.#early.push(segment);
+		if (this.#life.state === 'waiting' || this.#early.length > 0) this.#early.push(segment);
 		else this.#receive(segment);
 	}
 
 	lost(reason: string): void {
-		if (this.#isOver()) return;
-		this.#lost = reason;
-		if (this.#state === 'started') this.#close();
+		if (this.#life.isOver) return;
+		this.#life.lost = reason;
+		if (this.#life.state === 'started') this.#life.close();
 	}
 
 	acknowledged(): void {}
 
 	readonly #flowEarly = (): void => {
-		while (this.#state === 'started') {
+		while (this.#life.state === 'started') {
 			const segment = this.#early.shift();
 			if (segment === undefined) break;
 			this.#receive(segment);
 		}
-		if (this.#lost !== undefined) this.#close();
+		if (this.#life.lost !== undefined) this.#life.close();
 	};
 
 	#receive({ message, ends }: Segment): void {
-		if (message !== undefined) this.#handlers?.message(message.payload);
-		if (!ends || this.#isOver()) return;
+		if (message !== undefined) this.#life.handlers?.message(message.payload);
+		if (!ends || this.#life.isOver) return;
 		this.#endedThere = true;
 		if (!this.#endedHere) this.#end.send({ ends: true });
 		this.#endedHere = true;
 		this.#finishWhenEnded();
 	}
 
-	#isOver(): boolean {
-		return this.#state === 'closing' || this.#state === 'closed' || !this.#end.process.alive;
-	}
-
 	#finishWhenEnded(): void {
 		if (!this.#endedHere || !this.#endedThere) return;
 		this.#end.close();
-		this.#finish();
-	}
-
-	/** Not synchronously, because the owner may not be ready for the event yet. */
-	#finish(): void {
-		const started = this.#state === 'started';
-		this.#state = 'closing';
-		if (started) this.#closeSoon();
-	}
-
-	#closeSoon(): void {
-		this.#later('closed', () => this.#close());
-	}
-
-	#close(): void {
-		if (this.#state === 'closed') return;
-		this.#state = 'closed';
-		this.#early = [];
-		this.#handlers?.closed(this.#reason());
-	}
-
-	#reason(): Error | undefined {
-		if (this.#lost === undefined || this.#destroyedHere) return undefined;
-		const { host, port } = this.remote;
-		return new Error(`The connection with ${host}:${port} broke: ${this.#lost}.`);
-	}
-
-	#later(kind: string, run: () => void): void {
-		this.#end.medium.kernel.after(0, this.#end.process, kind, this.#lost ?? '', run);
+		this.#life.finish();
 	}
 }

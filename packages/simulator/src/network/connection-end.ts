@@ -58,6 +58,8 @@ export interface Medium {
 	forget(end: ConnectionEnd): void;
 }
 
+type Side = Pick<ConnectionEnd, 'process' | 'remote' | 'user'>;
+
 /** How long a sender waits for an acknowledgement before it gives up the connection. */
 const sendTimeoutMs = 20_000;
 const retransmissionMsMax = 5_000;
@@ -108,39 +110,23 @@ export class ConnectionEnd {
 	readonly #arriveNext = (): void => this.#arrive();
 	readonly #describeNext = (): string => this.#describe();
 
-	private constructor(
-		medium: Medium,
-		options: {
-			readonly process: SimulatedProcess;
-			readonly to: string;
-			readonly remote: Address;
-			readonly user: EndUser;
-		},
-	) {
+	private constructor(medium: Medium, side: Side, to: string) {
 		this.#medium = medium;
-		this.process = options.process;
-		this.link = medium.link(options.process.machine, options.to);
-		this.remote = options.remote;
-		this.user = options.user;
+		this.process = side.process;
+		this.link = medium.link(side.process.machine, to);
+		this.remote = side.remote;
+		this.user = side.user;
 		medium.keep(this);
 	}
 
 	/** Creates both ends of a connection. */
 	static pair(
 		medium: Medium,
-		client: {
-			readonly process: SimulatedProcess;
-			readonly remote: Address;
-			readonly user: EndUser;
-		},
-		server: {
-			readonly process: SimulatedProcess;
-			readonly remote: Address;
-			readonly user: EndUser;
-		},
+		client: Side,
+		server: Side,
 	): { readonly client: ConnectionEnd; readonly server: ConnectionEnd } {
-		const one = new ConnectionEnd(medium, { ...client, to: server.process.machine });
-		const other = new ConnectionEnd(medium, { ...server, to: client.process.machine });
+		const one = new ConnectionEnd(medium, client, server.process.machine);
+		const other = new ConnectionEnd(medium, server, client.process.machine);
 		one.#peer = other;
 		other.#peer = one;
 		const ports = `${client.remote.port} ${server.remote.port}`;
@@ -343,9 +329,7 @@ export class ConnectionEnd {
 		const { kernel, log } = this.#medium;
 		for (const bytes of segment.bytes) kernel.trace.add(bytes);
 		if (segment.message !== undefined) kernel.trace.add(segment.message.digest);
-		if (segment.sizeBytes > 0) {
-			if (log.keeps) this.#record(segment);
-		}
+		if (segment.sizeBytes > 0 && log.keeps) this.#record(segment);
 		if (this.#peer.link.blocked) this.#watchAcknowledgement();
 	}
 
@@ -546,13 +530,5 @@ export class ConnectionEnd {
 export function joined(parts: readonly Uint8Array[]): Uint8Array {
 	const [first] = parts;
 	if (first !== undefined && parts.length === 1) return first;
-	let sizeBytes = 0;
-	for (const part of parts) sizeBytes += part.length;
-	const whole = new Uint8Array(sizeBytes);
-	let filled = 0;
-	for (const part of parts) {
-		whole.set(part, filled);
-		filled += part.length;
-	}
-	return whole;
+	return new Uint8Array(Buffer.concat(parts));
 }

@@ -48,11 +48,6 @@ export class Link {
 		this.#bytesPerMs = this.#drawBandwidth();
 	}
 
-	/** The time since which the link is blocked; `undefined` if it is not. */
-	get blockedSinceMs(): number | undefined {
-		return this.#blockedSinceMs;
-	}
-
 	get blocked(): boolean {
 		return this.#blockedSinceMs !== undefined;
 	}
@@ -162,11 +157,7 @@ export class Link {
 	 * probability falls with 1/t.
 	 */
 	#tailMs(number: number): number {
-		let tailMs = 0;
-		const late = this.strikes('network.delay', number, tailShare, () => {
-			return `${this.#name} is late`;
-		});
-		if (late) tailMs = 10 / (this.draw(tailSalt, number) + 10 / tailMsMax);
-		return tailMs;
+		const isLate = this.strikes('network.delay', number, tailShare, () => `${this.#name} is late`);
+		return isLate ? 10 / (this.draw(tailSalt, number) + 10 / tailMsMax) : 0;
 	}
 }

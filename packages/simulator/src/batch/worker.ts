@@ -3,7 +3,7 @@
 import { getHeapStatistics } from 'node:v8';
 import { parentPort } from 'node:worker_threads';
 import { runSeed } from '../findings/seeds.ts';
-import { simulationsIn } from './exported.ts';
+import { isSimulation } from '../simulation/simulation.ts';
 import type { Outcome, Request } from './messages.ts';
 
 parentPort?.on('message', (request: Request) => void reply(request));
@@ -19,7 +19,9 @@ async function reply(request: Request): Promise<void> {
  */
 async function answerTo(request: Request): Promise<Outcome> {
 	try {
-		const simulations = simulationsIn(await import(request.file));
+		// A module may export simulations in arrays, and one under two names.
+		const exported: unknown[] = Object.values(await import(request.file)).flat();
+		const simulations = [...new Set(exported.filter(isSimulation))];
 		if (request.kind === 'list') {
 			return { kind: 'listed', names: simulations.map(({ name }) => name) };
 		}

@@ -64,10 +64,8 @@ export class SimulatedConnection implements ServerConnection {
 		if (start !== undefined) this.#onlyReads = start.readOnly;
 		const text = digestOf(statement.strings);
 		const values = JSON.stringify(statement.values);
-		const asked = this.#ask(
-			{ type: 'run', start, statement },
-			{ digest: `${text.hash} ${values}`, length: text.length + values.length },
-		);
+		const request = { type: 'run', start, statement } as const;
+		const asked = this.#ask(request, `${text.hash} ${values}`, text.length + values.length);
 		if (start?.endsAtOnce) this.#tell({ type: 'end' });
 		const answer = await asked;
 		return (answer as Extract<DatabaseReply, { type: 'result' }>).result;
@@ -79,7 +77,7 @@ export class SimulatedConnection implements ServerConnection {
 	}
 
 	async script(sql: string): Promise<void> {
-		await this.#ask({ type: 'script', sql }, { digest: sql, length: sql.length });
+		await this.#ask({ type: 'script', sql }, sql);
 	}
 
 	async commit(): Promise<void> {
@@ -92,8 +90,7 @@ export class SimulatedConnection implements ServerConnection {
 	}
 
 	async decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
-		const digest = `decide ${id} ${outcome}`;
-		await this.#ask({ type: 'decide', id, outcome }, { digest, length: digest.length });
+		await this.#ask({ type: 'decide', id, outcome }, `decide ${id} ${outcome}`);
 	}
 
 	async prepared(): Promise<readonly PreparedTransaction[]> {
@@ -104,8 +101,7 @@ export class SimulatedConnection implements ServerConnection {
 	async #commit(request: Extract<Request, { type: 'commit' }>): Promise<void> {
 		if (this.#isLost) throw unavailable(this.#database, 'the connection was lost');
 		try {
-			const digest = commitInWords(request);
-			await this.#ask(request, { digest, length: digest.length });
+			await this.#ask(request, commitInWords(request));
 		} catch (error) {
 			if (!this.#isLost) throw error;
 			const message = `The connection to database ${this.#database} was lost during a COMMIT: it may have taken effect.`;
@@ -123,8 +119,7 @@ export class SimulatedConnection implements ServerConnection {
 	}
 
 	async notify(messages: readonly string[]): Promise<void> {
-		const digest = messages.join('\n');
-		this.#tell({ type: 'notify', messages }, { digest, length: digest.length });
+		this.#tell({ type: 'notify', messages }, messages.join('\n'));
 	}
 
 	async close(): Promise<void> {
@@ -133,11 +128,11 @@ export class SimulatedConnection implements ServerConnection {
 		this.#lose();
 	}
 
-	#ask(request: Request, content?: Content): Promise<DatabaseReply> {
+	#ask(request: Request, digest?: string, length?: number): Promise<DatabaseReply> {
 		if (this.#isLost) {
 			return Promise.reject(unavailable(this.#database, 'the connection was lost'));
 		}
-		this.#tell(request, content);
+		this.#tell(request, digest, length);
 		return new Promise((resolve, reject) => {
 			this.#waiting.push((answer) => {
 				if (answer === undefined) {
@@ -148,7 +143,8 @@ export class SimulatedConnection implements ServerConnection {
 		});
 	}
 
-	#tell(request: Request, { digest, length }: Content = contentOf(request)): void {
+	/** `digest` is everything that the hash must cover, `length` that of the text on the wire. */
+	#tell(request: Request, digest: string = request.type, length = digest.length): void {
 		if (this.#isLost) return;
 		this.#channel.send({
 			payload: request,
@@ -175,18 +171,6 @@ export class SimulatedConnection implements ServerConnection {
 function unavailable(database: string, reason: string): FlotillaError {
 	const message = `Database ${database} is unavailable: ${reason}.`;
 	return new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message);
-}
-
-/** The content of a request on the wire, besides its type. */
-interface Content {
-	/** Everything that the hash must cover. */
-	readonly digest: string;
-	/** The length of its text. */
-	readonly length: number;
-}
-
-function contentOf({ type }: Request): Content {
-	return { digest: type, length: type.length };
 }
 
 /** Cached, because the same few statements run repeatedly. */

@@ -62,11 +62,6 @@ export class Scheduler {
 		return this.#nowMs;
 	}
 
-	/** The number of scheduled events, including cancelled ones. */
-	get size(): number {
-		return this.#heap.length;
-	}
-
 	/** The time of the next event; `undefined` if there is none. */
 	get nextMs(): number | undefined {
 		return this.#heap[0]?.atMs;

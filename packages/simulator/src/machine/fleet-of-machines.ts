@@ -3,7 +3,6 @@ import { type Death, type Kernel, runAs, type SimulatedProcess } from '../kernel
 import { MachineProcess } from '../kernel/process.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import type { Machine } from './machine.ts';
-import type { Machinery } from './machinery.ts';
 
 /** A machine with a database, which does not run the platform. */
 export interface DatabaseServer {
@@ -30,18 +29,24 @@ const START_AGAIN_MS = 1_000;
 const STOP_WITHIN_MS = 30_000;
 
 /** All machines of a run. Starts, ends and restarts their processes. */
-export class FleetOfMachines implements Machinery {
+export class FleetOfMachines {
 	readonly #options: FleetOfMachinesOptions;
 	readonly #machines = new Map<string, Machine>();
 	readonly #servers = new Map<string, DatabaseServer>();
-	readonly #blocked = new Map<string, number>();
 
 	constructor(options: FleetOfMachinesOptions) {
 		this.#options = options;
 	}
 
+	get network(): SimulatedNetwork {
+		return this.#options.network;
+	}
+
+	/** The names of the machines that run services. */
 	get instances(): readonly string[] {
-		return [...this.#machines.values()].filter(({ role }) => role === 'instance').map(nameOf);
+		return [...this.#machines.values()]
+			.filter(({ role }) => role === 'instance')
+			.map(({ name }) => name);
 	}
 
 	get databases(): readonly string[] {
@@ -110,6 +115,7 @@ export class FleetOfMachines implements Machinery {
 		else if (this.machine(name).process === undefined) this.#start(this.machine(name));
 	}
 
+	/** Starts the successor of a process that continues to run. `endTwin` ends the old one. */
 	startTwin(name: string): void {
 		const machine = this.machine(name);
 		if (machine.process === undefined || machine.twin !== undefined) return;
@@ -161,23 +167,8 @@ export class FleetOfMachines implements Machinery {
 		if (machine !== undefined) machine.clock.offsetMs += byMs;
 	}
 
-	block(from: string, to: string): void {
-		const link = `${from}>${to}`;
-		const count = this.#blocked.get(link) ?? 0;
-		this.#blocked.set(link, count + 1);
-		if (count === 0) this.#options.network.block(from, to);
-	}
-
-	unblock(from: string, to: string): void {
-		const link = `${from}>${to}`;
-		const count = this.#blocked.get(link) ?? 0;
-		this.#blocked.set(link, Math.max(0, count - 1));
-		if (count === 1) this.#options.network.unblock(from, to);
-	}
-
 	/** Starts all machines that are down, and ends partitions, twins and pauses. */
 	heal(): void {
-		this.#blocked.clear();
 		this.#options.network.heal();
 		for (const machine of this.#machines.values()) {
 			this.endTwin(machine.name);
@@ -252,8 +243,4 @@ export class FleetOfMachines implements Machinery {
 		this.#options.network.processDied(process, how);
 		this.#options.died(machine.name, process, how);
 	}
-}
-
-function nameOf({ name }: { readonly name: string }): string {
-	return name;
 }

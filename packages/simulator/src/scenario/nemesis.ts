@@ -1,6 +1,6 @@
 import type { FaultName, RandomSource } from 'flotilla/engine';
 import type { Kernel } from '../kernel/kernel.ts';
-import type { Machinery } from '../machine/machinery.ts';
+import type { FleetOfMachines } from '../machine/fleet-of-machines.ts';
 
 /** A lasting fault: its frequency, its effect and its end. */
 interface Window {
@@ -12,7 +12,7 @@ interface Window {
 	 * impossible now.
 	 */
 	begin(
-		machinery: Machinery,
+		fleet: FleetOfMachines,
 		random: RandomSource,
 		lastsMs: number,
 		kernel: Kernel,
@@ -30,13 +30,13 @@ interface Strike {
  */
 export class Nemesis {
 	readonly #kernel: Kernel;
-	readonly #machinery: Machinery;
+	readonly #fleet: FleetOfMachines;
 	readonly #open = new Set<() => void>();
 	#stopped = false;
 
-	constructor(kernel: Kernel, machinery: Machinery) {
+	constructor(kernel: Kernel, fleet: FleetOfMachines) {
 		this.#kernel = kernel;
-		this.#machinery = machinery;
+		this.#fleet = fleet;
 	}
 
 	start(): void {
@@ -63,7 +63,7 @@ export class Nemesis {
 			// Short and long durations find different bugs, so both are frequent.
 			const share = random.next() * random.next();
 			const forMs = lastsMs[0] + (lastsMs[1] - lastsMs[0]) * share;
-			const strike = begin(this.#machinery, random, forMs, this.#kernel);
+			const strike = begin(this.#fleet, random, forMs, this.#kernel);
 			if (strike === undefined) return;
 			this.#kernel.faults.record(id, fault, `${strike.text} (for ${Math.round(forMs)} ms)`);
 			if (strike.end !== undefined) this.#endLater(id, forMs, strike.end);
@@ -83,93 +83,93 @@ const windows = {
 	'network.partition': {
 		everyMs: 8_000,
 		lastsMs: [100, 15_000],
-		begin: (machinery, random) => {
-			const [left, right] = halves(machinery.machines, random);
-			return cut(machinery, [...pairs(left, right), ...pairs(right, left)], groups(left, right));
+		begin: (fleet, random) => {
+			const [left, right] = halves(fleet.machines, random);
+			return cut(fleet, [...pairs(left, right), ...pairs(right, left)], groups(left, right));
 		},
 	},
 	'network.one-way-partition': {
 		everyMs: 8_000,
 		lastsMs: [100, 15_000],
-		begin: (machinery, random) => {
-			const [left, right] = halves(machinery.machines, random);
-			return cut(machinery, pairs(left, right), `${left.join(', ')} cannot send to the others`);
+		begin: (fleet, random) => {
+			const [left, right] = halves(fleet.machines, random);
+			return cut(fleet, pairs(left, right), `${left.join(', ')} cannot send to the others`);
 		},
 	},
 	'network.bridge': {
 		everyMs: 10_000,
 		lastsMs: [100, 15_000],
-		begin: (machinery, random) => {
-			const bridge = pick(machinery.machines, random);
-			const others = machinery.machines.filter((machine) => machine !== bridge);
+		begin: (fleet, random) => {
+			const bridge = pick(fleet.machines, random);
+			const others = fleet.machines.filter((machine) => machine !== bridge);
 			const [left, right] = halves(others, random);
 			const text = `${groups(left, right)}, but ${bridge} reaches both`;
-			return cut(machinery, [...pairs(left, right), ...pairs(right, left)], text);
+			return cut(fleet, [...pairs(left, right), ...pairs(right, left)], text);
 		},
 	},
 	'network.flapping': {
 		everyMs: 8_000,
 		lastsMs: [500, 10_000],
-		begin: (machinery, random, lastsMs, kernel) => {
-			const from = pick(machinery.machines, random);
-			const to = pick(machinery.machines, random);
+		begin: (fleet, random, lastsMs, kernel) => {
+			const from = pick(fleet.machines, random);
+			const to = pick(fleet.machines, random);
 			if (from === undefined || to === undefined || from === to) return undefined;
-			return flap(machinery, kernel, { from, to, everyMs: 50 + 450 * random.next(), lastsMs });
+			return flap(fleet, kernel, { from, to, everyMs: 50 + 450 * random.next(), lastsMs });
 		},
 	},
 	'process.crash': {
 		everyMs: 5_000,
 		lastsMs: [50, 8_000],
-		begin: (machinery, random) => end(machinery, random, 'crash'),
+		begin: (fleet, random) => end(fleet, random, 'crash'),
 	},
 	'process.power-loss': {
 		everyMs: 8_000,
 		lastsMs: [50, 8_000],
-		begin: (machinery, random) => end(machinery, random, 'power-loss'),
+		begin: (fleet, random) => end(fleet, random, 'power-loss'),
 	},
 	'process.stop': {
 		everyMs: 6_000,
 		lastsMs: [0, 0],
-		begin: (machinery, random) => {
-			const machine = pick(machinery.instances, random);
-			if (machine === undefined || !machinery.running(machine)) return undefined;
-			machinery.stop(machine);
+		begin: (fleet, random) => {
+			const machine = pick(fleet.instances, random);
+			if (machine === undefined || !fleet.running(machine)) return undefined;
+			fleet.stop(machine);
 			return { text: `${machine} is asked to stop, and starts again` };
 		},
 	},
 	'process.twin': {
 		everyMs: 10_000,
 		lastsMs: [200, 10_000],
-		begin: (machinery, random) => {
-			const machine = pick(machinery.instances, random);
-			if (machine === undefined || !machinery.running(machine)) return undefined;
-			machinery.startTwin(machine);
+		begin: (fleet, random) => {
+			const machine = pick(fleet.instances, random);
+			if (machine === undefined || !fleet.running(machine)) return undefined;
+			fleet.startTwin(machine);
 			const text = `${machine} is started again while the old process goes on`;
-			return { text, end: () => machinery.endTwin(machine) };
+			return { text, end: () => fleet.endTwin(machine) };
 		},
 	},
 	'process.pause': {
 		everyMs: 6_000,
 		lastsMs: [50, 45_000],
-		begin: (machinery, random, lastsMs) => {
-			const machine = pick([...machinery.instances, ...machinery.databases], random);
-			if (machine === undefined || !machinery.running(machine)) return undefined;
-			machinery.pause(machine, lastsMs);
-			return { text: `${machine} stands still`, end: () => machinery.pause(machine, 0) };
+		begin: (fleet, random, lastsMs) => {
+			const machine = pick([...fleet.instances, ...fleet.databases], random);
+			if (machine === undefined || !fleet.running(machine)) return undefined;
+			fleet.pause(machine, lastsMs);
+			return { text: `${machine} stands still`, end: () => fleet.pause(machine, 0) };
 		},
 	},
 	'process.slow': {
 		everyMs: 8_000,
 		lastsMs: [500, 15_000],
-		begin: (machinery, random, lastsMs, kernel) => {
-			const machine = pick([...machinery.instances, ...machinery.databases], random);
+		begin: (fleet, random, lastsMs, kernel) => {
+			const machine = pick([...fleet.instances, ...fleet.databases], random);
 			if (machine === undefined) return undefined;
 			const standsMs = 5 + 95 * random.next();
 			const untilMs = kernel.nowMs + lastsMs;
 			let slow = true;
 			const slowDown = (): void => {
 				if (!slow || kernel.nowMs >= untilMs) return;
-				if (machinery.running(machine)) machinery.pause(machine, standsMs);
+				if (fleet.running(machine)) fleet.pause(machine, standsMs);
 				kernel.after(standsMs * 1.5, undefined, 'nemesis', machine, slowDown);
 			};
 			slowDown();
@@ -185,38 +185,38 @@ const windows = {
 	'clock.jump': {
 		everyMs: 6_000,
 		lastsMs: [0, 0],
-		begin: (machinery, random) => {
-			const machine = pick(machinery.machines, random);
+		begin: (fleet, random) => {
+			const machine = pick(fleet.machines, random);
 			if (machine === undefined) return undefined;
 			const sizeMs = pick([500, 5_000, 60_000, 3_600_000], random) ?? 0;
 			const byMs = random.next() < 0.5 ? sizeMs : -sizeMs;
-			machinery.jumpClock(machine, byMs);
+			fleet.jumpClock(machine, byMs);
 			return { text: `the wall clock of ${machine} jumps by ${byMs} ms` };
 		},
 	},
 	'database.crash': {
 		everyMs: 10_000,
 		lastsMs: [50, 5_000],
-		begin: (machinery, random) => {
-			const machine = pick(machinery.databases, random);
-			if (machine === undefined || !machinery.running(machine)) return undefined;
-			machinery.crash(machine, 'power-loss');
+		begin: (fleet, random) => {
+			const machine = pick(fleet.databases, random);
+			if (machine === undefined || !fleet.running(machine)) return undefined;
+			fleet.crash(machine, 'power-loss');
 			const text = `the database machine ${machine} stops`;
-			return { text, end: () => machinery.restart(machine) };
+			return { text, end: () => fleet.restart(machine) };
 		},
 	},
 } satisfies Partial<Record<FaultName, Window>>;
 
 function end(
-	machinery: Machinery,
+	fleet: FleetOfMachines,
 	random: RandomSource,
 	how: 'crash' | 'power-loss',
 ): Strike | undefined {
-	const machine = pick(machinery.instances, random);
-	if (machine === undefined || !machinery.running(machine)) return undefined;
-	machinery.crash(machine, how);
+	const machine = pick(fleet.instances, random);
+	if (machine === undefined || !fleet.running(machine)) return undefined;
+	fleet.crash(machine, how);
 	const text = how === 'crash' ? `the process on ${machine} ends` : `${machine} loses its power`;
-	return { text, end: () => machinery.restart(machine) };
+	return { text, end: () => fleet.restart(machine) };
 }
 
 interface Flapping {
@@ -226,7 +226,7 @@ interface Flapping {
 	readonly lastsMs: number;
 }
 
-function flap(machinery: Machinery, kernel: Kernel, flapping: Flapping): Strike {
+function flap(fleet: FleetOfMachines, kernel: Kernel, flapping: Flapping): Strike {
 	const { from, to, everyMs, lastsMs } = flapping;
 	const untilMs = kernel.nowMs + lastsMs;
 	let down = false;
@@ -234,8 +234,8 @@ function flap(machinery: Machinery, kernel: Kernel, flapping: Flapping): Strike 
 	const turn = (): void => {
 		if (over) return;
 		down = !down;
-		if (down) machinery.block(from, to);
-		else machinery.unblock(from, to);
+		if (down) fleet.network.block(from, to);
+		else fleet.network.unblock(from, to);
 		if (kernel.nowMs < untilMs) kernel.after(everyMs, undefined, 'nemesis', `${from}>${to}`, turn);
 	};
 	turn();
@@ -243,20 +243,20 @@ function flap(machinery: Machinery, kernel: Kernel, flapping: Flapping): Strike 
 		text: `the link from ${from} to ${to} goes down and up every ${Math.round(everyMs)} ms`,
 		end: () => {
 			over = true;
-			if (down) machinery.unblock(from, to);
+			if (down) fleet.network.unblock(from, to);
 		},
 	};
 }
 
-type Link = readonly [from: string, to: string];
+export type Link = readonly [from: string, to: string];
 
-function cut(machinery: Machinery, links: readonly Link[], text: string): Strike | undefined {
+function cut(fleet: FleetOfMachines, links: readonly Link[], text: string): Strike | undefined {
 	if (links.length === 0) return undefined;
-	for (const [from, to] of links) machinery.block(from, to);
+	for (const [from, to] of links) fleet.network.block(from, to);
 	return {
 		text,
 		end: () => {
-			for (const [from, to] of links) machinery.unblock(from, to);
+			for (const [from, to] of links) fleet.network.unblock(from, to);
 		},
 	};
 }
@@ -265,7 +265,7 @@ function groups(left: readonly string[], right: readonly string[]): string {
 	return `${left.join(', ')} and ${right.join(', ')} cannot reach each other`;
 }
 
-function pairs(from: readonly string[], to: readonly string[]): readonly Link[] {
+export function pairs(from: readonly string[], to: readonly string[]): readonly Link[] {
 	return from.flatMap((one) => to.map((other): Link => [one, other]));
 }
 

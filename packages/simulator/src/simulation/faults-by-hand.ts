@@ -1,19 +1,15 @@
 import type { Kernel } from '../kernel/kernel.ts';
 import type { FleetOfMachines } from '../machine/fleet-of-machines.ts';
-import type { SimulatedNetwork } from '../network/simulated-network.ts';
+import { type Link, pairs } from '../scenario/nemesis.ts';
 import type { FaultsByHand } from '../scenario/scenario.ts';
 
-export interface FaultsByHandParts {
-	readonly kernel: Kernel;
-	readonly machines: FleetOfMachines;
-	readonly network: SimulatedNetwork;
-	readonly heal: () => void;
-}
-
-type Link = readonly [from: string, to: string];
-
 /** Implements `FaultsByHand`. Each fault appears in the trace. */
-export function faultsByHand({ kernel, machines, network, heal }: FaultsByHandParts): FaultsByHand {
+export function faultsByHand(
+	kernel: Kernel,
+	machines: FleetOfMachines,
+	heal: () => void,
+): FaultsByHand {
+	const { network } = machines;
 	const note = (text: string): void => kernel.note('world', 'fault by hand', text, () => text);
 	const known = (names: readonly string[]): void => {
 		for (const name of names) machines.check(name);
@@ -21,11 +17,11 @@ export function faultsByHand({ kernel, machines, network, heal }: FaultsByHandPa
 	const cut = (links: readonly Link[], text: string): { rejoin(): void } => {
 		known(links.flat());
 		note(text);
-		for (const [from, to] of links) machines.block(from, to);
+		for (const [from, to] of links) network.block(from, to);
 		let isCut = true;
 		return {
 			rejoin: () => {
-				if (isCut) for (const [from, to] of links) machines.unblock(from, to);
+				if (isCut) for (const [from, to] of links) network.unblock(from, to);
 				isCut = false;
 			},
 		};
@@ -79,8 +75,4 @@ export function faultsByHand({ kernel, machines, network, heal }: FaultsByHandPa
 		},
 		heal,
 	};
-}
-
-function pairs(from: readonly string[], to: readonly string[]): readonly Link[] {
-	return from.flatMap((one) => to.map((other): Link => [one, other]));
 }

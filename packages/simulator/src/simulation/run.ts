@@ -49,17 +49,12 @@ export async function runOnce(
 		seed,
 		traceHash: trace.hash,
 		checkpoints: trace.checkpoints,
-		failures: world.failures,
+		...world.results,
 		faults: kernel.faults.records,
-		sometimes: world.sometimesCounts,
-		operations: world.operations,
-		...(options.rollout && { rolloutCalls: world.rolloutCalls }),
 		events: trace.count,
 		virtualMs: nowMs,
 		realMs: performance.now() - startedMs,
 		entries: trace.entries,
-		messages: world.messages,
-		logs: world.logs,
 	};
 }
 

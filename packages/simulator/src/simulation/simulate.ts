@@ -26,18 +26,13 @@ export async function simulate(
 	scenario: Scenario,
 ): Promise<Report> {
 	checkOptions(options);
-	const before = turn;
-	let end = (): void => {};
-	turn = new Promise((resolve) => {
-		end = resolve;
-	});
 	// Runs one simulation at a time, because they use the globals of the thread.
-	await before;
-	try {
-		return await runOnce(app, options, scenario);
-	} finally {
-		end();
-	}
+	const report = turn.then(() => runOnce(app, options, scenario));
+	turn = report.then(
+		() => {},
+		() => {},
+	);
+	return await report;
 }
 
 let turn: Promise<void> = Promise.resolve();

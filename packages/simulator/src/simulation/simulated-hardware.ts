@@ -4,10 +4,11 @@ import { cryptographyOf } from '../cryptography/simulated-cryptography.ts';
 import { Copies } from '../database/copies.ts';
 import { DatabaseMachine } from '../database/database-machine.ts';
 import { EmbeddedStorage, type OwnEngine } from '../database/embedded-storage.ts';
-import { SimulatedDatabases } from '../database/simulated-databases.ts';
+import { SimulatedConnection } from '../database/simulated-connection.ts';
 import { SimulatedDisk } from '../disk/simulated-disk.ts';
+import { clockOf } from '../kernel/clock.ts';
 import type { Death, Kernel, SimulatedProcess } from '../kernel/kernel.ts';
-import { type Devices, hostOf } from '../machine/host.ts';
+import { faultPointsOf } from '../machine/host.ts';
 import type { LogBook } from '../machine/logs.ts';
 import type { Role } from '../machine/machine.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
@@ -23,6 +24,9 @@ export interface SimulatedHardwareOptions {
 	/** Ends a process after a disk failure, or causes a power loss of its machine. */
 	readonly fail: (process: SimulatedProcess, how: Death) => void;
 }
+
+/** The connections of one process to one database machine, without the one for notifications. */
+const CONNECTIONS_MAX = 10;
 
 /** The devices of all machines, which outlive processes. */
 export class SimulatedHardware {
@@ -43,8 +47,11 @@ export class SimulatedHardware {
 		const databases: Databases =
 			embedded && role === 'instance'
 				? this.#storage(process.machine).databasesOf(process, engine)
-				: new SimulatedDatabases({ kernel, network, process, engine });
-		const devices: Devices = {
+				: this.#serverDatabases(process, engine);
+		return {
+			clock: clockOf(kernel, process),
+			random: process.random,
+			faults: faultPointsOf(kernel, process),
 			crypto: cryptographyOf(kernel, process),
 			disk: this.#disk(process.machine).of(process),
 			network: network.networkOf(process),
@@ -52,7 +59,24 @@ export class SimulatedHardware {
 			logs: log.sinkOf(process),
 			end: (reason, cause) => this.#end(process, reason, cause),
 		};
-		return hostOf(kernel, process, devices);
+	}
+
+	/** Databases on separate machines, which a process reaches with the real client of database servers. */
+	#serverDatabases(process: SimulatedProcess, engine: OwnEngine): Databases {
+		const { kernel, network } = this.#options;
+		return {
+			open: (name, { rerunShare = 0 }) =>
+				engine.ServerDatabase.open({
+					name,
+					dialect: 'sqlite',
+					connect: () => SimulatedConnection.open(name, network, process),
+					connectionsMax: CONNECTIONS_MAX,
+					clock: clockOf(kernel, process),
+					random: process.random,
+					endOfTurn: (look) => kernel.atEndOfEvent(process, look),
+					rerunShare,
+				}),
+		};
 	}
 
 	/** Adds the database of a service. Returns its machine, unless it is embedded. */

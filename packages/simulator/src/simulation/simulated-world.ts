@@ -9,7 +9,6 @@ import {
 	staticRegistry,
 } from 'flotilla/run';
 import {
-	type Failure,
 	type FailureKind,
 	type Invariant,
 	messageOf,
@@ -21,14 +20,13 @@ import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { runAs } from '../kernel/kernel.ts';
 import { type MachineClock, MachineProcess, traced } from '../kernel/process.ts';
 import { FleetOfMachines } from '../machine/fleet-of-machines.ts';
-import { LogBook, type SimulatedLogRecord } from '../machine/logs.ts';
+import { LogBook } from '../machine/logs.ts';
 import type { Role } from '../machine/machine.ts';
 import { start } from '../machine/program.ts';
 import { formerInstance, registryViewOf } from '../machine/registry-view.ts';
 import { SimulatedBroker } from '../machine/simulated-broker.ts';
 import { WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
 import type { LoadOptions } from '../modules/incarnation.ts';
-import type { MessageRecord } from '../network/message-log.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
 import { CallMonitor } from '../scenario/call-monitor.ts';
 import { clientOn } from '../scenario/client-of.ts';
@@ -37,6 +35,7 @@ import type { ClientOptions, Effort, FaultsByHand, Scenario, World } from '../sc
 import { faultsByHand } from './faults-by-hand.ts';
 import { defaults, type SimulateOptions } from './options.ts';
 import { readRows } from './read-rows.ts';
+import type { Report } from './report.ts';
 import { conflictIn, rollOut } from './rollout.ts';
 import { RunPhases } from './run-phases.ts';
 import { SimulatedHardware } from './simulated-hardware.ts';
@@ -152,12 +151,7 @@ export class SimulatedWorld implements World {
 		this.#registry = this.#makeRegistry();
 		this.#nemesis = new Nemesis(kernel, this.#machines);
 		this.#phases = new RunPhases(this.#target(), this.#process, { forMs, settleMs });
-		this.faults = faultsByHand({
-			kernel,
-			machines: this.#machines,
-			network: this.#network,
-			heal: () => this.#phases.heal(),
-		});
+		this.faults = faultsByHand(kernel, this.#machines, () => this.#phases.heal());
 	}
 
 	/** Adds the machines and schedules the run. */
@@ -249,28 +243,19 @@ export class SimulatedWorld implements World {
 		return this.#phases.done;
 	}
 
-	get failures(): readonly Failure[] {
-		return this.#phases.failures;
-	}
-
-	get sometimesCounts(): Readonly<Record<string, number>> {
-		return Object.fromEntries(this.#sometimes);
-	}
-
-	get rolloutCalls(): number {
-		return this.#rolloutCalls;
-	}
-
-	get operations(): Readonly<Record<string, number>> {
-		return this.#monitor.runs;
-	}
-
-	get messages(): readonly MessageRecord[] {
-		return this.#network.messages;
-	}
-
-	get logs(): readonly SimulatedLogRecord[] {
-		return this.#log.records;
+	/** The parts of the report that the kernel does not have. */
+	get results(): Pick<
+		Report,
+		'failures' | 'sometimes' | 'operations' | 'rolloutCalls' | 'messages' | 'logs'
+	> {
+		return {
+			failures: this.#phases.failures,
+			sometimes: Object.fromEntries(this.#sometimes),
+			operations: this.#monitor.runs,
+			...(this.#parts.options.rollout && { rolloutCalls: this.#rolloutCalls }),
+			messages: this.#network.messages,
+			logs: this.#log.records,
+		};
 	}
 
 	/** Frees all resources. */
@@ -539,21 +524,12 @@ function drawClock({ faults, chance }: Kernel, machine: string): MachineClock {
 	const random = chance.stream(`clock of ${machine}`);
 	const offsetMs = Math.round((random.next() * 2 - 1) * OFFSET_MAX_MS);
 	const drift = (random.next() * 2 - 1) * DRIFT_MAX;
-	const isOff = faults.strikes(
-		'clock.offset',
-		scope,
-		0,
-		1,
-		() => `the wall clock of ${machine} is ${offsetMs} ms ahead`,
-	);
-	const drifts = faults.strikes(
-		'clock.drift',
-		scope,
-		0,
-		1,
-		() => `the clock of ${machine} goes ${(drift * 100).toFixed(2)} % too fast`,
-	);
-	return { offsetMs: isOff ? offsetMs : 0, drift: drifts ? drift : 0 };
+	const ahead = (): string => `the wall clock of ${machine} is ${offsetMs} ms ahead`;
+	const fast = (): string => `the clock of ${machine} goes ${(drift * 100).toFixed(2)} % too fast`;
+	return {
+		offsetMs: faults.strikes('clock.offset', scope, 0, 1, ahead) ? offsetMs : 0,
+		drift: faults.strikes('clock.drift', scope, 0, 1, fast) ? drift : 0,
+	};
 }
 
 const OFFSET_MAX_MS = 600_000;

@@ -11,6 +11,7 @@ import type {
 	SqlRow,
 } from 'flotilla/engine';
 import { clockOf } from '../kernel/clock.ts';
+import { getOrAdd } from '../kernel/collections.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { SimulatedSqlite } from './simulated-sqlite.ts';
 
@@ -85,14 +86,8 @@ export class EmbeddedStorage {
 	}
 
 	#file(name: string): SimulatedSqlite {
-		const known = this.#files.get(name);
-		if (known !== undefined) return known;
-		const made = new SimulatedSqlite({
-			wallMs: () => this.#wallMs(),
-			uint32: () => this.#random.uint32(),
-		});
-		this.#files.set(name, made);
-		return made;
+		const surroundings = { wallMs: () => this.#wallMs(), uint32: () => this.#random.uint32() };
+		return getOrAdd(this.#files, name, () => new SimulatedSqlite(surroundings));
 	}
 }
 

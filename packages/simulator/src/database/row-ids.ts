@@ -1,4 +1,5 @@
 import type { SqliteConnection, SqliteStatement, SqlStatement } from 'flotilla/engine';
+import { getOrAdd } from '../kernel/collections.ts';
 
 /** The last id that a statement took, and the last id of the table before. */
 export interface TakenIds {
@@ -77,10 +78,6 @@ export class RowIds {
 	}
 
 	#prepare(sql: string): SqliteStatement {
-		const known = this.#prepared.get(sql);
-		if (known !== undefined) return known;
-		const made = this.#connection.prepare(sql);
-		this.#prepared.set(sql, made);
-		return made;
+		return getOrAdd(this.#prepared, sql, () => this.#connection.prepare(sql));
 	}
 }

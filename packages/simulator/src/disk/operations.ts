@@ -1,4 +1,5 @@
 import { hashOf } from '../kernel/chance.ts';
+import { getOrAdd } from '../kernel/collections.ts';
 import { type FaultScope, faultScope } from '../kernel/fault-decisions.ts';
 import type { Death, Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { diskError } from './disk-error.ts';
@@ -90,7 +91,7 @@ export class Operations {
 			// Short and long durations are equally likely.
 			this.#readyMs = nowMs + slowMsMax * this.draw(slowSalt, number) ** 3;
 		}
-		const underWay = this.#underWayOf(process);
+		const underWay = getOrAdd(this.#underWay, process, () => new Map());
 		const performed = (): T => {
 			if (this.#detached.has(process) && !kind.startsWith('sync')) {
 				throw diskError('EIO', { action: kind, path: digest });
@@ -157,14 +158,5 @@ export class Operations {
 			this.#fail(process, 'power-loss');
 		}
 		return process.alive;
-	}
-
-	#underWayOf(process: SimulatedProcess): Map<number, () => void> {
-		let underWay = this.#underWay.get(process);
-		if (underWay === undefined) {
-			underWay = new Map();
-			this.#underWay.set(process, underWay);
-		}
-		return underWay;
 	}
 }

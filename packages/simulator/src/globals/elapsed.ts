@@ -1,3 +1,4 @@
+import { getOrAdd } from '../kernel/collections.ts';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
 import { refuse, refuseMember } from './escape.ts';
 import type { Patches } from './patch.ts';
@@ -45,12 +46,7 @@ const origins = new WeakMap<SimulatedProcess, number>();
 
 /** Returns the time origin, which never changes after its first use. */
 function originOf(process: SimulatedProcess): number {
-	let origin = origins.get(process);
-	if (origin === undefined) {
-		origin = process.wallMs() - process.monotonicMs();
-		origins.set(process, origin);
-	}
-	return origin;
+	return getOrAdd(origins, process, () => process.wallMs() - process.monotonicMs());
 }
 
 /** Patches `process.hrtime` and `process.uptime`. */

@@ -1,3 +1,4 @@
+import { getOrAdd } from '../kernel/collections.ts';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
 import { readTag } from '../kernel/tagged-url.ts';
 import type { Patches } from './patch.ts';
@@ -49,12 +50,7 @@ function ownOf(name: PropertyKey): Globals | undefined {
 function storeFor(): Globals | undefined {
 	const process = inside();
 	if (process === undefined) return isOfApp() ? ofNobody : undefined;
-	let globals = globalsOf.get(process);
-	if (globals === undefined) {
-		globals = new Map();
-		globalsOf.set(process, globals);
-	}
-	return globals;
+	return getOrAdd(globalsOf, process, () => new Map());
 }
 
 /** Whether the assigning code was loaded for one incarnation. */

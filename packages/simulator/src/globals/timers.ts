@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { getOrAdd } from '../kernel/collections.ts';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
 import { MICROSECOND_MS, type Scheduled } from '../kernel/scheduler.ts';
 import type { Callable, Patches } from './patch.ts';
@@ -36,9 +37,7 @@ class ProcessTimers {
 		// A timer must not fire early because of rounding to microseconds.
 		const trueMs = (isTimed ? this.#process.trueDelayMs(delayMs) : 0) + MICROSECOND_MS;
 		const due = isTimed ? Math.round((kernel.nowMs + trueMs) * 1_000) : IMMEDIATELY;
-		const waiting = this.#lines.get(due);
-		const line = waiting ?? [];
-		if (waiting === undefined) this.#lines.set(due, line);
+		const line = getOrAdd(this.#lines, due, () => []);
 		line.push(timer);
 		const emptied = (): void => {
 			if (line.length === 0 && this.#lines.get(due) === line) this.#lines.delete(due);
@@ -73,15 +72,6 @@ class ProcessTimers {
 }
 
 const timersOf = new WeakMap<SimulatedProcess, ProcessTimers>();
-
-function timersOfProcess(process: SimulatedProcess): ProcessTimers {
-	let timers = timersOf.get(process);
-	if (timers === undefined) {
-		timers = new ProcessTimers(process);
-		timersOf.set(process, timers);
-	}
-	return timers;
-}
 
 /** The result of `setTimeout`, `setInterval` and `setImmediate` in a process. */
 class VirtualTimer {
@@ -180,7 +170,8 @@ export function patchTimers(patches: Patches, timers: Readonly<Record<string, un
 			if (typeof callback !== 'function') return original();
 			const delayMs = name === 'setImmediate' ? IMMEDIATELY : ownDelay(args.shift());
 			const repeats = name === 'setInterval';
-			return new VirtualTimer(timersOfProcess(process), callback as Callable, args, {
+			const own = getOrAdd(timersOf, process, () => new ProcessTimers(process));
+			return new VirtualTimer(own, callback as Callable, args, {
 				delayMs,
 				repeats,
 			});

@@ -1,5 +1,6 @@
 import type { FaultName } from 'flotilla/engine';
 import { type Chance, hashOf } from './chance.ts';
+import { getOrAdd } from './collections.ts';
 
 /** A fault that struck. */
 export interface FaultRecord {
@@ -80,11 +81,7 @@ export class FaultDecisions {
 		const weight = this.weight(fault);
 		if (weight === 0) return false;
 		const { chance, only } = this.#options;
-		let salt = this.#scopes.get(fault);
-		if (salt === undefined) {
-			salt = hashOf(fault);
-			this.#scopes.set(fault, salt);
-		}
+		const salt = getOrAdd(this.#scopes, fault, () => hashOf(fault));
 		if (chance.draw(salt ^ scope.hash, count) >= probability * weight) return false;
 		const id = `${fault}/${scope.name}#${count}`;
 		if (only !== undefined && !only.has(id)) return false;

@@ -1,3 +1,5 @@
+import { Latest } from './collections.ts';
+
 /** A described event. */
 export interface TraceEntry {
 	/** Virtual time. */
@@ -17,8 +19,7 @@ export type Traced = string | number | Uint8Array;
  * runs diverge. Described entries are optional, because they take time.
  */
 export class Trace {
-	readonly #entries: TraceEntry[] | undefined;
-	readonly #limit: number;
+	readonly #entries: Latest<TraceEntry>;
 	readonly #bits = new Float64Array(1);
 	readonly #words = new Int32Array(this.#bits.buffer);
 	#low = 0x2545_f491;
@@ -28,8 +29,7 @@ export class Trace {
 
 	/** @param options.entries How many of the last entries to keep; 0 for none. */
 	constructor({ entries }: { readonly entries: number }) {
-		this.#limit = entries;
-		this.#entries = entries > 0 ? [] : undefined;
+		this.#entries = new Latest(entries);
 	}
 
 	/**
@@ -50,9 +50,8 @@ export class Trace {
 		this.#text(kind);
 		this.add(digest);
 		if (++this.#count % CHECKPOINT_EVERY === 0) this.checkpoints.push(this.hash);
-		if (this.#entries === undefined || describe === undefined) return;
-		if (this.#entries.length >= this.#limit * 2) this.#entries.splice(0, this.#limit);
-		this.#entries.push({ atMs, machine, kind, text: describe() });
+		if (!this.#entries.keeps || describe === undefined) return;
+		this.#entries.add({ atMs, machine, kind, text: describe() });
 	}
 
 	/** Adds a value to the hash only, such as a random number. */
@@ -73,7 +72,7 @@ export class Trace {
 	}
 
 	get entries(): readonly TraceEntry[] {
-		return this.#entries?.slice(-this.#limit) ?? [];
+		return this.#entries.items;
 	}
 
 	#word(word: number): void {

@@ -1,4 +1,5 @@
 import type { LogRecord, LogSink } from 'flotilla/engine';
+import { Latest } from '../kernel/collections.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 
 /** A log record with its machine and time. */
@@ -11,8 +12,7 @@ export interface SimulatedLogRecord extends LogRecord {
 /** The last log records of all machines. */
 export class LogBook {
 	readonly #kernel: Kernel;
-	readonly #limit: number;
-	readonly #records: SimulatedLogRecord[] = [];
+	readonly #records: Latest<SimulatedLogRecord>;
 	readonly #onRecord: (record: SimulatedLogRecord) => void;
 	#count = 0;
 
@@ -20,7 +20,7 @@ export class LogBook {
 	constructor(kernel: Kernel, limit: number, onRecord: (record: SimulatedLogRecord) => void) {
 		this.#onRecord = onRecord;
 		this.#kernel = kernel;
-		this.#limit = limit;
+		this.#records = new Latest(limit);
 	}
 
 	/** The number of records so far, including dropped ones. */
@@ -29,7 +29,7 @@ export class LogBook {
 	}
 
 	get records(): readonly SimulatedLogRecord[] {
-		return this.#records.slice(-this.#limit);
+		return this.#records.items;
 	}
 
 	sinkOf(process: SimulatedProcess): LogSink {
@@ -39,10 +39,9 @@ export class LogBook {
 				const { level, message, fields } = record;
 				this.#count++;
 				this.#kernel.note(machine, 'log', message, () => lineOf(record));
-				if (this.#records.length >= this.#limit * 2) this.#records.splice(0, this.#limit);
 				const { nowMs: atMs } = this.#kernel;
 				const kept = { atMs, machine, timeMs: record.timeMs, level, message, fields };
-				this.#records.push(kept);
+				this.#records.add(kept);
 				this.#onRecord(kept);
 			},
 			flush: () => Promise.resolve(),

@@ -7,6 +7,7 @@ import {
 	stripTypeScriptTypes,
 } from 'node:module';
 import { installGlobals } from '../globals/install.ts';
+import { getOrAdd } from '../kernel/collections.ts';
 import { runningProcess, runOutside } from '../kernel/kernel.ts';
 import { packageOf, readTag, tagged } from '../kernel/tagged-url.ts';
 
@@ -154,9 +155,10 @@ class IncarnationLoader {
 		if (ownPlatform || changes.length === 0) return;
 		// Compares the sources, because a worker thread gets a new map for each run.
 		const key = JSON.stringify(changes);
-		const first = this.#changedPlatforms.get(key) ?? incarnation;
-		this.#changedPlatforms.set(key, first);
-		this.#platforms.set(incarnation, first);
+		this.#platforms.set(
+			incarnation,
+			getOrAdd(this.#changedPlatforms, key, () => incarnation),
+		);
 	}
 
 	uninstall(): void {
@@ -201,14 +203,10 @@ class IncarnationLoader {
 			return found;
 		}
 		const key = `${specifier}\0${tag.url}`;
-		let resolved = this.#resolved.get(key);
-		if (resolved === undefined) {
-			const found = next(specifier, context);
-			const { url, format, importAttributes } = found;
-			resolved = { url: readTag(url)?.url ?? url, format: format ?? undefined, importAttributes };
-			this.#resolved.set(key, resolved);
-		}
-		const { url, format, importAttributes } = resolved;
+		const { url, format, importAttributes } = getOrAdd(this.#resolved, key, () => {
+			const { url, format, importAttributes } = next(specifier, context);
+			return { url: readTag(url)?.url ?? url, format: format ?? undefined, importAttributes };
+		});
 		return {
 			url: this.#urlFor(this.#inCheckoutOf(tag.url, specifier, url), tag.incarnation),
 			shortCircuit: true,
@@ -242,27 +240,16 @@ class IncarnationLoader {
 	};
 
 	#source(url: string, read: () => LoadFnOutput): Source {
-		let source = this.#sources.get(url);
-		if (source === undefined) {
-			const { format, source: content } = read();
-			source = compilable(url, format ?? 'module', content);
-			this.#sources.set(url, source);
-		}
-		return source;
+		return getOrAdd(this.#sources, url, () => {
+			const { format, source } = read();
+			return compilable(url, format ?? 'module', source);
+		});
 	}
 
 	#replacement(replacements: ReadonlyMap<string, string>, url: string, text: string): Source {
-		let sources = this.#replaced.get(replacements);
-		if (sources === undefined) {
-			sources = new Map();
-			this.#replaced.set(replacements, sources);
-		}
-		let source = sources.get(url);
-		if (source === undefined) {
-			source = compilable(url, /\.m?ts$/.test(url) ? 'module-typescript' : 'module', text);
-			sources.set(url, source);
-		}
-		return source;
+		const sources = getOrAdd(this.#replaced, replacements, () => new Map());
+		const format = /\.m?ts$/.test(url) ? 'module-typescript' : 'module';
+		return getOrAdd(sources, url, () => compilable(url, format, text));
 	}
 }
 

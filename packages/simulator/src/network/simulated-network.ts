@@ -1,8 +1,9 @@
 import type { Address, Network } from 'flotilla/engine';
+import { Latest } from '../kernel/collections.ts';
 import type { Death, Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import type { Channel, ChannelListener } from './channel.ts';
 import type { Link } from './link.ts';
-import { MessageLog, type MessageRecord } from './message-log.ts';
+import type { MessageRecord } from './message-log.ts';
 import { ProcessNetwork } from './process-network.ts';
 import { Topology } from './topology.ts';
 
@@ -31,15 +32,13 @@ const silenceBorneMs = 40_000;
 export class SimulatedNetwork {
 	readonly #kernel: Kernel;
 	readonly #medium: Topology;
-	readonly #log: MessageLog;
 
 	constructor({ kernel, zoneOf, messages = 0, describeBytes }: SimulatedNetworkOptions) {
 		this.#kernel = kernel;
-		this.#log = new MessageLog(messages);
 		this.#medium = new Topology({
 			kernel,
 			zoneOf: zoneOf ?? (() => 'zone'),
-			log: this.#log,
+			log: new Latest(messages),
 			describeBytes,
 		});
 	}
@@ -51,7 +50,7 @@ export class SimulatedNetwork {
 
 	/** The last delivered messages, if they are kept. */
 	get messages(): readonly MessageRecord[] {
-		return this.#log.records;
+		return this.#medium.log.items;
 	}
 
 	/** Returns the `Network` of a process, and registers its machine as up. */

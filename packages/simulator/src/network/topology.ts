@@ -1,4 +1,5 @@
 import { hashOf } from '../kernel/chance.ts';
+import { getOrAdd } from '../kernel/collections.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import type { ConnectionEnd, Medium } from './connection-end.ts';
 import { Link } from './link.ts';
@@ -55,26 +56,14 @@ export class Topology implements Medium {
 	}
 
 	makeMachine(name: string): Machine {
-		let machine = this.#machines.get(name);
-		if (machine === undefined) {
-			machine = new Machine(name);
-			this.#machines.set(name, machine);
-		}
-		return machine;
+		return getOrAdd(this.#machines, name, () => new Machine(name));
 	}
 
 	link(from: string, to: string): Link {
-		let links = this.#links.get(from);
-		if (links === undefined) {
-			links = new Map();
-			this.#links.set(from, links);
-		}
-		let link = links.get(to);
-		if (link === undefined) {
-			link = new Link(this.kernel, { from, to, baseDelayMs: this.#baseDelayMs(from, to) });
-			links.set(to, link);
-		}
-		return link;
+		const links = getOrAdd(this.#links, from, () => new Map());
+		const make = () =>
+			new Link(this.kernel, { from, to, baseDelayMs: this.#baseDelayMs(from, to) });
+		return getOrAdd(links, to, make);
 	}
 
 	*links(): Iterable<Link> {
@@ -83,12 +72,7 @@ export class Topology implements Medium {
 
 	/** Registers an open end of a process. */
 	keep(end: ConnectionEnd): void {
-		let ends = this.#ends.get(end.process);
-		if (ends === undefined) {
-			ends = new Set();
-			this.#ends.set(end.process, ends);
-		}
-		ends.add(end);
+		getOrAdd(this.#ends, end.process, () => new Set()).add(end);
 	}
 
 	forget(end: ConnectionEnd): void {

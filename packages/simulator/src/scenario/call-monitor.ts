@@ -1,6 +1,7 @@
 import type { App, Client, Contract, Principal, Result } from 'flotilla';
 import type { Operation } from 'flotilla/edge';
 import { isPromise } from '../kernel/assertions.ts';
+import { getOrAdd } from '../kernel/collections.ts';
 
 type Service = App['services'][number];
 type Handler = (input: unknown, call: HandledCall) => unknown;
@@ -176,12 +177,8 @@ export class CallMonitor {
 
 	#question(address: string, input: unknown, principal: Principal | undefined): Question {
 		const key = JSON.stringify([address, principal?.subject, input]);
-		let question = this.#questions.get(key);
-		if (question === undefined) {
-			question = { answers: new Set(), asked: 0, handled: 0, unanswered: 0 };
-			this.#questions.set(key, question);
-		}
-		return question;
+		const make = (): Question => ({ answers: new Set(), asked: 0, handled: 0, unanswered: 0 });
+		return getOrAdd(this.#questions, key, make);
 	}
 }
 

@@ -7,6 +7,7 @@ import { EmbeddedStorage, type OwnEngine } from '../database/embedded-storage.ts
 import { SimulatedConnection } from '../database/simulated-connection.ts';
 import { SimulatedDisk } from '../disk/simulated-disk.ts';
 import { clockOf } from '../kernel/clock.ts';
+import { getOrAdd } from '../kernel/collections.ts';
 import type { Death, Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { faultPointsOf } from '../machine/host.ts';
 import type { LogBook } from '../machine/logs.ts';
@@ -147,19 +148,15 @@ export class SimulatedHardware {
 	}
 
 	#storage(machine: string): EmbeddedStorage {
-		const known = this.#storages.get(machine);
-		if (known !== undefined) return known;
-		const made = new EmbeddedStorage(this.#options.kernel, machine);
-		this.#storages.set(machine, made);
-		return made;
+		return getOrAdd(
+			this.#storages,
+			machine,
+			() => new EmbeddedStorage(this.#options.kernel, machine),
+		);
 	}
 
 	#disk(machine: string): SimulatedDisk {
-		const known = this.#disks.get(machine);
-		if (known !== undefined) return known;
 		const { kernel, fail } = this.#options;
-		const made = new SimulatedDisk({ kernel, machine, fail });
-		this.#disks.set(machine, made);
-		return made;
+		return getOrAdd(this.#disks, machine, () => new SimulatedDisk({ kernel, machine, fail }));
 	}
 }

@@ -1,0 +1,35 @@
+/** Returns the value of a key in a `Map` or `WeakMap`, and adds it first if it is missing. */
+export function getOrAdd<K, V>(
+	map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
+	key: K,
+	make: () => NoInfer<V>,
+): V {
+	const known = map.get(key);
+	if (known !== undefined) return known;
+	const made = make();
+	map.set(key, made);
+	return made;
+}
+
+/** Keeps the last items of a series; none with a limit of 0. */
+export class Latest<T> {
+	readonly #limit: number;
+	readonly #items: T[] = [];
+
+	constructor(limit: number) {
+		this.#limit = limit;
+	}
+
+	get keeps(): boolean {
+		return this.#limit > 0;
+	}
+
+	get items(): readonly T[] {
+		return this.keeps ? this.#items.slice(-this.#limit) : [];
+	}
+
+	add(item: T): void {
+		if (this.#items.length >= this.#limit * 2) this.#items.splice(0, this.#limit);
+		this.#items.push(item);
+	}
+}

@@ -6,12 +6,7 @@ import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { driveWork, virtually } from '../drive/testing-drive.ts';
 import { installGlobals } from '../globals/install.ts';
-import {
-	type LoadOptions,
-	loadedSoFar,
-	loadIncarnation,
-	uninstallIncarnations,
-} from './incarnation.ts';
+import { type LoadOptions, loadIncarnation, uninstallIncarnations } from './incarnation.ts';
 
 const files = {
 	'app.ts': `
@@ -270,15 +265,6 @@ test('a process may import an installed package late, CommonJS too', async () =>
 	assert.equal(text, 'object');
 });
 
-test('what was loaded is counted', async () => {
-	const before = loadedSoFar();
-	await load();
-	const { modules, sizeBytes } = loadedSoFar();
-	assert.equal(modules - before.modules, 3);
-	const own = files['app.ts'].length + files['counter.ts'].length + files['settings.json'].length;
-	assert.equal(sizeBytes - before.sizeBytes, own);
-});
-
 type Platform = typeof import('flotilla');
 
 async function platforms(options: LoadOptions): Promise<readonly [Platform, Platform]> {
@@ -330,7 +316,6 @@ test('a changed platform is evaluated outside of the simulation', async () => {
 
 test('after uninstalling nothing is loaded apart', async () => {
 	uninstallIncarnations();
-	assert.deepEqual(loadedSoFar(), { modules: 0, sizeBytes: 0 });
 	const one = (await import(`${urlOf('app.ts')}?incarnation=9`)) as App;
 	const real = (await import(urlOf('app.ts'))) as App;
 	const next = real.next();

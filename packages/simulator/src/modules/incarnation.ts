@@ -35,18 +35,10 @@ export interface LoadOptions {
  */
 const drawingAhead: readonly string[] = ['nanoid', 'uuid', 'ulid', 'uid', '@paralleldrive/cuid2'];
 
-/** The modules that the incarnations of this thread have loaded. Node never frees them. */
-export interface Loaded {
-	readonly modules: number;
-	/** The size of the compiled source text. The heap uses about two and a half times as much. */
-	readonly sizeBytes: number;
-}
-
 /** The source of a module, the same for every incarnation. */
 interface Source {
 	readonly format: string;
 	readonly source: string | Uint8Array;
-	readonly sizeBytes: number;
 }
 
 interface Resolved {
@@ -82,10 +74,6 @@ export async function loadIncarnation(
 	return await loader.load(url, incarnation, options);
 }
 
-export function loadedSoFar(): Loaded {
-	return loader?.loaded ?? { modules: 0, sizeBytes: 0 };
-}
-
 /**
  * Removes the hooks from this thread. Loaded modules stay; their dynamic imports are shared from
  * then on.
@@ -116,18 +104,12 @@ class IncarnationLoader {
 	readonly #warm = new Set<string>();
 	readonly #hooks: ReturnType<typeof registerHooks>;
 	#checkouts: readonly string[] = [];
-	#modules = 0;
-	#sizeBytes = 0;
 
 	constructor() {
 		this.#hooks = registerHooks({
 			resolve: (specifier, context, next) => this.#resolve(specifier, context, next),
 			load: (url, context, next) => this.#load(url, context, next),
 		});
-	}
-
-	get loaded(): Loaded {
-		return { modules: this.#modules, sizeBytes: this.#sizeBytes };
 	}
 
 	async load(
@@ -230,12 +212,10 @@ class IncarnationLoader {
 		if (tag === undefined) return next(url, context);
 		const replacements = this.#replacements.get(tag.incarnation);
 		const text = replacements?.get(tag.url);
-		const { format, source, sizeBytes } =
+		const { format, source } =
 			replacements === undefined || text === undefined
 				? this.#source(tag.url, () => next(tag.url, context))
 				: this.#replacement(replacements, tag.url, text);
-		this.#modules++;
-		this.#sizeBytes += sizeBytes;
 		return { format, source, shortCircuit: true };
 	};
 
@@ -280,10 +260,9 @@ function compilable(url: string, format: string, content: unknown): Source {
 	const bytes = content as string | Uint8Array;
 	if (format === 'module' || format === 'module-typescript') {
 		const text = typeof bytes === 'string' ? bytes : new TextDecoder().decode(bytes);
-		const source = format === 'module' ? text : strip(text);
-		return { format: 'module', source, sizeBytes: source.length };
+		return { format: 'module', source: format === 'module' ? text : strip(text) };
 	}
-	return { format, source: bytes, sizeBytes: bytes.length };
+	return { format, source: bytes };
 }
 
 /** Strips types without the experimental warning: Node itself does so for every TypeScript file. */

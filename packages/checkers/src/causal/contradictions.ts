@@ -39,7 +39,7 @@ export function overwrittenRead(history: CausalHistory, past: Past): Contradicti
 		if (!newer) continue;
 		const graph = digraph(history.nodes.length, history.reasons);
 		const way = (start: CausalNode, end: CausalNode): readonly Reason[] =>
-			shortestPath(graph, start.index, end.index, () => true) ?? [];
+			shortestPath(graph, start.index, end.index) ?? [];
 		const reasons = [...(from ? way(from, newer) : []), ...way(newer, reader)];
 		const what = from ? 'had been overwritten' : 'was initial and had been overwritten';
 		const summary = `${describeNode(reader)} returned what ${what} by ${describeNode(newer)}, which comes causally before it`;
@@ -145,7 +145,7 @@ function initialTooLate(
 	reader: CausalNode,
 ): Contradiction {
 	const graph = digraph(size, all);
-	const reasons = shortestPath(graph, write.index, reader.index, () => true) ?? [];
+	const reasons = shortestPath(graph, write.index, reader.index) ?? [];
 	const summary = `${describeNode(reader)} returned the initial value, but ${describeNode(write)} comes before it for its process`;
 	return { anomaly: 'no-own-order', summary, reasons };
 }

@@ -6,7 +6,7 @@ import {
 	type JepsenOperation,
 	pairEvents,
 } from './jepsen-operations.ts';
-import { itemError, type JsonItem, type JsonValue } from './json-items.ts';
+import { isObject, itemError, type JsonItem, type JsonValue } from './json-items.ts';
 import { show } from './json-shape.ts';
 
 /** Whether these are the events of a Jepsen history in JSON. */
@@ -28,9 +28,7 @@ export function readEdnHistory(text: string): JepsenOperation[] {
 }
 
 function itemOf({ value, line }: EdnForm, index: number): JsonItem {
-	if (typeof value === 'object' && value !== null && !Array.isArray(value)) {
-		return { value: value as JsonItem['value'], line, position: index + 1 };
-	}
+	if (isObject(value)) return { value, line, position: index + 1 };
 	throw new HistoryError(`${show(value)} is not an event: a map was expected`, line);
 }
 

@@ -44,7 +44,7 @@ export function itemError(problem: string, { line, position }: JsonItem): Histor
 		: new HistoryError(problem, line);
 }
 
-const isObject = (value: unknown): value is JsonObject =>
+export const isObject = (value: unknown): value is JsonObject =>
 	typeof value === 'object' && value !== null && !Array.isArray(value);
 
 interface Document {

@@ -1,3 +1,5 @@
+import { isObject } from './json-items.ts';
+
 /** Checks a value from a file. Returns the problem, such as `is missing`, or undefined. */
 export type Shape = (value: unknown) => string | undefined;
 
@@ -54,14 +56,12 @@ const spaced = (problem: string): string => (/^[.[]/.test(problem) ? problem : `
 /** Accepts an object with exactly these fields. */
 export function fields(expected: Readonly<Record<string, Shape>>): Shape {
 	return (value) => {
-		if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-			return `is ${show(value)}: an object was expected`;
-		}
+		if (!isObject(value)) return `is ${show(value)}: an object was expected`;
 		for (const name of Object.keys(value)) {
 			if (!Object.hasOwn(expected, name)) return `has a field ${name} that nothing reads`;
 		}
 		for (const [name, one] of Object.entries(expected)) {
-			const problem = one((value as Record<string, unknown>)[name]);
+			const problem = one(value[name]);
 			if (problem !== undefined) return `.${name}${spaced(problem)}`;
 		}
 		return undefined;
@@ -90,13 +90,7 @@ export function oneOf(...names: readonly string[]): Shape {
 /** Accepts an object with any keys whose values have this shape. */
 export function recordOf(one: Shape): Shape {
 	return (value) => {
-		if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-			return `is ${show(value)}: an object was expected`;
-		}
-		for (const [name, field] of Object.entries(value)) {
-			const problem = one(field);
-			if (problem !== undefined) return `.${name}${spaced(problem)}`;
-		}
-		return undefined;
+		const names = isObject(value) ? Object.keys(value) : [];
+		return fields(Object.fromEntries(names.map((name) => [name, one])))(value);
 	};
 }

@@ -10,13 +10,8 @@ import type { Operation } from './operation.ts';
  * @throws {HistoryError} that names the operation by its index in the history
  */
 export function checkWellFormed(history: readonly Operation[]): void {
-	const byProcess = new Map<number | string, number[]>();
-	for (const [index, operation] of history.entries()) {
-		checkTimes(operation, index);
-		const own = byProcess.get(operation.process);
-		if (own) own.push(index);
-		else byProcess.set(operation.process, [index]);
-	}
+	history.forEach(checkTimes);
+	const byProcess = Map.groupBy(history.keys(), (index) => history[index]?.process);
 	for (const own of byProcess.values()) checkOneAtATime(history, own);
 }
 

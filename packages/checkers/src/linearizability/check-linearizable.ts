@@ -71,15 +71,8 @@ function partition<State, Input, Output>(
 	model: Model<State, Input, Output>,
 	history: readonly Operation<Input, Output>[],
 ): Map<string, Operation<Input, Output>[]> {
-	const partitions = new Map<string, Operation<Input, Output>[]>();
-	for (const operation of history) {
-		if (operation.outcome === 'failed') continue;
-		const name = model.partitionOf?.(operation.input) ?? '';
-		const known = partitions.get(name);
-		if (known) known.push(operation);
-		else partitions.set(name, [operation]);
-	}
-	return partitions;
+	const effective = history.filter(({ outcome }) => outcome !== 'failed');
+	return Map.groupBy(effective, ({ input }) => model.partitionOf?.(input) ?? '');
 }
 
 function reportOf<State, Input, Output>(

@@ -1,9 +1,5 @@
-import type { CausalInput, CausalOutput } from '../causal/causal-history.ts';
-import {
-	CAUSAL_CONSISTENCIES,
-	type CausalConsistency,
-	checkCausal,
-} from '../causal/check-causal.ts';
+import type { CausalInput, CausalOperation } from '../causal/causal-history.ts';
+import { CAUSAL_CONSISTENCIES, checkCausal } from '../causal/check-causal.ts';
 import {
 	either,
 	isNothing,
@@ -13,7 +9,6 @@ import {
 	oneOf,
 	optional,
 } from '../formats/json-shape.ts';
-import type { Operation } from '../history/operation.ts';
 import { byKind, type Verifiable, verifiableFrom } from './verifiable.ts';
 
 const isElement = either(isText, isNumber);
@@ -30,12 +25,5 @@ export const causalHistories: Verifiable = verifiableFrom({
 			initial: optional(either(isElement, isNothing)),
 		},
 	},
-	check: (
-		history: readonly Operation<CausalInput, CausalOutput>[],
-		{ consistency = 'causal-memory', initial = null },
-	) =>
-		checkCausal(history, {
-			consistency: consistency as CausalConsistency,
-			initial: initial as CausalOutput,
-		}),
+	check: (history: readonly CausalOperation[], options) => checkCausal(history, options),
 });

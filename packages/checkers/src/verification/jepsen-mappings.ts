@@ -4,6 +4,7 @@ import type { SetInput, SetOutput } from '../collections/set.ts';
 import { nameOf } from '../formats/edn.ts';
 import type { JepsenOperation } from '../formats/jepsen-operations.ts';
 import type { JsonValue } from '../formats/json-items.ts';
+import { isObject } from '../formats/json-items.ts';
 import { show } from '../formats/json-shape.ts';
 import { HistoryError } from '../history/history-error.ts';
 import type { Operation } from '../history/operation.ts';
@@ -144,8 +145,7 @@ function numberOf(value: JsonValue, raw: JepsenOperation): number {
 /** Returns the response as a map. */
 function recordOf(raw: JepsenOperation): Readonly<Record<string, JsonValue>> {
 	const { answered = null } = raw;
-	const isRecord = typeof answered === 'object' && answered !== null && !Array.isArray(answered);
-	if (!isRecord) throw misshapen(raw, 'a read that returned the balance of each account');
+	if (!isObject(answered)) throw misshapen(raw, 'a read that returned the balance of each account');
 	return answered as Readonly<Record<string, JsonValue>>;
 }
 

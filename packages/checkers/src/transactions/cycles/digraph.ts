@@ -48,7 +48,7 @@ export function shortestPath<Label>(
 	{ arcs }: Digraph<Label>,
 	from: number,
 	to: number,
-	mayPass: (node: number) => boolean,
+	mayPass: (node: number) => boolean = () => true,
 ): Arc<Label>[] | undefined {
 	const cameBy = new Map<number, Arc<Label>>();
 	const queue = [from];

@@ -1,7 +1,8 @@
 import type { Bar, Timeline } from '../../explanation/timeline.ts';
 import { compareSpans } from '../../history/well-formed.ts';
 import { limits } from '../../limits.ts';
-import type { Explanation, Verdict } from '../../verdict.ts';
+import type { Verdict } from '../../verdict.ts';
+import { violation } from '../../violation.ts';
 import {
 	describeTransaction,
 	type Element,
@@ -55,8 +56,8 @@ export function checkIsolation(
 	if ('undecidable' in resolved) return { verdict: 'unknown', reason: resolved.undecidable };
 	if ('impossible' in resolved) {
 		const { anomaly, reason, reader } = resolved.impossible;
-		const what = 'a read that no level allows';
-		return violation(level, anomaly, what, [reason], timelineOf(sessions, [reader]));
+		const summary = `not ${level}: a read that no level allows`;
+		return violation(anomaly, summary, [reason], timelineOf(sessions, [reader]));
 	}
 	const { readFrom } = resolved;
 	// Stronger levels imply causal consistency, whose cycles are easier to explain.
@@ -79,12 +80,12 @@ function cyclic(sessions: Sessions, level: IsolationLevel, cycle: readonly Force
 	for (const { from, to, because } of proofs) {
 		lines.push(`${from.name} comes before ${to.name}: ${because}`);
 	}
-	const summary = 'transactions would have to come before themselves';
+	const summary = `not ${level}: transactions would have to come before themselves`;
 	const timeline = timelineOf(
 		sessions,
 		cycle.map(({ from }) => from.index),
 	);
-	return violation(level, 'cyclic-order', summary, lines, timeline);
+	return violation('cyclic-order', summary, lines, timeline);
 }
 
 function searched(
@@ -103,7 +104,8 @@ function searched(
 	const lines = readFrom.transactions.slice(1).map(tell);
 	lines.push(`the furthest any order gets: ${reached}`, ...blocked);
 	const timeline = timelineOf(sessions, stuck);
-	return violation(level, 'no-order', 'no commit order explains every read', lines, timeline);
+	const summary = `not ${level}: no commit order explains every read`;
+	return violation('no-order', summary, lines, timeline);
 }
 
 /**
@@ -124,19 +126,6 @@ function timelineOf(sessions: Sessions, culprits: readonly number[]): Timeline {
 	const drawn = new Set(places.slice(0, limits.operationsDrawn));
 	const caption = 'Each row is a session; how rows lie to each other in time is not known.';
 	return { bars: named.filter((_, index) => drawn.has(index + 1)), caption };
-}
-
-function violation(
-	level: IsolationLevel,
-	anomaly: string,
-	what: string,
-	lines: readonly string[],
-	timeline: Timeline,
-): { readonly verdict: 'violation'; readonly explanation: Explanation } {
-	return {
-		verdict: 'violation',
-		explanation: { anomaly, summary: `not ${level}: ${what}`, lines, timeline },
-	};
 }
 
 function tell({ name, session, steps }: SessionTransaction): string {

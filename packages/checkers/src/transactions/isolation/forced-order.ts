@@ -148,7 +148,7 @@ function causalVisibility(readFrom: ReadFrom, known: readonly Forced[]): Visibil
 	return (reader, _position, other) => {
 		if (!past.has(reader.index, other.index)) return undefined;
 		return () => {
-			const path = shortestPath(graph, other.index, reader.index, () => true) ?? [];
+			const path = shortestPath(graph, other.index, reader.index) ?? [];
 			const through = path.slice(1).map(({ label }) => label.from);
 			const between = through.map(({ name }) => name).join(', ');
 			const by = through.length === 0 ? '' : ` through ${between}`;

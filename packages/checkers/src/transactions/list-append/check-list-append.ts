@@ -43,11 +43,6 @@ export interface ListAppendExplanation extends Explanation {
 	readonly rulesOut: readonly ConsistencyModel[];
 }
 
-/** The anomalies of a history, or the reason why it cannot be analysed. */
-export type ListAppendAnalysis =
-	| { readonly anomalies: readonly ListAppendAnomaly[] }
-	| { readonly undecidable: string };
-
 /**
  * Infers isolation anomalies from transactions on lists, as Elle does (Kingsbury & Alvaro, "Elle:
  * Inferring Isolation Anomalies from Experimental Observations", PVLDB 2020). A list shows the
@@ -57,23 +52,11 @@ export type ListAppendAnalysis =
  *
  * A transaction of unknown outcome counts as committed only if a read shows one of its elements.
  */
-function analyzeListAppend(history: readonly ListAppendOperation[]): ListAppendAnalysis {
-	const observations = observe(history);
-	const { ambiguous, transactions } = observations;
-	if (ambiguous) {
-		const { element, key } = ambiguous;
-		return {
-			undecidable: `element ${element} was appended to key ${key} more than once, so a read of it does not tell which transaction it saw`,
-		};
-	}
+function anomaliesIn(observations: Observations): ListAppendAnomaly[] {
 	const orders = versionOrders(observations);
-	const anomalies: ListAppendAnomaly[] = [];
-	for (const cycle of findCycles(dependencies(observations, orders), transactions.length)) {
-		anomalies.push(anomalyOfCycle(cycle));
-	}
-	for (const anomaly of oneOfEach(observations, orders)) anomalies.push(anomaly);
-	const weight = ({ rulesOut }: ListAppendAnomaly): number => -rulesOut.length;
-	return { anomalies: anomalies.sort((left, right) => weight(left) - weight(right)) };
+	const cycles = findCycles(dependencies(observations, orders), observations.transactions.length);
+	const anomalies = [...cycles.map(anomalyOfCycle), ...oneOfEach(observations, orders)];
+	return anomalies.sort((left, right) => right.rulesOut.length - left.rulesOut.length);
 }
 
 /**
@@ -89,12 +72,17 @@ export function checkListAppend(
 ): Verdict<ListAppendExplanation> {
 	checkWellFormed(history);
 	const model = options.model ?? 'strict-serializable';
-	const analysis = analyzeListAppend(history);
-	if ('undecidable' in analysis) return { verdict: 'unknown', reason: analysis.undecidable };
-	const anomalies = analysis.anomalies.filter(({ rulesOut }) => rulesOut.includes(model));
+	const observations = observe(history);
+	if (observations.ambiguous) {
+		const { element, key } = observations.ambiguous;
+		const reason = `element ${element} was appended to key ${key} more than once, so a read of it does not tell which transaction it saw`;
+		return { verdict: 'unknown', reason };
+	}
+	const found = anomaliesIn(observations);
+	const anomalies = found.filter(({ rulesOut }) => rulesOut.includes(model));
 	const [first] = anomalies;
 	if (!first) return { verdict: 'ok' };
-	const ruledOut = new Set(analysis.anomalies.flatMap(({ rulesOut }) => rulesOut));
+	const ruledOut = new Set(found.flatMap(({ rulesOut }) => rulesOut));
 	const explanation = {
 		anomaly: first.name,
 		summary: `not ${model}: ${first.name}, ${first.meaning}`,

@@ -103,15 +103,12 @@ function indexAppends(
 }
 
 function indexReads(transactions: readonly Transaction[]): Map<Key, Read[]> {
-	const reads = new Map<Key, Read[]>();
+	const reads: Read[] = [];
 	for (const reader of transactions) {
 		if (reader.operation.outcome !== 'ok') continue;
 		for (const [kind, key, elements] of reader.steps) {
-			if (kind !== 'r' || elements === null) continue;
-			const ofKey = reads.get(key) ?? [];
-			ofKey.push({ reader, key, elements });
-			reads.set(key, ofKey);
+			if (kind === 'r' && elements !== null) reads.push({ reader, key, elements });
 		}
 	}
-	return reads;
+	return Map.groupBy(reads, ({ key }) => key);
 }

@@ -1,3 +1,4 @@
+import { eventsOf } from '../../linearizability/events.ts';
 import type { Transaction } from './observations.ts';
 
 /**
@@ -11,7 +12,9 @@ export function* realTimeOrder(
 ): Generator<readonly [Transaction, Transaction]> {
 	let frontier: readonly Transaction[] = [];
 	const seenByCall = new Map<Transaction, readonly Transaction[]>();
-	for (const { transaction, isCall } of inTime(transactions)) {
+	const committed = transactions.filter(({ isCommitted }) => isCommitted);
+	for (const { operation, isCall } of eventsOf(committed.map(({ operation }) => operation))) {
+		const transaction = committed[operation] as Transaction;
 		if (isCall) {
 			for (const earlier of frontier) yield [earlier, transaction];
 			seenByCall.set(transaction, frontier);
@@ -20,23 +23,4 @@ export function* realTimeOrder(
 			frontier = [...frontier.filter((one) => !covered.has(one)), transaction];
 		}
 	}
-}
-
-/**
- * Sorts calls and returns by time. At equal times calls come first, so such transactions are
- * concurrent.
- */
-function inTime(transactions: readonly Transaction[]) {
-	const events = transactions
-		.filter(({ isCommitted }) => isCommitted)
-		.flatMap((transaction) => {
-			const { calledAt, returnedAt, outcome } = transaction.operation;
-			const call = { transaction, isCall: true, at: calledAt };
-			// Without a response, it may take effect at any later time.
-			if (outcome !== 'ok') return [call];
-			return [call, { transaction, isCall: false, at: returnedAt }];
-		});
-	return events.sort(
-		(left, right) => left.at - right.at || Number(right.isCall) - Number(left.isCall),
-	);
 }

@@ -5,7 +5,9 @@
 //
 // FLOTILLA_ENGINES: `auto` (default) runs COMMAND without an engine that cannot be had, `required`
 // fails then, `found` installs nothing, `off` looks for none.
+
 import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import {
 	chownSync,
 	existsSync,
@@ -37,8 +39,8 @@ const say = (text) => console.error(`engines: ${text}`);
  */
 const ENGINES = {
 	postgres: {
-		find: () => findIn(globSync('/usr/lib/postgresql/*/bin').sort().reverse(), 'initdb'),
 		install: () => apt('postgresql'),
+		find: () => findIn(globSync('/usr/lib/postgresql/*/bin').sort().reverse(), 'initdb'),
 		start: startPostgres,
 		startContainer: startPostgresContainer,
 	},
@@ -50,42 +52,18 @@ const ENGINES = {
 		install: () => apt('chromium'),
 		start: (path) => ({ environment: { FLOTILLA_CHROMIUM: path } }),
 	},
-	nats: {
-		find: () => findIn(['/usr/sbin'], 'nats-server'),
-		install: () => apt('nats-server'),
-		// Each test starts a server of its own, which it may kill.
-		start: (path) => ({ environment: { FLOTILLA_NATS_SERVER: path } }),
-	},
-	etcd: {
-		find: () => findIn([], 'etcd'),
-		install: () => apt('etcd-server'),
-		start: (path) => ({ environment: { FLOTILLA_ETCD: path } }),
-	},
+	// Each test starts a server of its own, which it may kill.
+	nats: debian('nats-server', 'nats-server', 'FLOTILLA_NATS_SERVER'),
+	etcd: debian('etcd-server', 'etcd', 'FLOTILLA_ETCD'),
 	zookeeper: {
 		find: () => ['/usr/share/java/zookeeper.jar'].find(existsSync),
 		install: () => apt('zookeeper'),
 		start: (path) => ({ environment: { FLOTILLA_ZOOKEEPER_JAR: path } }),
 	},
-	buildah: {
-		find: () => findIn([], 'buildah'),
-		install: () => apt('buildah'),
-		start: (path) => ({ environment: { FLOTILLA_BUILDAH: path } }),
-	},
-	caddy: {
-		find: () => findIn([], 'caddy'),
-		install: () => apt('caddy'),
-		start: () => ({}),
-	},
-	nginx: {
-		find: () => findIn(['/usr/sbin'], 'nginx'),
-		install: () => apt('nginx'),
-		start: () => ({}),
-	},
-	redis: {
-		find: () => findIn([], 'redis-server'),
-		install: () => apt('redis-server'),
-		start: startRedis,
-	},
+	buildah: debian('buildah', 'buildah', 'FLOTILLA_BUILDAH'),
+	caddy: debian('caddy', 'caddy'),
+	nginx: debian('nginx', 'nginx'),
+	redis: { ...debian('redis-server', 'redis-server'), start: startRedis },
 	grpcio: {
 		find: () => globSync('/usr/lib/python3/dist-packages/grpc/__init__.py')[0],
 		install: () => apt('python3-grpcio'),
@@ -117,11 +95,7 @@ const ENGINES = {
 		find: () => [join(root, '.flotilla/opentelemetry-exporter-otlp/bin/python')].find(existsSync),
 		start: (path) => ({ environment: { FLOTILLA_OTEL_PYTHON: path } }),
 	},
-	prometheus: {
-		find: () => findIn([], 'prometheus'),
-		install: () => apt('prometheus'),
-		start: (path) => ({ environment: { FLOTILLA_PROMETHEUS: path } }),
-	},
+	prometheus: debian('prometheus', 'prometheus', 'FLOTILLA_PROMETHEUS'),
 	'node-24': {
 		find: () => globSync(join(root, '.flotilla/node-24/node_modules/node-*/bin/node'))[0],
 		install: installNode24,
@@ -132,6 +106,15 @@ const ENGINES = {
 function findIn(folders, binary) {
 	const path = (process.env.PATH ?? '').split(delimiter);
 	return [...folders, ...path].map((folder) => join(folder, binary)).find(existsSync);
+}
+
+/** A program of a Debian package. The command gets its path in `variable`, if there is one. */
+function debian(name, binary, variable) {
+	return {
+		find: () => findIn([], binary) ?? findIn(['/usr/sbin'], binary),
+		install: () => apt(name),
+		start: (path) => ({ environment: variable && { [variable]: path } }),
+	};
 }
 
 function apt(name) {
@@ -282,14 +265,12 @@ function dyingWithUs(command) {
 		: command;
 }
 
-function freePort() {
-	return new Promise((resolve, reject) => {
-		const server = createServer().once('error', reject);
-		server.listen(0, '127.0.0.1', () => {
-			const { port } = server.address();
-			server.close(() => resolve(port));
-		});
-	});
+async function freePort() {
+	const server = createServer().listen(0, '127.0.0.1');
+	await once(server, 'listening');
+	const { port } = server.address();
+	await once(server.close(), 'close');
+	return port;
 }
 
 async function startPostgresContainer() {

@@ -13,9 +13,5 @@ export function show({ path, line, problem, remedy }: Finding): string {
 
 /** Returns the line, counted from 1, of the character at `offset`. */
 export function lineAt(text: string, offset: number): number {
-	let line = 1;
-	for (let at = text.indexOf('\n'); at !== -1 && at < offset; at = text.indexOf('\n', at + 1)) {
-		line++;
-	}
-	return line;
+	return text.slice(0, offset).split('\n').length;
 }

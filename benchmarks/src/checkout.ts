@@ -6,54 +6,33 @@ import { compileNestjs } from './peers/compile-nestjs.ts';
 
 type Kinds = typeof import('./checkout/shop-kinds.ts');
 
-interface Listed {
-	readonly id: keyof Kinds;
-	readonly subject: string;
-	readonly variant: string;
-	readonly missing?: () => string | undefined;
-}
+type Listed = Omit<BenchSubject, 'load'> & { readonly id: keyof Kinds };
 
 const listed: readonly Listed[] = [
 	{ id: 'flotillaOneProcess', subject: 'Flotilla', variant: 'one process, SQLite' },
 	{ id: 'flotillaSaga', subject: 'Flotilla', variant: 'one process, by a saga, SQLite' },
 	{ id: 'flotillaProcesses', subject: 'Flotilla', variant: 'a process each, SQLite' },
-	{
-		id: 'flotillaPostgres',
-		subject: 'Flotilla',
-		variant: 'a process each, PostgreSQL',
-		missing: noPostgres,
-	},
+	{ id: 'flotillaPostgres', subject: 'Flotilla', variant: 'a process each, PostgreSQL' },
 	{ id: 'nestjsOneProcess', subject: 'NestJS', variant: 'one process, TCP, SQLite' },
 	{ id: 'nestjsProcesses', subject: 'NestJS', variant: 'a process each, TCP, SQLite' },
-	{
-		id: 'nestjsPostgres',
-		subject: 'NestJS',
-		variant: 'a process each, TCP, PostgreSQL',
-		missing: noPostgres,
-	},
+	{ id: 'nestjsPostgres', subject: 'NestJS', variant: 'a process each, TCP, PostgreSQL' },
 	{ id: 'moleculerOneNode', subject: 'Moleculer', variant: 'one node, SQLite' },
 	{ id: 'moleculerNodes', subject: 'Moleculer', variant: 'a node each, TCP, SQLite' },
-	{
-		id: 'moleculerPostgres',
-		subject: 'Moleculer',
-		variant: 'a node each, TCP, PostgreSQL',
-		missing: noPostgres,
-	},
+	{ id: 'moleculerPostgres', subject: 'Moleculer', variant: 'a node each, TCP, PostgreSQL' },
 ];
 
-function subjectOf({ id, subject, variant, missing }: Listed): BenchSubject {
+function subjectOf(listed: Listed): BenchSubject {
+	const onPostgres = listed.variant.endsWith('PostgreSQL');
 	return {
-		id,
-		group: variant.endsWith('PostgreSQL') ? 'PostgreSQL' : 'SQLite',
-		subject,
-		variant,
+		...listed,
+		group: onPostgres ? 'PostgreSQL' : 'SQLite',
 		load: async () => {
 			const { checkoutSubject } = await import('./checkout/checkout-subject.ts');
 			const kinds = await import('./checkout/shop-kinds.ts');
-			const kind: ShopKind = kinds[id];
+			const kind: ShopKind = kinds[listed.id];
 			return { start: (plan) => checkoutSubject(kind, plan) };
 		},
-		...(missing !== undefined && { missing }),
+		...(onPostgres && { missing: noPostgres }),
 	};
 }
 

@@ -7,12 +7,7 @@ import { compiledNestjs, compileNestjs } from './peers/compile-nestjs.ts';
 
 const concurrencies = [1, 64];
 
-interface Listed extends Omit<EdgeSubjectOptions, 'method'> {
-	readonly id: string;
-	readonly subject: string;
-	readonly variant: string;
-	readonly missing?: () => string | undefined;
-}
+type Listed = Omit<BenchSubject, 'load'> & Omit<EdgeSubjectOptions, 'method'>;
 
 const servers: readonly Listed[] = [
 	{
@@ -65,17 +60,15 @@ const servers: readonly Listed[] = [
 const methods = ['GET', 'POST'] as const;
 
 function subjectOf(method: 'GET' | 'POST', listed: Listed): BenchSubject {
-	const { id, subject, variant, missing, ...server } = listed;
 	return {
-		id: `${id} ${method}`,
+		...listed,
+		id: `${listed.id} ${method}`,
 		group: method,
-		subject,
-		variant: `${method}; ${variant}`,
+		variant: `${method}; ${listed.variant}`,
 		load: async () => {
 			const { edgeSubject } = await import('./edge/edge-subject.ts');
-			return { start: () => edgeSubject({ ...server, method }) };
+			return { start: () => edgeSubject({ ...listed, method }) };
 		},
-		...(missing !== undefined && { missing }),
 	};
 }
 

@@ -5,12 +5,7 @@ import { noPeers, peerVersions } from './load/missing.ts';
 
 const concurrencies = [1, 64];
 
-interface Listed extends GraphqlSubjectOptions {
-	readonly id: string;
-	readonly subject: string;
-	readonly variant: string;
-	readonly missing?: () => string | undefined;
-}
+type Listed = Omit<BenchSubject, 'load'> & GraphqlSubjectOptions;
 
 const servers: readonly Listed[] = [
 	{
@@ -38,16 +33,13 @@ const servers: readonly Listed[] = [
 	},
 ];
 
-function subjectOf({ id, subject, variant, missing, ...server }: Listed): BenchSubject {
+function subjectOf(listed: Listed): BenchSubject {
 	return {
-		id,
-		subject,
-		variant,
+		...listed,
 		load: async () => {
 			const { graphqlSubject } = await import('./graphql/graphql-subject.ts');
-			return { start: () => graphqlSubject(server) };
+			return { start: () => graphqlSubject(listed) };
 		},
-		...(missing !== undefined && { missing }),
 	};
 }
 

@@ -5,22 +5,18 @@ import type { QueueModule } from './queue/messages.ts';
 
 const concurrencies = [1, 16, 64];
 
-function subjectOf(
-	{ id, subject, variant, missing }: Omit<BenchSubject, 'load'>,
-	system: string,
-): BenchSubject {
+function subjectOf(listed: Omit<BenchSubject, 'load'>, system: string): BenchSubject {
 	return {
-		...{ id, subject, variant },
+		...listed,
 		load: async () => {
 			const { startWithScratch } = await import('./load/scratch.ts');
 			const { queueSubject } = await import('./queue/messages.ts');
 			const module = (await import(system)) as QueueModule;
 			return {
 				start: () =>
-					startWithScratch(id === 'postgres', (scratch) => queueSubject(module, scratch)),
+					startWithScratch(listed.id === 'postgres', (scratch) => queueSubject(module, scratch)),
 			};
 		},
-		...(missing !== undefined && { missing }),
 	};
 }
 

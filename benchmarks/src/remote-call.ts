@@ -8,12 +8,7 @@ const concurrencies = [1, 16, 64, 256];
 const sizes = { '100 B': 100, '10 KB': 10_000 } as const;
 type Size = keyof typeof sizes;
 
-interface Listed extends Omit<EchoOptions, 'textBytes'> {
-	readonly id: string;
-	readonly subject: string;
-	readonly variant: string;
-	readonly missing?: () => string | undefined;
-}
+type Listed = Omit<BenchSubject, 'load'> & Omit<EchoOptions, 'textBytes'>;
 
 const systems: readonly Listed[] = [
 	{
@@ -53,17 +48,15 @@ const systems: readonly Listed[] = [
 ];
 
 function subjectOf(size: Size, listed: Listed): BenchSubject {
-	const { id, subject, variant, missing, ...options } = listed;
 	return {
-		id: `${id}, ${size}`,
+		...listed,
+		id: `${listed.id}, ${size}`,
 		group: size,
-		subject,
-		variant: `${size}; ${variant}`,
+		variant: `${size}; ${listed.variant}`,
 		load: async () => {
 			const { echoSubject } = await import('./remote-call/echo.ts');
-			return { start: () => echoSubject({ ...options, textBytes: sizes[size] }) };
+			return { start: () => echoSubject({ ...listed, textBytes: sizes[size] }) };
 		},
-		...(missing !== undefined && { missing }),
 	};
 }
 

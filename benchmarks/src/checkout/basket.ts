@@ -29,10 +29,8 @@ export function basketOf(n: number): Basket {
 
 /** A product that is never restocked, in a quantity above its stock. */
 export const scarce: Basket['lines'][number] = {
-	sku: catalogue.find(({ sku, onHand }) => onHand < 1_000 && !isGood(sku))?.sku ?? '',
+	sku:
+		catalogue.find(({ sku, onHand }) => onHand < 1_000 && !goods.some((good) => good.sku === sku))
+			?.sku ?? '',
 	quantity: 1_000,
 };
-
-function isGood(wanted: string): boolean {
-	return goods.some(({ sku }) => sku === wanted);
-}

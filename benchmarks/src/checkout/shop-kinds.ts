@@ -4,11 +4,10 @@ import { compiledNestjs } from '../peers/compile-nestjs.ts';
 import { postgresServer, urlOf } from './postgres-server.ts';
 import { oneProcess, processEach, type ShopKind } from './shop-kind.ts';
 
-const fileOf = (url: string): string => fileURLToPath(url);
-const here = (path: string): string => fileOf(new URL(path, import.meta.url).href);
+const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 /** Returns the source folder of a workspace. */
 const sourcesOf = (workspace: string): string =>
-	fileOf(new URL('.', import.meta.resolve(workspace)).href);
+	fileURLToPath(new URL('.', import.meta.resolve(workspace)));
 
 const flotillaSources = ['contracts', 'users', 'products', 'orders', 'payments', 'app'].map(
 	(name) => sourcesOf(`@shop/${name}`),
@@ -57,7 +56,7 @@ const peerSources = (shop: string, database: 'sqlite' | 'postgres'): readonly st
 export const nestjsOneProcess: ShopKind = {
 	processes: oneProcess,
 	sources: peerSources('nestjs-shop', 'sqlite'),
-	command: () => [process.execPath, fileOf(compiledNestjs('nestjs-shop/main.js'))],
+	command: () => [process.execPath, fileURLToPath(compiledNestjs('nestjs-shop/main.js'))],
 	resumesAfterMs: 0,
 };
 export const nestjsProcesses: ShopKind = { ...nestjsOneProcess, processes: processEach };

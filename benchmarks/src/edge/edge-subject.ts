@@ -4,7 +4,7 @@ import type { HttpAnswer } from '../load/http-connection.ts';
 import type { ReverseProxy } from '../load/reverse-proxy.ts';
 import { ServerChild } from '../load/server-child.ts';
 import { startNginx } from './nginx.ts';
-import { type Basket, type Quote, unitPrice } from './quotes.ts';
+import { type Basket, isQuoteOf, quantityOf, unitPrice } from './quotes.ts';
 
 export interface EdgeSubjectOptions {
 	/** The URL of the server's module. */
@@ -69,11 +69,7 @@ export function getting(client: HttpClient): Asking {
 				method: 'GET',
 				path: `/v1/quotes/SKU-${n}?quantity=${quantityOf(n)}&currency=EUR`,
 			}),
-		isRight: (n, { status, body }) => {
-			if (status !== 200) return false;
-			const quote = JSON.parse(body) as Quote;
-			return quote.sku === `SKU-${n}` && quote.totalMinor === quantityOf(n) * unitPrice(`SKU-${n}`);
-		},
+		isRight: (n, { status, body }) => status === 200 && isQuoteOf(n, JSON.parse(body)),
 	};
 }
 
@@ -96,10 +92,6 @@ export function posting(client: HttpClient): Asking {
 			return customer === `customer-${n}` && totalMinor === wanted;
 		},
 	};
-}
-
-function quantityOf(n: number): number {
-	return 1 + (n % 97);
 }
 
 /** Sends invalid inputs, which every server must refuse with a client error. */

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gateway } from '@flotilla/gateway';
 import { embeddedCollector, openStore } from '@flotilla/opentelemetry/collector';
 import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import type { MeasuredServer } from '../load/measured-server.ts';
+import { processFolder } from '../load/scratch.ts';
 import { Basket, BasketInput, Quote, QuoteInput, Quotes } from './quotes.ts';
 
 const QuoteService = contract('quotes', {
@@ -32,8 +31,7 @@ export async function serve(option: string): Promise<MeasuredServer> {
 		queries: { quote: (input) => quotes.quote(input) },
 		commands: { basket: (input) => quotes.basket(input) },
 	}));
-	const dataDir = mkdtempSync(join(tmpdir(), 'flotilla-bench-'));
-	process.once('exit', () => rmSync(dataDir, { recursive: true, force: true }));
+	const dataDir = processFolder();
 	const folder = join(dataDir, 'telemetry');
 	const kept = option === 'kept' && { telemetry: embeddedCollector({ folder, port: 0 }).feature };
 	const fleet = await run(app('edge', [quoting]), { dataDir, logLevel: 'error', ...kept });

@@ -54,6 +54,15 @@ export class Quotes {
 	}
 }
 
+export function quantityOf(n: number): number {
+	return 1 + (n % 97);
+}
+
+/** Whether this is the right quote for request number `n`. */
+export function isQuoteOf(n: number, { sku, totalMinor }: Quote): boolean {
+	return sku === `SKU-${n}` && totalMinor === quantityOf(n) * unitPrice(sku);
+}
+
 export function unitPrice(sku: string): number {
 	return 100 + (Number(sku.slice(4)) % 900);
 }

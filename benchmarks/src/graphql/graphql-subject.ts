@@ -1,4 +1,4 @@
-import { type Quote, unitPrice } from '../edge/quotes.ts';
+import { isQuoteOf, quantityOf } from '../edge/quotes.ts';
 import type { Subject } from '../harness/subject.ts';
 import { HttpClient } from '../load/http-client.ts';
 import type { HttpAnswer } from '../load/http-connection.ts';
@@ -28,11 +28,7 @@ export async function graphqlSubject(options: GraphqlSubjectOptions): Promise<Su
 		ask({ sku: `SKU-${n}`, quantity: quantityOf(n), currency: 'EUR' });
 	return {
 		operate,
-		isRight: (n, { status, body }) => {
-			if (status !== 200) return false;
-			const { quote } = (JSON.parse(body) as { data: { quote: Quote } }).data;
-			return quote.sku === `SKU-${n}` && quote.totalMinor === quantityOf(n) * unitPrice(`SKU-${n}`);
-		},
+		isRight: (n, { status, body }) => status === 200 && isQuoteOf(n, JSON.parse(body).data.quote),
 		handlerRuns: () => server.handlerRuns(),
 		processes: () => ({ roots: [server.id] }),
 		prove: async () => {
@@ -55,8 +51,4 @@ export async function graphqlSubject(options: GraphqlSubjectOptions): Promise<Su
 			server.stop();
 		},
 	};
-}
-
-function quantityOf(n: number): number {
-	return 1 + (n % 97);
 }

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -45,6 +46,13 @@ export async function openScratch(
 	opened.defer(() => rm(folder, { recursive: true, force: true }));
 	const database = onPostgres ? await newDatabase(opened) : undefined;
 	return { scratch: { folder, ...(database && { databaseUrl: database.url }) }, database };
+}
+
+/** Makes an empty folder that lasts as long as this process. */
+export function processFolder(): string {
+	const folder = mkdtempSync(join(tmpdir(), 'flotilla-bench-'));
+	process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+	return folder;
 }
 
 interface OwnDatabase {

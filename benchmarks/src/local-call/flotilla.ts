@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import type { Subject } from '../harness/subject.ts';
+import { processFolder } from '../load/scratch.ts';
 import { A } from './first-number.ts';
 import { SumInput, SumOutput } from './sum-schemas.ts';
 
@@ -31,8 +29,7 @@ export async function start(): Promise<Subject<{ sum: number }>> {
 			hang: () => new Promise(() => {}),
 		},
 	}));
-	const dataDir = await mkdtemp(join(tmpdir(), 'flotilla-bench-'));
-	const fleet = await run(app('bench', [math]), { dataDir, logLevel: 'warn' });
+	const fleet = await run(app('bench', [math]), { dataDir: processFolder(), logLevel: 'warn' });
 	const client = fleet.client(MathService);
 	return {
 		operate: (n) => client.add({ a: A, b: n }),
@@ -62,9 +59,6 @@ export async function start(): Promise<Subject<{ sum: number }>> {
 			const late = client.hang({ a: A, b: 3 }, { timeoutMs: 5 });
 			await assert.rejects(late, { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
 		},
-		async close() {
-			await fleet.close();
-			await rm(dataDir, { recursive: true, force: true });
-		},
+		close: () => fleet.close(),
 	};
 }

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { z } from 'zod';
 import type { Subject } from '../harness/subject.ts';
 import type { ServerModule } from '../load/measured-server.ts';
@@ -57,12 +58,8 @@ export async function echoSubject(options: EchoOptions): Promise<Subject<Message
 		processes: () => ({ roots: [process.pid] }),
 		prove: async () => {
 			await server.prove();
-			if (!validates) return;
-			const refused = await client.echo({ number: 0.5, text }).then(
-				() => false,
-				() => true,
-			);
-			if (!refused) throw new Error('an invalid message was answered');
+			if (validates)
+				await assert.rejects(client.echo({ number: 0.5, text }), 'an invalid message was answered');
 		},
 		close: () => close.disposeAsync(),
 	};

@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { app, contract, service } from 'flotilla';
 import { type Fleet, type RunOptions, run, staticRegistry } from 'flotilla/run';
 import type { MeasuredServer } from '../load/measured-server.ts';
+import { processFolder } from '../load/scratch.ts';
 import { Echo, type EchoClient, Message } from './echo.ts';
 
 export const EchoService = contract('echo', {
@@ -30,9 +28,7 @@ export const echoes = app('bench', [
 
 /** Runs the app with default settings, and a data folder that lives as long as this process. */
 function runEchoes(options: Pick<RunOptions, 'serve' | 'fabric'>): Promise<Fleet> {
-	const dataDir = mkdtempSync(join(tmpdir(), 'flotilla-bench-'));
-	process.once('exit', () => rmSync(dataDir, { recursive: true, force: true }));
-	return run(echoes, { ...options, dataDir, logLevel: 'warn' });
+	return run(echoes, { ...options, dataDir: processFolder(), logLevel: 'warn' });
 }
 
 /** @param delay How long the handler waits before it answers, in milliseconds; not at all when empty. */

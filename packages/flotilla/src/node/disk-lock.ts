@@ -34,7 +34,11 @@ export async function lockFile(path: string): Promise<DiskLock> {
 		throw await lockError(error, path);
 	}
 	held.add(database);
-	return new SqliteLock(database);
+	return {
+		release: async () => {
+			if (held.delete(database)) database.close();
+		},
+	};
 }
 
 /** Any user with read access could lock the file. Never opens an existing file: see above. */
@@ -44,18 +48,6 @@ function makePrivate(path: string): void {
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
 		if ((statSync(path).mode & 0o077) !== 0) chmodSync(path, 0o600);
-	}
-}
-
-class SqliteLock implements DiskLock {
-	readonly #database: DatabaseSync;
-
-	constructor(database: DatabaseSync) {
-		this.#database = database;
-	}
-
-	async release(): Promise<void> {
-		if (held.delete(this.#database)) this.#database.close();
 	}
 }
 

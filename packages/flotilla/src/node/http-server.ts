@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Address } from '../host/network.ts';
 import { limits } from '../limits.ts';
-import { bindError } from './listener.ts';
+import { bind } from './listener.ts';
 
 /** A request of an operator. */
 export interface HttpRequest {
@@ -82,19 +82,6 @@ function boundConnections(server: Server): void {
 		if (open.size <= limits.operationsConnections || oldest === undefined) return;
 		open.delete(oldest);
 		oldest.destroy();
-	});
-}
-
-async function bind(server: Server, at: Address): Promise<void> {
-	await new Promise<void>((resolve, reject) => {
-		const refuse = (error: Error): void => reject(bindError(error, at));
-		server.once('error', refuse);
-		server.listen({ ...at, exclusive: true }, () => {
-			server.off('error', refuse);
-			// For example too many open files, which costs only one connection.
-			server.on('error', () => {});
-			resolve();
-		});
 	});
 }
 

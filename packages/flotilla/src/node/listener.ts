@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, TLSSocket, Server as TlsServer } from 'node:tls';
 import type { ErrorCode } from '../errors/error-table.ts';
@@ -15,17 +16,7 @@ export async function listen(
 ): Promise<Listener> {
 	const { host, port, tls } = options;
 	const server = tls === undefined ? createServer() : createTlsServer(listeningTls(tls));
-	await new Promise<void>((resolve, reject) => {
-		const refuse = (error: Error) => reject(bindError(error, options));
-		server.once('error', refuse);
-		server.listen({ host, port, exclusive: true }, () => {
-			server.off('error', refuse);
-			// For example too many open files. This costs one connection, but must not end the listener
-			// or the process.
-			server.on('error', ignore);
-			resolve();
-		});
-	});
+	await bind(server, options);
 	const end = tls?.onRenewal?.((next) =>
 		(server as TlsServer).setSecureContext(listeningTls(next)),
 	);
@@ -79,6 +70,14 @@ class NodeListener implements Listener {
 			if (!stream.started) stream.destroy();
 		}
 	}
+}
+
+/** @throws {FlotillaError} `FLOTILLA_ADDRESS_IN_USE` or `FLOTILLA_ADDRESS_UNAVAILABLE` */
+export async function bind(server: Server, { host, port }: Address): Promise<void> {
+	const listening = once(server.listen({ host, port, exclusive: true }), 'listening');
+	await listening.catch((error) => Promise.reject(bindError(error, { host, port })));
+	// For example too many open files. This costs one connection, but must not end the process.
+	server.on('error', ignore);
 }
 
 /** Converts the error of a server that could not bind its address. */

@@ -2,21 +2,7 @@
 // JSON.
 import { run } from 'flotilla/run';
 import app from './app.ts';
-import {
-	databasesOn,
-	FLEET_TOKEN,
-	type ProcessesOptions,
-	registryOf,
-} from './testing-processes.ts';
-
-/** The options of a process. */
-export interface ProcessOptions extends Pick<ProcessesOptions, 'postgres'> {
-	readonly serve: readonly string[];
-	readonly port: number;
-	readonly dataDir: string;
-	/** The ports of all processes by service, for those without a database server as their registry. */
-	readonly ports: Readonly<Record<string, readonly number[]>>;
-}
+import { databasesOn, FLEET_TOKEN, type ProcessOptions, registryOf } from './testing-processes.ts';
 
 const options = JSON.parse(process.argv[2] ?? '') as ProcessOptions;
 const { serve, port, dataDir, ports } = options;

@@ -10,7 +10,6 @@ import { postgres } from '@flotilla/postgres';
 import { run, staticRegistry } from 'flotilla/run';
 import app from './app.ts';
 import type { World } from './behaviours.ts';
-import type { ProcessOptions } from './process.ts';
 
 const services = ['callee', 'front'];
 const main = fileURLToPath(new URL('./process.ts', import.meta.url));
@@ -20,6 +19,15 @@ export interface ProcessesOptions {
 	readonly instances: number;
 	/** The database server; absent if each process has its own embedded databases. */
 	readonly postgres?: { readonly url: string; readonly prefix: string } | undefined;
+}
+
+/** The options of a process. */
+export interface ProcessOptions extends Pick<ProcessesOptions, 'postgres'> {
+	readonly serve: readonly string[];
+	readonly port: number;
+	readonly dataDir: string;
+	/** The ports of all processes by service, for those without a database server as their registry. */
+	readonly ports: Readonly<Record<string, readonly number[]>>;
 }
 
 /** Starts the processes of each service, and a client in this process. */

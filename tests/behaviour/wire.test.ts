@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { ProcessOptions } from './process.ts';
+import type { ProcessOptions } from './testing-processes.ts';
 
 const page = fileURLToPath(new URL('../../docs/reference/wire.md', import.meta.url));
 const main = fileURLToPath(new URL('./process.ts', import.meta.url));

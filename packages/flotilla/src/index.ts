@@ -52,11 +52,11 @@ export {
 export type { Cryptography, KeyPair, PrivateKey, PublicKey } from './host/cryptography.ts';
 export { type App, app } from './service/app.ts';
 export type { Call, Delivery, Environment, Implementation } from './service/environment.ts';
-export type { HeldLock, Leadership, LockOptions } from './service/lock.ts';
+export type { HeldLock, LockOptions } from './service/lock.ts';
 export { type OlderVersion, olderVersion } from './service/older-version.ts';
 export type { Saga, SagaTimeline } from './service/saga.ts';
 export { type Service, type ServiceOptions, service } from './service/service.ts';
-export type { Needs, Transaction } from './service/transaction.ts';
+export type { Leadership, Needs, Transaction } from './service/transaction.ts';
 
 // Views and streams.
 

@@ -2,10 +2,10 @@ import type { FastifyInstance } from 'fastify';
 import { FlotillaError } from 'flotilla';
 import type { CustomRoute } from './custom-route.ts';
 import { CustomRouteHandler } from './custom-route-handler.ts';
-import type { Reachable } from './pipeline/operation-pipeline.ts';
 import { ambiguityOf } from './proxy/ambiguous-path.ts';
 import type { ProxyRoute } from './proxy/proxy.ts';
 import { ProxyHandler, type ProxyParts } from './proxy/proxy-handler.ts';
+import type { Reachable } from './reachable.ts';
 import { contextOf, type RequestContext } from './request-context.ts';
 import { type AllowedMethods, routerPath } from './routes.ts';
 

@@ -5,10 +5,10 @@ import { completeLimits } from './limits.ts';
 import { graphqlPath, ownPaths } from './own-routes.ts';
 import { loadPages } from './pages/page-folder.ts';
 import { PageRoutes } from './pages/page-routes.ts';
-import type { Reachable } from './pipeline/operation-pipeline.ts';
 import { ambiguityOf, traversalOf } from './proxy/ambiguous-path.ts';
 import type { ProxyRoute } from './proxy/proxy.ts';
 import { countedRates, rateInWords } from './rates/request-rate.ts';
+import type { Reachable } from './reachable.ts';
 import { AllowedMethods, routerPath, routesOf } from './routes.ts';
 
 /** The way that a request would take through a gateway. */

@@ -1,7 +1,7 @@
 import { errorTable, isDeclaredError, isFlotillaError } from 'flotilla';
 import { type Issue, isErrorCode, type Operation } from 'flotilla/edge';
 import { fixedLimits } from './limits.ts';
-import type { Reachable } from './pipeline/operation-pipeline.ts';
+import type { Reachable } from './reachable.ts';
 import { entityTag } from './responses/entity-tag.ts';
 
 /** An error in a response of the gateway: problem details (RFC 9457). */

@@ -6,14 +6,10 @@ import { consistencyOf, sessionOf } from './consistency-headers.ts';
 import { Credentials } from './credentials/credentials.ts';
 import { fixedLimits } from './limits.ts';
 import type { Attempt } from './pipeline/attempts.ts';
-import type {
-	Admission,
-	EdgeRequest,
-	Reachable,
-	RequestRecord,
-} from './pipeline/operation-pipeline.ts';
+import type { Admission, EdgeRequest, RequestRecord } from './pipeline/operation-pipeline.ts';
 import { isBug } from './problem.ts';
 import { rateHeaders, type UsedRates } from './rates/rates.ts';
+import type { Reachable } from './reachable.ts';
 import { takenRequestId } from './request-head.ts';
 
 /** A request with its context. A field costs the garbage collector less than a `WeakMap`. */

@@ -1,4 +1,4 @@
-import type { Gauge } from '../telemetry/metrics.ts';
+import type { Gauge } from '../telemetry/series.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 
 /** Reports the start and the end of a time in which a relay or a feed cannot work, but not each attempt. */

@@ -7,7 +7,7 @@ import type { Clock, Timer } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
 import type { RandomSource } from '../host/random.ts';
 import { limits } from '../limits.ts';
-import type { Gauge } from '../telemetry/metrics.ts';
+import type { Gauge } from '../telemetry/series.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import { countWaiting, readEvents, readEventsOfKey, type StoredEvent } from './log.ts';
 import { listParked, parkKey, releaseKey } from './parked.ts';

@@ -3,7 +3,7 @@ import { sharedNow } from '../database/shared-clock.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
 import { limits } from '../limits.ts';
-import type { Gauge } from '../telemetry/metrics.ts';
+import type { Gauge } from '../telemetry/series.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import { countSagas, deleteEndedSagas, type SagasCounted } from './saga-store.ts';
 

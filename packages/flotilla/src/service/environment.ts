@@ -1,3 +1,4 @@
+import type { Leadership } from './transaction.ts';
 import type { Crdt } from '@flotilla/protocols/crdt';
 import type { SessionOptions, Sessions } from '../authentication/sessions.ts';
 import type { Guard, GuardOptions } from '../call/guard.ts';
@@ -16,7 +17,7 @@ import type { InputOf, OutputOf, Schema } from '../contract/schema.ts';
 import type { Reader } from '../database/session.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import type { EventSource } from './event-stream.ts';
-import type { HeldLock, Leadership, LockOptions } from './lock.ts';
+import type { HeldLock, LockOptions } from './lock.ts';
 import type { Saga, SagaTimeline } from './saga.ts';
 import type { Needs, Transaction } from './transaction.ts';
 

@@ -1,8 +1,6 @@
 // Pages see these types, too, and their libraries lack `AsyncDisposable`.
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import type { Needs, Transaction } from './transaction.ts';
-
 /** How long a lock outlives its holder, and how long a call waits for it. */
 export interface LockOptions {
 	/**
@@ -31,19 +29,4 @@ export interface HeldLock extends AsyncDisposable {
 	readonly signal: AbortSignal;
 	/** Passes the lock to the next waiter. Never rejects: if the store is away, the lock expires. Idempotent. */
 	release(): Promise<void>;
-}
-
-/** One term of an elected instance: the argument of a function in `elect`. */
-export interface Leadership<C, N extends Needs = Readonly<Record<never, never>>> {
-	/** The fencing token of this term: a safe integer above that of every earlier term. */
-	readonly token: number;
-	/** Aborts when the term ends. From then on, the calls, reads and transactions of the leader fail. */
-	readonly signal: AbortSignal;
-	/**
-	 * Runs `work` in a fenced transaction, under the rules of `tx`. A leader may run any number of them. They have no
-	 * idempotency key: keep the progress in the same transaction.
-	 *
-	 * @throws {FlotillaError} `FLOTILLA_LOCK_LOST` after the end of the term. Nothing was written.
-	 */
-	tx<T>(work: (t: Transaction<C, N>) => Promise<T> | T): Promise<T>;
 }

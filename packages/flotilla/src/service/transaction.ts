@@ -40,6 +40,21 @@ export interface Transaction<C, N extends Needs = Readonly<Record<never, never>>
 	fence(held: HeldLock): Promise<void>;
 }
 
+/** One term of an elected instance: the argument of a function in `elect`. */
+export interface Leadership<C, N extends Needs = Readonly<Record<never, never>>> {
+	/** The fencing token of this term: a safe integer above that of every earlier term. */
+	readonly token: number;
+	/** Aborts when the term ends. From then on, the calls, reads and transactions of the leader fail. */
+	readonly signal: AbortSignal;
+	/**
+	 * Runs `work` in a fenced transaction, under the rules of `tx`. A leader may run any number of them. They have no
+	 * idempotency key: keep the progress in the same transaction.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_LOCK_LOST` after the end of the term. Nothing was written.
+	 */
+	tx<T>(work: (t: Transaction<C, N>) => Promise<T> | T): Promise<T>;
+}
+
 export type Emitters<Events> = {
 	readonly [Name in keyof Events]: Events[Name] extends { readonly data: infer S extends Schema }
 		? (data: InputOf<S>) => void

@@ -1,33 +1,11 @@
 import { limits } from '../limits.ts';
 import { Histogram } from './histogram.ts';
 import { prometheusText } from './prometheus.ts';
-
-export type Labels = Readonly<Record<string, string>>;
-
-/** A metric with its series, whose values keep changing. */
-export interface Metric {
-	/** OpenTelemetry's name: `process.cpu.time`. */
-	readonly name: string;
-	/** `s`, `By`, `1` for a share, or empty. */
-	readonly unit: string;
-	readonly kind: 'counter' | 'gauge' | 'histogram';
-	readonly help: string;
-	readonly series: readonly Series[];
-}
+import type { Gauge, Labels, Metric, Series } from './series.ts';
 
 interface Family extends Omit<Metric, 'series'> {
 	/** Series by their labels, sorted by name so that the order in which callers write them does not matter. */
 	readonly series: Map<string, Series>;
-}
-
-interface Series {
-	readonly labels: Labels;
-	readonly value: Gauge | Histogram;
-}
-
-/** A number that goes up and down. */
-export interface Gauge {
-	value: number;
 }
 
 /**

@@ -1,5 +1,5 @@
 import { bucketBoundsSeconds, type Histogram } from './histogram.ts';
-import type { Labels, Metric } from './metrics.ts';
+import type { Labels, Metric } from './series.ts';
 
 const unitSuffixes: Readonly<Record<string, string>> = { s: '_seconds', By: '_bytes', 1: '_ratio' };
 

@@ -4,19 +4,11 @@ import type { CallOrigin, Fleet } from 'flotilla/run';
 import type { Credentials, Sender } from '../credentials/credentials.ts';
 import type { Verifier } from '../credentials/verifier.ts';
 import type { GatewayLimits } from '../limits.ts';
-import type { Rates, UsedRates } from '../rates/rates.ts';
+import type { RateRecord, Rates } from '../rates/rates.ts';
+import type { Reachable } from '../reachable.ts';
 import { type Attempt, Attempts, accountDigest } from './attempts.ts';
 import { awaitOutcome, type OutcomeWait, outcomeWaitsOf } from './await-outcome.ts';
 import { type OpenStream, OpenStreams, type StreamReader } from './open-streams.ts';
-
-/** The aim of a request: an operation, or a route beside the contracts, which has no kind. */
-export interface Reachable {
-	readonly address: string;
-	/** `public`, or the required scope. */
-	readonly auth: string | undefined;
-	readonly kind?: Operation['kind'];
-	readonly idempotent?: boolean;
-}
 
 /** A request as its protocol describes it. The pipeline does the rest. */
 export interface EdgeRequest extends Pick<CallOrigin, 'consistency' | 'seen'> {
@@ -38,15 +30,11 @@ export interface EdgeRequest extends Pick<CallOrigin, 'consistency' | 'seen'> {
 }
 
 /** Notes of the pipeline about a request, for its log line and for headers of its response. */
-export interface RequestRecord {
+export interface RequestRecord extends RateRecord {
 	/** The attempt to sign in that the request makes. */
 	attempt: Attempt | undefined;
 	/** Whether the answer, or the declared error, was recorded for an earlier try. */
 	isReplay: boolean;
-	/** The rates that the request has used; `undefined` for none. */
-	rates: UsedRates | undefined;
-	/** Whether its next call has been counted for its address already. */
-	isPrepaid?: boolean;
 }
 
 /** A request that may call an operation. */

@@ -1,11 +1,19 @@
 import { FlotillaError } from 'flotilla';
 import type { Sender } from '../credentials/credentials.ts';
-import type { EdgeRequest, Reachable, RequestRecord } from '../pipeline/operation-pipeline.ts';
+import type { Reachable } from '../reachable.ts';
 import type { RateCounter, RateUse } from './rate-counter.ts';
 import { type CountedRate, rateInWords } from './request-rate.ts';
 
 /** The rates that a request has used, for the headers of its response. */
 export type UsedRates = Map<CountedRate, RateUse>;
+
+/** Notes of the rates about a request. */
+export interface RateRecord {
+	/** The rates that the request has used; `undefined` for none. */
+	rates: UsedRates | undefined;
+	/** Whether its next call has been counted for its address already. */
+	isPrepaid?: boolean;
+}
 
 /** The rates of a gateway. */
 export class Rates {
@@ -29,7 +37,10 @@ export class Rates {
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_RATE_LIMITED`: `details.retryAfterMs` says how long to wait.
 	 */
-	async countAddress(operation: Reachable, { address, record }: EdgeRequest): Promise<void> {
+	async countAddress(
+		operation: Reachable,
+		{ address, record }: { address: string; record: RateRecord },
+	): Promise<void> {
 		const { isPrepaid } = record;
 		record.isPrepaid = false;
 		for (const rate of this.#ofAddresses) {
@@ -46,7 +57,7 @@ export class Rates {
 	async countCaller(
 		operation: Reachable,
 		sender: Sender | undefined,
-		record: RequestRecord,
+		record: RateRecord,
 	): Promise<void> {
 		for (const rate of this.#ofCallers) {
 			const client = clientOf(rate, operation, sender);
@@ -58,7 +69,7 @@ export class Rates {
 		rate: CountedRate,
 		operation: Reachable,
 		client: string,
-		record: RequestRecord,
+		record: RateRecord,
 	): Promise<void> {
 		if (rate.operations?.has(operation) === false) return;
 		const use = await this.#counter.take(rate, client);

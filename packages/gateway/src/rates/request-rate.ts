@@ -1,6 +1,6 @@
 import { type Contract, FlotillaError } from 'flotilla';
 import type { Rate } from 'flotilla/edge';
-import type { Reachable } from '../pipeline/operation-pipeline.ts';
+import type { Reachable } from '../reachable.ts';
 
 /** How often operations may be called, by whatever protocol. */
 export interface RequestRate {

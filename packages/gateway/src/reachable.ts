@@ -1,0 +1,10 @@
+import type { Operation } from 'flotilla/edge';
+
+/** The aim of a request: an operation, or a route beside the contracts, which has no kind. */
+export interface Reachable {
+	readonly address: string;
+	/** `public`, or the required scope. */
+	readonly auth: string | undefined;
+	readonly kind?: Operation['kind'];
+	readonly idempotent?: boolean;
+}

@@ -87,6 +87,7 @@ function commands(
 			return tx(async (t) => {
 				await open(t, userId, order);
 				const placed = { orderId: order.id, userId, lines, total: order.total };
+				// The aggregate has emitted `opened` for the views. `placed` is for other services.
 				t.emit.placed({ ...placed, hasSaga });
 				// A job begins the saga, so the customer gets an answer while payments is away.
 				if (hasSaga) t.send.orders.checkOut(placed, { priority: 'normal' });

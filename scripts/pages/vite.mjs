@@ -31,7 +31,7 @@ export async function buildPage(root, folder) {
 			logLevel: 'warn',
 			plugins: [
 				{
-					// Scripts that are loaded later need no others and no styles, so nothing is fetched ahead of them.
+					// Lazily loaded scripts have no dependencies, so the page needs no preloading.
 					name: 'plain-imports',
 					enforce: 'pre',
 					load: (id) =>

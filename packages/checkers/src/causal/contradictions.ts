@@ -133,7 +133,7 @@ function cyclicFor(
 	size: number,
 	reasons: readonly Reason[],
 ): Contradiction {
-	const summary = `no order of what process ${own[0]?.process} did, and of the writes before that, explains what it read`;
+	const summary = `no order of the operations of process ${own[0]?.process} and the writes before them explains its reads`;
 	const cycle = shortCycle(digraph(size, reasons)) ?? [];
 	return { anomaly: 'no-own-order', summary, reasons: cycle };
 }

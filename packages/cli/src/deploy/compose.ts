@@ -35,7 +35,7 @@ export function composeFiles(release: Release): Files {
 	};
 }
 
-/** JSON cannot have the first line of generated files, so the name keeps it apart from a registry of the user. */
+/** JSON has no comment that could mark the file as generated, so its name does. */
 function registryName({ app }: Release): string {
 	return `${app}.generated-registry.json`;
 }

@@ -134,7 +134,7 @@ export function secretsOf({ storage }: Release): readonly string[] {
 	return ['FLOTILLA_FLEET_TOKEN', ...(storage === 'postgres' ? ['FLOTILLA_DATABASE'] : [])];
 }
 
-/** Returns the variables of a container, but for its own address. */
+/** Returns the variables of a container, except its own address. */
 export function variablesOf(
 	release: Release,
 	group: ProcessGroup,

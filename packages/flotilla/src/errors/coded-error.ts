@@ -7,9 +7,8 @@
 export type Effect = 'none' | 'unknown' | 'done';
 
 /**
- * An error with a code and an effect, recognised by its brand like every error of the platform, but
- * without the table of all codes: for what must stay small, such as a client in a browser, and for
- * codes that a newer server knows and this version does not.
+ * An error with a code and an effect that does not import the table of all codes. It keeps a client in a browser
+ * small, and carries codes that only a newer server knows. It has the brand of every error of the platform.
  */
 export class CodedError extends Error {
 	readonly code: string;

@@ -44,9 +44,9 @@ type Change = Omit<Entry, 'number'>;
 /**
  * Runs the code of a saga from its beginning, until it ends, fails, or only waits.
  *
- * The code learns each outcome by way of the journal, in the order of their numbers, and reacts to one before it
- * learns the next. So it takes the same way each time that it runs: outcomes of this attempt come after those of
- * former ones, and no effect begins before the journal has all that the code knew when it asked for it.
+ * The code gets each outcome from the journal, in the journal's order, and reacts to it before it gets the next.
+ * So it takes the same path on every run. Outcomes of this attempt follow those of earlier attempts, and an effect
+ * begins only after the journal has stored every outcome that the code had seen when it requested the effect.
  */
 export class Attempt {
 	readonly #parts: AttemptParts;

@@ -1,4 +1,3 @@
-import type { Leadership } from './transaction.ts';
 import type { Crdt } from '@flotilla/protocols/crdt';
 import type { SessionOptions, Sessions } from '../authentication/sessions.ts';
 import type { Guard, GuardOptions } from '../call/guard.ts';
@@ -19,7 +18,7 @@ import type { Cryptography } from '../host/cryptography.ts';
 import type { EventSource } from './event-stream.ts';
 import type { HeldLock, LockOptions } from './lock.ts';
 import type { Saga, SagaTimeline } from './saga.ts';
-import type { Needs, Transaction } from './transaction.ts';
+import type { Leadership, Needs, Transaction } from './transaction.ts';
 
 /** The environment of a service, and its only access to anything outside. It lives as long as the service. */
 export interface Environment<C, N extends Needs> extends EventSource<C> {
@@ -135,8 +134,8 @@ export interface Call<D extends OperationDefinition = OperationDefinition> {
 	/** The id of this call; a repeated command has another one. */
 	readonly id: string;
 	/**
-	 * The id of this command, a UUID that is the same on every try: for the ids of rows, and of what other
-	 * services are told to make. The `id` of the call for a query.
+	 * The id of this command, a UUID that is the same on every try. Use it as the id of new rows, also in other
+	 * services. In a query it equals the `id` of the call.
 	 */
 	readonly commandId: string;
 	/** The authenticated caller; `undefined` for an anonymous one. */

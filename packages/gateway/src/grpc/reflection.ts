@@ -87,7 +87,7 @@ export class Reflection {
 		return { error: { code: statusCodes.notFound, message } };
 	}
 
-	/** A method and a field are in the file of what they belong to. */
+	/** A method is in the file of its service, and a field in the file of its message. */
 	#fileWith(symbol: string): DescribedFile | undefined {
 		return this.#symbols.get(symbol) ?? this.#symbols.get(symbol.slice(0, symbol.lastIndexOf('.')));
 	}

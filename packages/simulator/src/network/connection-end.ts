@@ -422,7 +422,7 @@ export class ConnectionEnd {
 		});
 	}
 
-	/** The other machine says that it knows nothing of this connection, after everything that it had sent. */
+	/** Resets this end. The reset arrives after all data that the other end has sent. */
 	#resetLater(delayMs: number): void {
 		const { nowMs } = this.#medium.kernel;
 		const arriveAtMs = Math.max(nowMs + delayMs, this.#peer.#lastArrivalMs + MICROSECOND_MS);

@@ -412,7 +412,7 @@ export const bank: readonly Mutant[] = [
 		changes: [
 			[
 				'		isLive = after === page.head;',
-				'const wasLive = isLive; isLive = after === page.head; if (isLive && !wasLive) after = await insist(parts, () => log.position({ place: latest }));',
+				'const wasLive = isLive; isLive = after === page.head; if (isLive && !wasLive) after = await retryWhileAway(parts, () => log.position({ place: latest }));',
 			],
 		],
 		simulations: [views],
@@ -714,7 +714,7 @@ export const bank: readonly Mutant[] = [
 		name: 'a declined payment is called out of stock',
 		story: 'The two refusals look the same to the customer.',
 		file: 'examples/shop/orders/src/choreography.ts',
-		changes: [["report(t, orderId, 'declined')", "report(t, orderId, 'outOfStock')"]],
+		changes: [["settle(t, orderId, 'declined')", "settle(t, orderId, 'outOfStock')"]],
 		simulations: [choreography],
 	},
 	{

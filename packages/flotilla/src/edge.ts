@@ -16,7 +16,7 @@ export {
 	parties,
 	type Verdict,
 } from './contract/compatibility/changes.ts';
-export { type Form, formsOf, type Located } from './contract/compatibility/forms.ts';
+export { type Form, formsOf, type LocatedSchema } from './contract/compatibility/forms.ts';
 export {
 	addFields,
 	type ContractsLock,

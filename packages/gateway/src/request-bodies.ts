@@ -4,7 +4,7 @@ import { type Effect, FlotillaError } from 'flotilla';
 const empty = Buffer.alloc(0);
 
 /** A body that is being received. */
-interface Arriving {
+interface IncomingBody {
 	/** Gives its memory back and refuses it. */
 	readonly refuse: (error: Error) => void;
 }
@@ -18,7 +18,7 @@ export class RequestBodies {
 	/** The buffers of all requests in progress. */
 	#bytes = 0;
 	/** The oldest first. */
-	readonly #arriving = new Set<Arriving>();
+	readonly #arriving = new Set<IncomingBody>();
 
 	constructor(bytesMax: number) {
 		this.#bytesMax = bytesMax;
@@ -47,7 +47,7 @@ export class RequestBodies {
 			this.#bytes -= buffer.length;
 			buffer = empty;
 		};
-		const arriving: Arriving = {
+		const arriving: IncomingBody = {
 			refuse: (error) => {
 				free();
 				received.reject(error);
@@ -85,7 +85,7 @@ export class RequestBodies {
 	}
 
 	/** Refuses other bodies until `bytes` more fit. Returns an error if that does not suffice. */
-	#makeRoom(bytes: number, receiver: Arriving): FlotillaError | undefined {
+	#makeRoom(bytes: number, receiver: IncomingBody): FlotillaError | undefined {
 		for (const arriving of this.#arriving) {
 			if (this.#bytes + bytes <= this.#bytesMax) break;
 			if (arriving !== receiver) arriving.refuse(noRoom());

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OrderStatus } from '@shop/contracts';
-import { isFinal, type News, whenReported } from '@shop/orders';
+import { type CheckoutResult, isFinal, statusAfter } from '@shop/orders';
 import { type PaymentState, whenCancelled, whenReserved } from '@shop/payments';
 
 /**
@@ -22,7 +22,7 @@ type Route =
 	| 'products to payments'
 	| 'products to orders'
 	| 'payments to orders';
-type Message = 'placed' | 'rejected' | 'cancelled' | 'stockReserved' | News;
+type Message = 'placed' | 'rejected' | 'cancelled' | 'stockReserved' | CheckoutResult;
 
 /** The conditions of an order. */
 interface Circumstances {
@@ -87,7 +87,7 @@ function deliver(
 			return { ...world, payment: next, cashMinor };
 		}
 		default: {
-			const verdict = whenReported(world.order, message as News);
+			const verdict = statusAfter(world.order, message as CheckoutResult);
 			if (verdict === undefined) return world;
 			const decided = { ...world, order: verdict.status };
 			return verdict.status === 'rejected'

@@ -2,8 +2,8 @@ import type { Order, Timeline } from '@shop/contracts';
 import { isDeclaredError } from 'flotilla';
 import { z } from 'zod';
 import type { Handlers, OrdersEnvironment } from './needs.ts';
-import { cancel, report } from './order.ts';
-import type { News } from './status.ts';
+import { cancel, settle } from './order.ts';
+import type { CheckoutResult } from './status.ts';
 
 /**
  * The checkout as a saga: one function directs the other services. Unless the order ends confirmed, the platform
@@ -18,7 +18,7 @@ export function checkOut({ call, saga }: OrdersEnvironment): Handlers['commands'
 				// When an operator undoes the saga, the order must not stay pending.
 				{ undo: (_, t) => cancel(t, orderId) },
 			);
-			let news: News = 'captured';
+			let result: CheckoutResult = 'captured';
 			try {
 				await s.step('reserve', () => call.products.reserve({ orderId, lines }), {
 					undo: () => call.products.release({ orderId }),
@@ -28,10 +28,10 @@ export function checkOut({ call, saga }: OrdersEnvironment): Handlers['commands'
 				});
 			} catch (refusal) {
 				// Only a declared error rejects a step. After any other one it runs again.
-				news = isDeclaredError(refusal, 'outOfStock') ? 'outOfStock' : 'declined';
+				result = isDeclaredError(refusal, 'outOfStock') ? 'outOfStock' : 'declined';
 			}
 			// The customer may have cancelled the order meanwhile.
-			const status = await s.tx('settle', (t) => report(t, orderId, news));
+			const status = await s.tx('settle', (t) => settle(t, orderId, result));
 			if (status !== 'confirmed') throw errors.notConfirmed({ orderId });
 		});
 }

@@ -1,5 +1,5 @@
 import type { Handlers } from './needs.ts';
-import { report } from './order.ts';
+import { settle } from './order.ts';
 
 /**
  * The checkout as a choreography: there is no coordinator, and each service reacts to the events of the others.
@@ -16,10 +16,10 @@ import { report } from './order.ts';
  */
 export const choreography: NonNullable<Handlers['on']> = {
 	products: {
-		stockRefused: ({ orderId }, { t }) => report(t, orderId, 'outOfStock'),
+		stockRefused: ({ orderId }, { t }) => settle(t, orderId, 'outOfStock'),
 	},
 	payments: {
-		captured: ({ orderId }, { t }) => report(t, orderId, 'captured'),
-		declined: ({ orderId }, { t }) => report(t, orderId, 'declined'),
+		captured: ({ orderId }, { t }) => settle(t, orderId, 'captured'),
+		declined: ({ orderId }, { t }) => settle(t, orderId, 'declined'),
 	},
 };

@@ -2,7 +2,7 @@ import { Order, type OrderStatus, Orders } from '@shop/contracts';
 import { aggregate, type NewEvent, type Reader, type Writer } from 'flotilla';
 import { z } from 'zod';
 import { findOldOrder } from './order-rows.ts';
-import { isFinal, type News, whenReported } from './status.ts';
+import { type CheckoutResult, isFinal, statusAfter } from './status.ts';
 
 const { opened, confirmed, rejected, cancelled } = Orders.definition.events;
 /** They are events of the contract, so one row is both history and message. */
@@ -36,10 +36,10 @@ export async function open(t: Writer, userId: string, order: Order): Promise<voi
 	);
 }
 
-/** Confirms or rejects a pending order after some news. Returns its status. */
-export function report(t: Writer, orderId: string, news: News): Promise<OrderStatus> {
+/** Confirms or rejects a pending order after a result of its checkout. Returns its status. */
+export function settle(t: Writer, orderId: string, result: CheckoutResult): Promise<OrderStatus> {
 	return change(t, orderId, (status) => {
-		const verdict = whenReported(status, news);
+		const verdict = statusAfter(status, result);
 		if (verdict === undefined) return [];
 		if (verdict.status === 'confirmed') return [{ confirmed: { orderId } }];
 		return [{ rejected: { orderId, reason: verdict.reason } }];

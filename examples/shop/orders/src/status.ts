@@ -1,7 +1,7 @@
 import type { OrderStatus, RejectionReason } from '@shop/contracts';
 
 /** An event of another service about an order. */
-export type News = 'captured' | 'declined' | 'outOfStock';
+export type CheckoutResult = 'captured' | 'declined' | 'outOfStock';
 
 /** The final status of an order that is not cancelled. */
 export type Verdict =
@@ -14,9 +14,9 @@ export type Verdict =
  * Only pending orders change. A cancelled order stays cancelled: its event makes the other services
  * undo their part, whatever they have done by then.
  */
-export function whenReported(status: OrderStatus, news: News): Verdict | undefined {
+export function statusAfter(status: OrderStatus, result: CheckoutResult): Verdict | undefined {
 	if (status !== 'pending') return undefined;
-	return news === 'captured' ? { status: 'confirmed' } : { status: 'rejected', reason: news };
+	return result === 'captured' ? { status: 'confirmed' } : { status: 'rejected', reason: result };
 }
 
 /** Whether the status is final. A confirmed order can still be cancelled. */

@@ -36,7 +36,7 @@ export function jsonSchemaDocument(options: DocumentOptions): ContractDocument {
 	};
 }
 
-interface Travelling {
+interface CommentedSchema {
 	readonly schema: WireSchema;
 	readonly comment?: string;
 }
@@ -48,7 +48,7 @@ interface Travelling {
 export function travellingSchemas(
 	{ name: service, version, operations, events }: Contract,
 	prefix = `${service}.v${version}.`,
-): readonly (readonly [string, Travelling])[] {
+): readonly (readonly [string, CommentedSchema])[] {
 	const ofOperations = [...operations.values()].flatMap((one) => schemasOfOperation(one, prefix));
 	const ofEvents = [...events.values()].map(
 		({ name, data }) => [`${prefix}${name}.data`, { schema: data }] as const,
@@ -59,7 +59,7 @@ export function travellingSchemas(
 function schemasOfOperation(
 	{ name, input, output, streaming, errors }: Operation,
 	contract: string,
-): readonly (readonly [string, Travelling])[] {
+): readonly (readonly [string, CommentedSchema])[] {
 	const prefix = `${contract}${name}`;
 	const comment = streaming ? { comment: 'Each value of a streaming result.' } : {};
 	return [

@@ -1,10 +1,10 @@
 import {
 	changeGrant,
 	expiryOf,
+	type ObservedGrant,
+	observeGrant,
 	releaseOf,
 	renewalOf,
-	type Sighting,
-	sight,
 } from '../database/lease-table.ts';
 import { type Sql, sql } from '../database/sql.ts';
 import type { Clock } from '../host/clock.ts';
@@ -36,7 +36,7 @@ export class SqlLocks implements LockQueues {
 	/** By the names of their rows, which are also the notifications that wake them. */
 	readonly #waiters = new Map<string, Waiter>();
 	/** The last sightings, by lock and row. They outlive a wait, which may be shorter than `lastsMs`. */
-	readonly #seen = new Map<string, ReadonlyMap<string, Sighting>>();
+	readonly #seen = new Map<string, ReadonlyMap<string, ObservedGrant>>();
 	/** The locks whose queue a poll is reading or changing. */
 	readonly #polled = new Set<string>();
 	readonly #polls: Poller;
@@ -108,10 +108,10 @@ export class SqlLocks implements LockQueues {
 	/** Wakes the first claim of a queue, and deletes the expired ones. All age together, so dead waiters add no time. */
 	async #examine(lock: string, queue: readonly SqlRow[]): Promise<void> {
 		const before = this.#seen.get(lock);
-		const seen = new Map<string, Sighting>();
+		const seen = new Map<string, ObservedGrant>();
 		const expiries: Sql[] = [];
 		for (const row of queue) {
-			const sighting = sight(row, before?.get(String(row.name)), this.#clock);
+			const sighting = observeGrant(row, before?.get(String(row.name)), this.#clock);
 			seen.set(sighting.name, sighting);
 			if (sighting.stillMs >= claimOf(row).lastsMs) expiries.push(expiryOf(sighting));
 		}

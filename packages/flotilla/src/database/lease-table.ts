@@ -10,7 +10,7 @@ export interface Grant {
 }
 
 /** A grant as one process has read it. */
-export interface Sighting extends Grant {
+export interface ObservedGrant extends Grant {
 	readonly renewal: number;
 	/** When the process first read this holder with this renewal, on its own clock. */
 	readonly sinceMs: number;
@@ -24,11 +24,11 @@ export interface Sighting extends Grant {
  *
  * @param before The previous sighting of the same row.
  */
-export function sight(
+export function observeGrant(
 	row: SqlRow,
-	before: Sighting | undefined,
+	before: ObservedGrant | undefined,
 	clock: Pick<Clock, 'monotonicMs'>,
-): Sighting {
+): ObservedGrant {
 	const [name, holder, renewal] = [String(row.name), String(row.holder), Number(row.renewal)];
 	const nowMs = clock.monotonicMs();
 	const sinceMs = before?.holder === holder && before.renewal === renewal ? before.sinceMs : nowMs;
@@ -48,7 +48,7 @@ export function releaseOf({ name, holder }: Grant): Sql {
 }
 
 /** The statement that ends the grant of another process, unless it was renewed after the sighting. */
-export function expiryOf({ name, renewal }: Sighting): Sql {
+export function expiryOf({ name, renewal }: ObservedGrant): Sql {
 	return sql`delete from flotilla_leases where name = ${name} and renewal = ${renewal}`;
 }
 

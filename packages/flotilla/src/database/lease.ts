@@ -3,11 +3,11 @@ import type { Database } from '../host/database.ts';
 import { limits } from '../limits.ts';
 import {
 	changeGrant,
+	type ObservedGrant,
+	observeGrant,
 	readGrants,
 	releaseOf,
 	renewalOf,
-	type Sighting,
-	sight,
 } from './lease-table.ts';
 import { type Sql, sql } from './sql.ts';
 
@@ -33,7 +33,7 @@ export interface LeaseParts {
 export class Lease {
 	readonly #parts: LeaseParts;
 	#held = false;
-	#seen: Sighting | undefined;
+	#seen: ObservedGrant | undefined;
 	#timer: Timer | undefined;
 	#turning: Promise<void> | undefined;
 	#closed = false;
@@ -93,11 +93,11 @@ export class Lease {
 		const query = sql`select name, holder, renewal from flotilla_leases where name = ${name}`;
 		const [row] = await readGrants(database, query);
 		if (row === undefined) return this.#take(undefined);
-		this.#seen = sight(row, this.#seen, clock);
+		this.#seen = observeGrant(row, this.#seen, clock);
 		return this.#seen.stillMs >= limits.deliveryLeaseMs ? this.#take(this.#seen) : false;
 	}
 
-	async #take(from: Sighting | undefined): Promise<boolean> {
+	async #take(from: ObservedGrant | undefined): Promise<boolean> {
 		const { name, holder } = this.#parts;
 		return this.#write(
 			from === undefined

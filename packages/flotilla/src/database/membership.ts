@@ -2,7 +2,13 @@ import type { Clock } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
 import { limits } from '../limits.ts';
 import { Lease } from './lease.ts';
-import { changeGrant, expiryOf, readGrants, type Sighting, sight } from './lease-table.ts';
+import {
+	changeGrant,
+	expiryOf,
+	type ObservedGrant,
+	observeGrant,
+	readGrants,
+} from './lease-table.ts';
 import { sql } from './sql.ts';
 
 export interface MembershipParts {
@@ -26,7 +32,7 @@ export class Membership {
 	readonly #entered = Promise.withResolvers<void>();
 	#lease: Lease | undefined;
 	/** The last renewal of each lease. */
-	#seen = new Map<string, Sighting>();
+	#seen = new Map<string, ObservedGrant>();
 	#watchedMs = 0;
 	#lookedAtMs = 0;
 
@@ -74,7 +80,7 @@ export class Membership {
 		const living: string[] = [];
 		const watched = { monotonicMs: () => this.#watchedMs };
 		for (const row of rows) {
-			const seen = sight(row, before.get(String(row.name)), watched);
+			const seen = observeGrant(row, before.get(String(row.name)), watched);
 			this.#seen.set(seen.name, seen);
 			const isAlive = seen.stillMs < limits.deliveryLeaseMs;
 			if (isAlive) living.push(seen.holder);

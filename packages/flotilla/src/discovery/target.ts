@@ -43,13 +43,13 @@ export class Target {
 		const { connection } = this;
 		if (connection === undefined || !this.breaker.allows(nowMs)) return undefined;
 		const { underWay } = connection;
-		if (!this.#isMeasured) return underWay * weighed(UNKNOWN_LATENCY_MS);
+		if (!this.#isMeasured) return underWay * latencyCost(UNKNOWN_LATENCY_MS);
 		const ageMs = nowMs - this.link.connectedAtMs;
 		const start = Math.min(1, Math.max(0.1, ageMs / limits.slowStartMs));
 		// A call that waits takes at least that long. So an instance that lost its power gets hardly any others.
 		const silentMs = this.#callsUnderWay === 0 ? 0 : nowMs - this.#silentSinceMs;
 		const latencyMs = Math.max(this.#latency.at(nowMs), silentMs);
-		return (weighed(latencyMs) * (underWay + 1)) / start;
+		return (latencyCost(latencyMs) * (underWay + 1)) / start;
 	}
 
 	/** Records a call that begins now. Returns a function for its end. */
@@ -75,6 +75,6 @@ export class Target {
  * Latency weighs more than the number of calls, because an instance works on many at once: one with ten calls of 5 ms
  * answers sooner than an idle one of 50 ms. Differences below a millisecond are chance.
  */
-function weighed(latencyMs: number): number {
+function latencyCost(latencyMs: number): number {
 	return (latencyMs + 1) * Math.sqrt(latencyMs + 1);
 }

@@ -63,7 +63,7 @@ export function freshNonce(crypto: Cryptography): string {
 }
 
 /** The values of a handshake that a proof covers. */
-export interface Agreed {
+export interface HandshakeValues {
 	/** The highest version of the listener, so that nobody in between can lower it unnoticed. */
 	readonly offered: number;
 	/** The version that the connector chose. */
@@ -81,7 +81,7 @@ export interface Agreed {
 export function proofOf(
 	role: 'client' | 'server',
 	token: string,
-	{ offered, wire, server, client }: Agreed,
+	{ offered, wire, server, client }: HandshakeValues,
 	crypto: Cryptography,
 ): string {
 	const key = new TextEncoder().encode(token);

@@ -2,14 +2,14 @@ import { madeKeys } from '../call/made-keys.ts';
 import { type Sql, sql } from '../database/sql.ts';
 import type { SqlRow, SqlSession } from '../host/database.ts';
 import { limits } from '../limits.ts';
-import { type Administered, administration } from '../service/administration.ts';
+import { type AdministeredService, administration } from '../service/administration.ts';
 import type { OperationsHandler } from '../service/feature.ts';
 import { shownState } from './job-store.ts';
 import { admitNext } from './key-order.ts';
 
 /** The requests of operators about the jobs of this process, as `flotilla jobs` sends them. */
 export function jobOperations(
-	all: () => readonly Administered[],
+	all: () => readonly AdministeredService[],
 ): Readonly<Record<string, OperationsHandler>> {
 	const { read, change } = administration(all);
 	return {

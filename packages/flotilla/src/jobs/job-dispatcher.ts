@@ -7,7 +7,7 @@ import { limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import { type Decision, decide, type Job, type Outcome } from './job.ts';
 import type { JobCount } from './job-count.ts';
-import { JobQueue, type Pace } from './job-queue.ts';
+import { type JobLimits, JobQueue } from './job-queue.ts';
 import { readDueJobs, recordDecision, retryFailed } from './job-store.ts';
 import { admitDelayed, putBehind } from './key-order.ts';
 import { declareSchedules, isScheduled, recordRun, type Schedule } from './schedule.ts';
@@ -18,7 +18,7 @@ export interface JobDispatcherParts {
 	readonly count: JobCount;
 	/** The unique name of this instance. */
 	readonly instance: string;
-	readonly paceOf: (operation: string) => Pace;
+	readonly paceOf: (operation: string) => JobLimits;
 	/** The schedules of the service, by the ids of their jobs. */
 	readonly schedules: ReadonlyMap<string, Schedule>;
 	/** Calls the command of a job. Never rejects. */

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { limits } from '../limits.ts';
 import type { Job } from './job.ts';
-import { JobQueue, type Pace } from './job-queue.ts';
+import { type JobLimits, JobQueue } from './job-queue.ts';
 
-const unlimited: Pace = { concurrent: 32, perSecond: undefined };
+const unlimited: JobLimits = { concurrent: 32, perSecond: undefined };
 
 function job(entry: number, given: Partial<Job> = {}): Job {
 	return {
@@ -74,7 +74,7 @@ test('a command with a limit for each second starts so many in every second', ()
 });
 
 test('whatever comes and ends, the limits hold, and no job is lost or runs twice', () => {
-	const paces: Readonly<Record<string, Pace>> = {
+	const paces: Readonly<Record<string, JobLimits>> = {
 		slow: { concurrent: 2, perSecond: undefined },
 		fast: unlimited,
 	};
@@ -88,7 +88,7 @@ test('whatever comes and ends, the limits hold, and no job is lost or runs twice
 	);
 	fc.assert(
 		fc.property(jobs, fc.infiniteStream(fc.nat(1_000)), (given, choices) => {
-			const queue = new JobQueue((operation) => paces[operation] as Pace);
+			const queue = new JobQueue((operation) => paces[operation] as JobLimits);
 			const left = new Map(given.map((one, entry) => [`job-${entry}`, job(entry, one)]));
 			const running: Job[] = [];
 			const end = (): void => {

@@ -3,7 +3,7 @@ import { RateLimiter } from '../resilience/rate-limiter.ts';
 import type { Job } from './job.ts';
 
 /** The limits of a command for its jobs. */
-export interface Pace {
+export interface JobLimits {
 	/** The number of jobs that run at once. */
 	readonly concurrent: number;
 	/** The number of jobs that start in a second; `undefined` for no limit. */
@@ -13,7 +13,7 @@ export interface Pace {
 /** The jobs of one command. */
 interface Lane {
 	readonly operation: string;
-	readonly pace: Pace;
+	readonly pace: JobLimits;
 	readonly limiter: RateLimiter | undefined;
 	/** Due jobs, the next one first. */
 	readonly waiting: Job[];
@@ -30,7 +30,7 @@ interface Lane {
  * A pure state machine: the dispatcher reads the jobs, calls the commands, and knows the time.
  */
 export class JobQueue {
-	readonly #paceOf: (operation: string) => Pace;
+	readonly #paceOf: (operation: string) => JobLimits;
 	readonly #lanes = new Map<string, Lane>();
 	/** The ids of all jobs in memory, waiting or running. */
 	readonly #held = new Set<string>();
@@ -39,7 +39,7 @@ export class JobQueue {
 	readonly #runningKeys = new Set<string>();
 	#running = 0;
 
-	constructor(paceOf: (operation: string) => Pace) {
+	constructor(paceOf: (operation: string) => JobLimits) {
 		this.#paceOf = paceOf;
 	}
 

@@ -19,7 +19,7 @@ export function memberOf(party: string): string {
 }
 
 /** A message between two parties. */
-export interface Letter {
+export interface PartyMessage {
 	readonly from: string;
 	readonly to: string;
 	readonly message: Uint8Array;
@@ -66,13 +66,13 @@ export class Keyring implements Signing {
 		return hex(this.#crypto.digest(data));
 	}
 
-	seal({ from, to, message }: Letter): Uint8Array {
+	seal({ from, to, message }: PartyMessage): Uint8Array {
 		const signed = joined([utf8(`${this.#origin} ${from} ${to}\n`), message]);
 		return joined([signed, this.#crypto.sign(this.#privateKey, signed)]);
 	}
 
 	/** Returns `undefined` unless the sender has sealed the body for this member of this group. */
-	open(body: Uint8Array): Letter | undefined {
+	open(body: Uint8Array): PartyMessage | undefined {
 		const signed = body.subarray(0, -signatureBytes);
 		const end = Math.max(0, signed.subarray(0, headBytesMax).indexOf(10));
 		const [origin, from = '', to = ''] = decoder.decode(signed.subarray(0, end)).split(' ');

@@ -16,7 +16,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { FeatureParts } from '../service/feature.ts';
 import type { MachineDefinition, MachineSettings } from './definition.ts';
 import { Executor } from './executor.ts';
-import { clientOf, Keyring, type Letter, memberOf } from './keyring.ts';
+import { clientOf, Keyring, memberOf, type PartyMessage } from './keyring.ts';
 import { Requests } from './requests.ts';
 
 const warnEveryMs = 60_000;
@@ -110,13 +110,13 @@ export class MachineMember {
 		await Promise.all([this.#client.close(), this.#member.close(), this.#network.close()]);
 	}
 
-	#send(letter: Letter): void {
+	#send(letter: PartyMessage): void {
 		const to = memberOf(letter.to);
 		if (to === this.#network.member) this.#receive(letter);
 		else this.#network.tell(to, 'pbft', this.#keyring.seal(letter));
 	}
 
-	#receive({ from, to, message: bytes }: Letter): void {
+	#receive({ from, to, message: bytes }: PartyMessage): void {
 		try {
 			const input = { kind: 'message', from, message: pbft.messages.decode(bytes) } as const;
 			if (to === this.#network.member) this.#member.step(input);

@@ -6,20 +6,20 @@
 import { constants } from 'node:os';
 
 /** An object with unwritten data that the end of the process should wait for. */
-export interface Unwritten {
+export interface Flushable {
 	/** Resolves when all data is written, or after a timeout. */
 	flush(): Promise<void>;
 }
 
-const unwritten = new Set<Unwritten>();
+const unwritten = new Set<Flushable>();
 
 /** Makes `endProcess` wait for the holder, within limits. */
-export function holdEnd(holder: Unwritten): void {
+export function holdEnd(holder: Flushable): void {
 	unwritten.add(holder);
 }
 
 /** Releases the holder after it has written everything. Idempotent. */
-export function releaseEnd(holder: Unwritten): void {
+export function releaseEnd(holder: Flushable): void {
 	unwritten.delete(holder);
 }
 

@@ -29,7 +29,7 @@ export function listeningTls(tls: TlsOptions): ServerOptions {
 		handshakeTimeout: handshakeTimeoutMs,
 		requestCert: tls.authority !== undefined,
 		rejectUnauthorized: true,
-		...material(tls),
+		...pemOptions(tls),
 	};
 }
 
@@ -62,7 +62,7 @@ function checkUri(name: string, certificate: PeerCertificate): Error | undefined
 	return new Error(`the certificate is for ${names.join(', ') || 'no name'}, not for ${name}`);
 }
 
-function material(tls: TlsOptions): { cert?: string; key?: string; ca?: string } {
+function pemOptions(tls: TlsOptions): { cert?: string; key?: string; ca?: string } {
 	return {
 		...(tls.certificate !== undefined && { cert: tls.certificate }),
 		...(tls.privateKey !== undefined && { key: tls.privateKey }),
@@ -77,7 +77,7 @@ function secureContext(tls: TlsOptions): SecureContext {
 	try {
 		// OpenSSL ignores an invalid authority, and then trusts no certificate.
 		if (tls.authority !== undefined) new X509Certificate(tls.authority);
-		return createSecureContext(material(tls));
+		return createSecureContext(pemOptions(tls));
 	} catch (error) {
 		throw unusable((error as Error).message, error);
 	}

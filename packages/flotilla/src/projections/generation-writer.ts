@@ -18,7 +18,7 @@ import { storedName, tablePieces } from './table-names.ts';
 import type { Source, View } from './view.ts';
 
 /** How a generation gets on with one log. */
-interface Pace {
+interface LogProgress {
 	/** The events of the next batch. A failure halves it, which singles out a poison event; a success doubles it. */
 	count: number;
 	failures: number;
@@ -37,7 +37,7 @@ export class GenerationWriter {
 	generation: Generation;
 	readonly #view: View;
 	readonly #tables: Projecting['tables'];
-	readonly #paces = new Map<Source, Pace>();
+	readonly #paces = new Map<Source, LogProgress>();
 
 	constructor(view: View, generation: Generation) {
 		this.#view = view;
@@ -115,7 +115,7 @@ export class GenerationWriter {
 		return (session) => runInContext(context, applyAll, writer(session), undefined);
 	}
 
-	#failed(pace: Pace, events: readonly PageEvent[], error: unknown): void {
+	#failed(pace: LogProgress, events: readonly PageEvent[], error: unknown): void {
 		const [event] = events;
 		if (event !== undefined) pace.count = Math.ceil(events.length / 2);
 		if (events.length > 1) return;
@@ -148,7 +148,7 @@ export class GenerationWriter {
 		return this.generation.cursors[name] ?? 0;
 	}
 
-	#paceOf(source: Source): Pace {
+	#paceOf(source: Source): LogProgress {
 		const pace = this.#paces.get(source) ?? {
 			count: limits.eventsReadAtOnce,
 			failures: 0,

@@ -5,7 +5,7 @@ import type { SqlSession, SqlStatement } from '../host/database.ts';
 import { limits } from '../limits.ts';
 import type { ChangeSignal } from '../messaging/change-signal.ts';
 import { latest, parseToken } from '../messaging/token.ts';
-import { insist } from '../streams/insist.ts';
+import { retryWhileAway } from '../streams/insist.ts';
 import { readHead } from '../streams/log-positions.ts';
 import type { SnapshotRequest } from '../work/unit-of-work.ts';
 import { type Cursors, type Generation, readable } from './generations.ts';
@@ -131,7 +131,7 @@ export class ViewReads {
 					typeof place === 'number'
 						? place
 						: ((await this.#latestOfReplica(service, place, request)) ??
-							(await insist({ clock, cancellation }, () => log.position({ place }))));
+							(await retryWhileAway({ clock, cancellation }, () => log.position({ place }))));
 				wanted[service] = Math.max(position, wanted[service] ?? 0);
 			}
 			return wanted;

@@ -1,14 +1,14 @@
 import { sql } from '../database/sql.ts';
 import type { SqlRow, SqlSession } from '../host/database.ts';
 import { limits } from '../limits.ts';
-import { type Administered, administration } from '../service/administration.ts';
+import { type AdministeredService, administration } from '../service/administration.ts';
 import type { OperationsHandler } from '../service/feature.ts';
 import type { Refusal } from './saga.ts';
 import { toEntry } from './saga-store.ts';
 
 /** The requests of operators about the sagas of this process, as `flotilla sagas` sends them. */
 export function sagaOperations(
-	all: () => readonly Administered[],
+	all: () => readonly AdministeredService[],
 ): Readonly<Record<string, OperationsHandler>> {
 	const { read, change } = administration(all);
 	return {

@@ -4,14 +4,14 @@ import { limits } from '../limits.ts';
 import type { Changes, Entry, Journal } from './journal.ts';
 import { type Ending, forgotten } from './saga.ts';
 import { readValue, storedValue } from './stored-value.ts';
-import { firstEnd, type Outside, type Signal } from './waits.ts';
+import { firstEnd, type Signal, type WaitInputs } from './waits.ts';
 
 export interface AttemptParts {
 	readonly journal: Journal;
 	/** Whether the saga is undone: then no new step begins. */
 	readonly isUndoing: boolean;
 	readonly clock: Clock;
-	readonly look: () => Promise<Outside>;
+	readonly look: () => Promise<WaitInputs>;
 	/** Called for a signal that is dropped, because the code cannot read it. */
 	readonly dropped: (signal: Signal, problem: string) => void;
 	/** Runs a part of a step with keys of its own for the commands that it calls. */

@@ -13,7 +13,7 @@ import type { Decision } from './saga.ts';
 import type { SagaCalls } from './saga-calls.ts';
 import { type NextState, type OwnedSaga, writeSaga } from './saga-store.ts';
 import { readOutside } from './signals.ts';
-import type { Outside } from './waits.ts';
+import type { WaitInputs } from './waits.ts';
 
 export interface SagaRecorderParts {
 	readonly database: Database;
@@ -43,7 +43,7 @@ export class SagaRecorder {
 	}
 
 	/** Reads the time and the signals of a saga. */
-	look({ id }: OwnedSaga): Promise<Outside> {
+	look({ id }: OwnedSaga): Promise<WaitInputs> {
 		return this.#database.snapshot(
 			(session) => readOutside(session, id, this.now),
 			'read-committed',

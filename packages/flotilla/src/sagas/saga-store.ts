@@ -6,7 +6,7 @@ import type { Changes, Entry } from './journal.ts';
 import type { Progress, Refusal } from './saga.ts';
 
 /** Runs statements of a transaction that return no rows. */
-export interface Changing {
+export interface StatementWriter {
 	query(statement: Sql): Promise<{ readonly changes: number }>;
 }
 
@@ -54,7 +54,7 @@ export interface NextState {
 
 /** Inserts a saga, unless its command has begun it before. */
 export async function insertSaga(
-	session: Changing,
+	session: StatementWriter,
 	saga: BegunSaga,
 	{ owner, now }: { readonly owner: string; readonly now: Sql },
 ): Promise<void> {
@@ -105,7 +105,7 @@ export async function takeSagas(
  * so that nothing comes between.
  */
 export async function writeSaga(
-	session: Changing,
+	session: StatementWriter,
 	{ id, epoch, owner }: Pick<OwnedSaga, 'id' | 'epoch' | 'owner'>,
 	changes: Changes & { readonly next?: NextState | undefined; readonly now: Sql },
 ): Promise<void> {

@@ -2,7 +2,7 @@ import { type Sql, sql } from '../database/sql.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlSession } from '../host/database.ts';
 import { limits } from '../limits.ts';
-import type { Outside } from './waits.ts';
+import type { WaitInputs } from './waits.ts';
 
 /** Queues a signal for a saga that has not ended, and wakes it. */
 export async function tellSaga(
@@ -26,7 +26,7 @@ export async function tellSaga(
 }
 
 /** Reads the time and the signals that a saga has not taken. */
-export async function readOutside(session: SqlSession, id: string, now: Sql): Promise<Outside> {
+export async function readOutside(session: SqlSession, id: string, now: Sql): Promise<WaitInputs> {
 	const saga = await session.query(sql`
 		select ${now} as now, signals from flotilla_sagas where id = ${id}`);
 	const [row] = saga.rows;

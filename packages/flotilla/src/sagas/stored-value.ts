@@ -9,7 +9,7 @@ import { limits } from '../limits.ts';
  * @throws {TypeError} JSON would change the value, which would then differ after a crash.
  */
 export function storedValue(value: unknown): string {
-	const text = JSON.stringify(value, exactly) ?? '';
+	const text = JSON.stringify(value, losslessReplacer) ?? '';
 	if (text.length <= limits.sagaValueLength) return text;
 	throw new TypeError(
 		`it has ${text.length} characters as JSON, and the limit is ${limits.sagaValueLength}`,
@@ -24,7 +24,7 @@ export function readValue(text: string): unknown {
 }
 
 /** A replacer that refuses instead of replacing. */
-function exactly(this: unknown, key: string, value: unknown): unknown {
+function losslessReplacer(this: unknown, key: string, value: unknown): unknown {
 	const problem = problemOf((this as Record<string, unknown>)[key]);
 	if (problem === undefined) return value;
 	throw new TypeError(`${key === '' ? 'it' : `'${key}'`} is ${problem}, which is not JSON`);

@@ -8,7 +8,7 @@ export interface Signal {
 }
 
 /** The world outside of the code of a saga, on the clock that all instances share. */
-export interface Outside {
+export interface WaitInputs {
 	readonly nowMs: number;
 	/** In the order in which they came. */
 	readonly signals: readonly Signal[];

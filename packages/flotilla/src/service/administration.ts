@@ -5,7 +5,7 @@ import type { Database, SqlSession } from '../host/database.ts';
 import type { OperationsHandler } from './feature.ts';
 
 /** A service in this process whose jobs or sagas operators administer. */
-export interface Administered {
+export interface AdministeredService {
 	readonly service: string;
 	readonly database: Database;
 	readonly clock: Clock;
@@ -22,12 +22,17 @@ type Work = (session: SqlSession, id: string, now: Sql) => Promise<Rows>;
  * Makes handlers for requests of operators. They work in the database of each service, with the `id` of the
  * request, and answer with all rows and the names of their services.
  */
-export function administration(all: () => readonly Administered[]): {
+export function administration(all: () => readonly AdministeredService[]): {
 	readonly read: (work: Work) => OperationsHandler;
 	readonly change: (work: Work) => OperationsHandler;
 } {
 	const inEach =
-		(run: (one: Administered, work: (session: SqlSession) => Promise<Rows>) => Promise<Rows>) =>
+		(
+			run: (
+				one: AdministeredService,
+				work: (session: SqlSession) => Promise<Rows>,
+			) => Promise<Rows>,
+		) =>
 		(work: Work): OperationsHandler =>
 		async ({ query }) => {
 			const found: object[] = [];

@@ -8,7 +8,7 @@ import { readData } from '../messaging/stored-data.ts';
 import { latest, parseToken, tokenText } from '../messaging/token.ts';
 import type { EventStreamOptions, StreamedEvent, StreamStart } from '../service/event-stream.ts';
 import type { FollowedLog } from './followed-log.ts';
-import { insist } from './insist.ts';
+import { retryWhileAway } from './insist.ts';
 import type { Page, PageEvent, PageRequest } from './log-pages.ts';
 
 export interface EventStreamParts {
@@ -29,17 +29,17 @@ export async function* streamEvents(
 	const { emitter, log } = parts;
 	const types = typesOf(emitter, only);
 	const wanted = { events: [...types.keys()], count: limits.eventsReadAtOnce };
-	let after = await insist(parts, () => positionBefore(from, parts));
+	let after = await retryWhileAway(parts, () => positionBefore(from, parts));
 	for (let isLive = false; ; ) {
 		// Live streams of different keys share their pages.
 		const request: PageRequest = { ...wanted, after, key: isLive ? undefined : key };
-		const page = await insist(parts, () => log.page(request));
+		const page = await retryWhileAway(parts, () => log.page(request));
 		if (after > page.head) throw invalid(emitter, `it ends at position ${page.head}`);
 		if (after + 1 < page.first) throw expired(emitter, after);
 		after = yield* eventsOf(page, { ...parts, types, key });
 		isLive = after === page.head;
 		if (!isLive) continue;
-		while ((log.head ?? 0) <= after) await insist(parts, () => log.changed());
+		while ((log.head ?? 0) <= after) await retryWhileAway(parts, () => log.changed());
 	}
 }
 

@@ -5,7 +5,7 @@ import { limits } from '../limits.ts';
 import { isTransient } from './followed-log.ts';
 
 /** Repeats a request while its service is away, until the caller cancels. */
-export async function insist<T>(
+export async function retryWhileAway<T>(
 	{ clock, cancellation }: { readonly clock: Clock; readonly cancellation: Cancellation },
 	request: () => Promise<T>,
 ): Promise<T> {

@@ -8,7 +8,7 @@ export interface Question {
 }
 
 /** A prepared transaction that waits for its outcome. */
-interface Doubt {
+interface InDoubtTransaction {
 	instance: string | undefined;
 	readonly sinceMs: number;
 	/** When to ask; `Infinity` while an answer is awaited. */
@@ -24,7 +24,7 @@ interface Doubt {
  * monotonic clock.
  */
 export class InDoubt {
-	readonly #doubts = new Map<string, Doubt>();
+	readonly #doubts = new Map<string, InDoubtTransaction>();
 
 	/** Adds a transaction that was prepared in this process, for a coordinator in `instance`. */
 	prepared(transaction: string, instance: string, nowMs: number): void {
@@ -81,7 +81,7 @@ export class InDoubt {
 	}
 }
 
-function doubtOf(instance: string | undefined, nowMs: number): Doubt {
+function doubtOf(instance: string | undefined, nowMs: number): InDoubtTransaction {
 	const askAtMs = nowMs + limits.doubtAskedEveryMs;
 	return { instance, sinceMs: nowMs, askAtMs, isReported: false };
 }

@@ -88,7 +88,7 @@ export function jwt(options: JwtOptions): Verifier {
 		return { ...principal, scopes: scopesOf(payload[scopesClaim], granted), expiresAtMs };
 	};
 	/** Examines a token, and returns its holder if it is genuine. */
-	const examine = async (token: string): Promise<Genuine | undefined> => {
+	const examine = async (token: string): Promise<CheckedToken | undefined> => {
 		if (!hasPlainHeader(token)) return undefined;
 		try {
 			const { payload } = await jwtVerify(token, keys.find, {
@@ -123,7 +123,7 @@ export function jwt(options: JwtOptions): Verifier {
 	return Object.assign(verify, { expired });
 }
 
-interface Genuine {
+interface CheckedToken {
 	readonly holder: Expiring | undefined;
 	readonly hasExpired: boolean;
 }

@@ -50,7 +50,7 @@ export function graphqlSchema(
 			? undefined
 			: new GraphQLObjectType({ name, fields }),
 	);
-	const schema = assembled({ query, mutation, subscription });
+	const schema = buildSchema({ query, mutation, subscription });
 	linkFields.refuseUnused();
 	const [problem] = validateSchema(schema);
 	if (problem !== undefined) refuse(`its contracts make no GraphQL schema: ${problem.message}`);
@@ -58,7 +58,7 @@ export function graphqlSchema(
 }
 
 /** The library throws for a name that GraphQL does not allow. */
-function assembled(config: GraphQLSchemaConfig): GraphQLSchema {
+function buildSchema(config: GraphQLSchemaConfig): GraphQLSchema {
 	try {
 		return new GraphQLSchema(config);
 	} catch (error) {

@@ -4,7 +4,7 @@ import {
 	fieldNumbers,
 	formsOf,
 	type JsonSchema,
-	type Located,
+	type LocatedSchema,
 	protocolKind,
 } from 'flotilla/edge';
 import type { Field, FieldType, MessageType } from './message-type.ts';
@@ -60,7 +60,9 @@ export class ContractMessages {
 		return isTaken ? `${joined}_` : joined;
 	}
 
-	#kindOf(located: Located): Pick<Field, 'type' | 'shape'> & { readonly isNullable: boolean } {
+	#kindOf(
+		located: LocatedSchema,
+	): Pick<Field, 'type' | 'shape'> & { readonly isNullable: boolean } {
 		const forms = formsOf(located, this.#root);
 		const isNullable = forms.some(isNull);
 		const [form] = forms.filter((one) => !isNull(one));

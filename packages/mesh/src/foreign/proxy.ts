@@ -127,7 +127,9 @@ function outbound(plane: DataPlane, opened: AsyncDisposableStack): http.Server {
 				'FLOTILLA_UNAVAILABLE',
 				`The mesh lists no instance of '${service}'. Call /SERVICE/PATH.`,
 			);
-			for (const { host, port } of drawn(weighted(policy, service, endpoints.get(service) ?? []))) {
+			for (const { host, port } of weightedSample(
+				weighted(policy, service, endpoints.get(service) ?? []),
+			)) {
 				try {
 					return await connected(
 						https.request({ ...head, host, port, servername, agent }),
@@ -166,7 +168,7 @@ function agentOf({ certificate: cert, privateKey: key, authority: ca }: TlsOptio
 }
 
 /** A random sample by weight (Efraimidis and Spirakis, 2006). */
-function drawn(endpoints: readonly Endpoint[]): Endpoint[] {
+function weightedSample(endpoints: readonly Endpoint[]): Endpoint[] {
 	return endpoints
 		.map((endpoint) => ({ endpoint, key: Math.random() ** (1 / (endpoint.weight ?? 1)) }))
 		.sort((one, other) => other.key - one.key)

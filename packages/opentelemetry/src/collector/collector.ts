@@ -4,7 +4,7 @@ import { type EdgeListener, listen } from '@flotilla/gateway';
 import { isFlotillaError } from 'flotilla';
 import type { FeatureFactory } from 'flotilla/run';
 import { type Batch, bytesOf } from '../batch.ts';
-import type { Parcel } from '../export/export-queue.ts';
+import type { ExportBatch } from '../export/export-queue.ts';
 import { exporter } from '../export/exporter.ts';
 import type { RunIdentity } from '../export/recording.ts';
 import type { Store } from '../queries.ts';
@@ -96,7 +96,7 @@ async function bind({
 	}
 }
 
-function parcelOf(batch: Batch, thread: StoreThread): Parcel {
+function parcelOf(batch: Batch, thread: StoreThread): ExportBatch {
 	const { spans, lines, metrics } = batch;
 	return {
 		count: spans.shapeOf.length + lines.length + metrics.length,

@@ -2,7 +2,7 @@ import type { Clock } from 'flotilla/engine';
 import { limits } from '../limits.ts';
 
 /** Telemetry that is sent at once. */
-export interface Parcel {
+export interface ExportBatch {
 	readonly sizeBytes: number;
 	/** The number of its spans, lines and metrics. */
 	readonly count: number;
@@ -23,7 +23,7 @@ const warnEveryMs = 60_000;
 /** Sends parcels in order, and keeps the newest ones while the collector is away. */
 export class ExportQueue {
 	readonly #parts: QueueParts;
-	readonly #waiting = new Map<Parcel, number>();
+	readonly #waiting = new Map<ExportBatch, number>();
 	readonly #closed = new AbortController();
 	#sizeBytes = 0;
 	#sending: Promise<void> | undefined;
@@ -35,7 +35,7 @@ export class ExportQueue {
 		this.#parts = parts;
 	}
 
-	add(parcel: Parcel): void {
+	add(parcel: ExportBatch): void {
 		this.#waiting.set(parcel, this.#parts.clock.monotonicMs());
 		this.#sizeBytes += parcel.sizeBytes;
 		for (const oldest of this.#waiting.keys()) {
@@ -88,7 +88,7 @@ export class ExportQueue {
 		this.#parts.warn(error);
 	}
 
-	#remove(parcel: Parcel): void {
+	#remove(parcel: ExportBatch): void {
 		if (this.#waiting.delete(parcel)) this.#sizeBytes -= parcel.sizeBytes;
 	}
 }

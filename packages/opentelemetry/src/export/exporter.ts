@@ -1,14 +1,14 @@
 import type { Feature, FeatureParts } from 'flotilla/run';
 import type { Batch } from '../batch.ts';
 import { limits } from '../limits.ts';
-import { ExportQueue, type Parcel } from './export-queue.ts';
+import { type ExportBatch, ExportQueue } from './export-queue.ts';
 import { Recording, type RunIdentity } from './recording.ts';
 
 /** A feature that sends the telemetry of its process in the background. No call waits for it. */
 export function exporter(
 	parts: FeatureParts,
 	identity: RunIdentity,
-	pack: (batch: Batch) => readonly Parcel[],
+	pack: (batch: Batch) => readonly ExportBatch[],
 ): Required<Pick<Feature, 'start' | 'close'>> {
 	const { clock } = parts.host;
 	const recording = new Recording(parts, identity);

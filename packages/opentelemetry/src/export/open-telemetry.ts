@@ -4,7 +4,7 @@ import { limits } from '../limits.ts';
 import { waitedHeader } from '../otlp/messages.ts';
 import { type WrittenRequest, writeRequests } from '../otlp/write-requests.ts';
 import { webUrl } from '../web-url.ts';
-import type { Parcel } from './export-queue.ts';
+import type { ExportBatch } from './export-queue.ts';
 import { exporter } from './exporter.ts';
 import type { RunIdentity } from './recording.ts';
 
@@ -30,7 +30,7 @@ const retryable = [429, 502, 503, 504];
 export function openTelemetry(options: OpenTelemetryOptions): FeatureFactory {
 	const { origin, pathname, search } = webUrl('the collector', options.url);
 	const headers = { ...headersOf(options), 'content-type': 'application/x-protobuf' };
-	const parcelOf = ({ signal, body, count }: WrittenRequest): Parcel => ({
+	const parcelOf = ({ signal, body, count }: WrittenRequest): ExportBatch => ({
 		count,
 		sizeBytes: body.buffer.byteLength,
 		send: async (waitedMs, closed) => {

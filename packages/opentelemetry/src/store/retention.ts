@@ -3,7 +3,7 @@ import { hourMs, steps } from './series.ts';
 import type { Tables } from './tables.ts';
 
 /** Rows that are kept for the same time. */
-interface Shelf {
+interface RetentionClass {
 	readonly keepMs: number;
 	/** 0 when it is empty. */
 	oldestMs(tables: Tables): number;
@@ -11,7 +11,7 @@ interface Shelf {
 	remove(tables: Tables, untilMs: number): void;
 }
 
-function rowShelf(table: string, time: string, keepMs: number): Shelf {
+function rowShelf(table: string, time: string, keepMs: number): RetentionClass {
 	return {
 		keepMs,
 		oldestMs: (tables) => tables.number(`select min(${time}) from ${table} where ${time} > 0`),
@@ -33,7 +33,7 @@ const descriptions = [
 	rowShelf('alerts', 'untilMs', limits.keepCoarseMs),
 ];
 const series = rowShelf('series', 'lastMs', limits.keepCoarseMs + hourMs);
-const points = steps.map(({ stepMs, keepMs }): Shelf => {
+const points = steps.map(({ stepMs, keepMs }): RetentionClass => {
 	const oldest = `select min(atMs) from points where stepMs = ${stepMs}`;
 	return {
 		keepMs: keepMs + stepMs,
@@ -64,8 +64,8 @@ export function expire(tables: Tables, nowMs: number): void {
 
 /** Removes the oldest rows until the store fits. Metrics may keep half of it, so a storm of failures leaves their past. */
 export function makeRoom(tables: Tables, sizeBytes: number, nowMs: number): void {
-	const nearestToExpiry = (shelves: readonly Shelf[]): Shelf | undefined => {
-		const age = (shelf: Shelf): number => (nowMs - shelf.oldestMs(tables)) / shelf.keepMs;
+	const nearestToExpiry = (shelves: readonly RetentionClass[]): RetentionClass | undefined => {
+		const age = (shelf: RetentionClass): number => (nowMs - shelf.oldestMs(tables)) / shelf.keepMs;
 		return shelves.filter((shelf) => shelf.oldestMs(tables) > 0).sort((a, b) => age(b) - age(a))[0];
 	};
 	// The rest is for the next write and for SQLite's log.

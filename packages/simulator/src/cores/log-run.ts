@@ -16,7 +16,7 @@ const ROUND_TRIP_MS = 3 * FAIR.latencyMs + 2 * FAIR.syncMs;
 
 /** Runs clients and operators under faults, then demands that the group works again. */
 export function runLog(world: CoreWorld, protocol: LogProtocol<unknown, unknown>): void {
-	const group = found(world, protocol, drawSettings(world));
+	const group = createGroup(world, protocol, drawSettings(world));
 	const { electionMs } = group.tuning;
 	const untilMs = STORM * electionMs;
 	world.repeat({ meanMs: electionMs * world.pick([0.05, 0.2, 1]), untilMs }, clientOf(group));
@@ -37,7 +37,7 @@ export function runLog(world: CoreWorld, protocol: LogProtocol<unknown, unknown>
 
 /** A run that fits a picture: an election, a write, the loss of the leader, another election. */
 export function tourLog(world: CoreWorld, protocol: LogProtocol<unknown, unknown>): void {
-	const group = found(world, protocol, {
+	const group = createGroup(world, protocol, {
 		founders: NAMES.slice(0, 3),
 		tuning: { electionMs: 500 },
 		weather: calmWeather(),
@@ -71,7 +71,11 @@ function drawSettings(world: CoreWorld): LogSettings {
 	};
 }
 
-function found(world: CoreWorld, protocol: LogGroup['protocol'], settings: LogSettings): LogGroup {
+function createGroup(
+	world: CoreWorld,
+	protocol: LogGroup['protocol'],
+	settings: LogSettings,
+): LogGroup {
 	const group: LogGroup = {
 		...settings,
 		world,

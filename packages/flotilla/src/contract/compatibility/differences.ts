@@ -1,6 +1,6 @@
 import type { JsonSchema } from '../schema.ts';
 import { numbersOf } from './field-numbers.ts';
-import { describeForm, type Form, formsOf, type Located, labelOf, nameIn } from './forms.ts';
+import { describeForm, type Form, formsOf, type LocatedSchema, labelOf, nameIn } from './forms.ts';
 import type { LockedContract } from './lock.ts';
 import { protocolKind } from './protocol-kinds.ts';
 import { changedRules, constantFits, type Fit, type RuleChange } from './rules.ts';
@@ -23,8 +23,8 @@ export interface Versions {
 const DEPTH_MAX = 4;
 
 interface Pair {
-	readonly old: Located;
-	readonly now: Located;
+	readonly old: LocatedSchema;
+	readonly now: LocatedSchema;
 	readonly place: string;
 }
 
@@ -301,20 +301,20 @@ class Fields {
 		return Object.hasOwn(this.#properties, field) ? this.#properties[field] : (this.rest ?? {});
 	}
 
-	locate(field: string): Located {
+	locate(field: string): LocatedSchema {
 		return { schema: this.schemaOf(field), name: `${this.#form.name}.${field}` };
 	}
 
-	locateRest(): Located {
+	locateRest(): LocatedSchema {
 		return { schema: this.rest, name: this.#form.name };
 	}
 
-	locateNames(): Located {
+	locateNames(): LocatedSchema {
 		return { schema: this.#form.node.propertyNames ?? { type: 'string' }, name: this.#form.name };
 	}
 }
 
-function referenceOf({ schema }: Located): string | undefined {
+function referenceOf({ schema }: LocatedSchema): string | undefined {
 	const reference = (schema as JsonSchema | undefined)?.$ref;
 	return typeof reference === 'string' ? nameIn(reference) : undefined;
 }

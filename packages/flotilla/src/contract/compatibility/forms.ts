@@ -9,7 +9,7 @@ export interface Form {
 }
 
 /** A schema at its place in a contract. */
-export interface Located {
+export interface LocatedSchema {
 	readonly schema: unknown;
 	readonly name: string;
 }
@@ -29,7 +29,7 @@ const OF_ARRAYS = ['items', 'prefixItems'];
  * @param root Where references begin.
  */
 export function formsOf(
-	{ schema, name }: Located,
+	{ schema, name }: LocatedSchema,
 	root: JsonSchema,
 	above: readonly unknown[] = [],
 ): readonly Form[] {

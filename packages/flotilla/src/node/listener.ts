@@ -14,7 +14,7 @@ export async function listen(
 	options: ListenOptions,
 	accept: (stream: ByteStream) => void,
 ): Promise<Listener> {
-	const { host, port, tls } = options;
+	const { tls } = options;
 	const server = tls === undefined ? createServer() : createTlsServer(listeningTls(tls));
 	await bind(server, options);
 	const end = tls?.onRenewal?.((next) =>

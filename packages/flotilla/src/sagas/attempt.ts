@@ -5,14 +5,14 @@ import { limits } from '../limits.ts';
 import type { Changes, Entry, Journal } from './journal.ts';
 import { type Ending, forgotten } from './saga.ts';
 import { readValue, storedValue } from './stored-value.ts';
-import { firstEnd, type Outside, type Signal } from './waits.ts';
+import { firstEnd, type Signal, type WaitInputs } from './waits.ts';
 
 export interface AttemptParts {
 	readonly journal: Journal;
 	/** Whether the saga is undone: then no new step begins. */
 	readonly isUndoing: boolean;
 	readonly clock: Clock;
-	readonly look: () => Promise<Outside>;
+	readonly look: () => Promise<WaitInputs>;
 	/** Called for a signal that is dropped, because the code cannot read it. */
 	readonly dropped: (signal: Signal, problem: string) => void;
 	/** Runs a part of a step with keys of its own for the commands that it calls. */
@@ -45,9 +45,9 @@ type Change = Omit<Entry, 'number'>;
 /**
  * Runs the code of a saga from its beginning, until it ends, fails, or only waits.
  *
- * The code learns each outcome by way of the journal, in the order of their numbers, and reacts to one before it
- * learns the next. So it takes the same way each time that it runs: outcomes of this attempt come after those of
- * former ones, and no effect begins before the journal has all that the code knew when it asked for it.
+ * The code gets each outcome from the journal, in the journal's order, and reacts to it before it gets the next.
+ * So it takes the same path on every run. Outcomes of this attempt follow those of earlier attempts, and an effect
+ * begins only after the journal has stored every outcome that the code had seen when it requested the effect.
  */
 export class Attempt {
 	readonly #parts: AttemptParts;

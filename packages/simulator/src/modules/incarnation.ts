@@ -7,6 +7,7 @@ import {
 	stripTypeScriptTypes,
 } from 'node:module';
 import { installGlobals } from '../globals/install.ts';
+import { getOrAdd } from '../kernel/collections.ts';
 import { runningProcess, runOutside } from '../kernel/kernel.ts';
 import { packageOf, readTag, tagged } from '../kernel/tagged-url.ts';
 
@@ -34,18 +35,10 @@ export interface LoadOptions {
  */
 const drawingAhead: readonly string[] = ['nanoid', 'uuid', 'ulid', 'uid', '@paralleldrive/cuid2'];
 
-/** The modules that the incarnations of this thread have loaded. Node never frees them. */
-export interface Loaded {
-	readonly modules: number;
-	/** The size of the compiled source text. The heap uses about two and a half times as much. */
-	readonly sizeBytes: number;
-}
-
 /** The source of a module, the same for every incarnation. */
 interface Source {
 	readonly format: string;
 	readonly source: string | Uint8Array;
-	readonly sizeBytes: number;
 }
 
 interface Resolved {
@@ -81,10 +74,6 @@ export async function loadIncarnation(
 	return await loader.load(url, incarnation, options);
 }
 
-export function loadedSoFar(): Loaded {
-	return loader?.loaded ?? { modules: 0, sizeBytes: 0 };
-}
-
 /**
  * Removes the hooks from this thread. Loaded modules stay; their dynamic imports are shared from
  * then on.
@@ -115,18 +104,12 @@ class IncarnationLoader {
 	readonly #warm = new Set<string>();
 	readonly #hooks: ReturnType<typeof registerHooks>;
 	#checkouts: readonly string[] = [];
-	#modules = 0;
-	#sizeBytes = 0;
 
 	constructor() {
 		this.#hooks = registerHooks({
 			resolve: (specifier, context, next) => this.#resolve(specifier, context, next),
 			load: (url, context, next) => this.#load(url, context, next),
 		});
-	}
-
-	get loaded(): Loaded {
-		return { modules: this.#modules, sizeBytes: this.#sizeBytes };
 	}
 
 	async load(
@@ -154,9 +137,10 @@ class IncarnationLoader {
 		if (ownPlatform || changes.length === 0) return;
 		// Compares the sources, because a worker thread gets a new map for each run.
 		const key = JSON.stringify(changes);
-		const first = this.#changedPlatforms.get(key) ?? incarnation;
-		this.#changedPlatforms.set(key, first);
-		this.#platforms.set(incarnation, first);
+		this.#platforms.set(
+			incarnation,
+			getOrAdd(this.#changedPlatforms, key, () => incarnation),
+		);
 	}
 
 	uninstall(): void {
@@ -201,14 +185,10 @@ class IncarnationLoader {
 			return found;
 		}
 		const key = `${specifier}\0${tag.url}`;
-		let resolved = this.#resolved.get(key);
-		if (resolved === undefined) {
-			const found = next(specifier, context);
-			const { url, format, importAttributes } = found;
-			resolved = { url: readTag(url)?.url ?? url, format: format ?? undefined, importAttributes };
-			this.#resolved.set(key, resolved);
-		}
-		const { url, format, importAttributes } = resolved;
+		const { url, format, importAttributes } = getOrAdd(this.#resolved, key, () => {
+			const { url, format, importAttributes } = next(specifier, context);
+			return { url: readTag(url)?.url ?? url, format: format ?? undefined, importAttributes };
+		});
 		return {
 			url: this.#urlFor(this.#inCheckoutOf(tag.url, specifier, url), tag.incarnation),
 			shortCircuit: true,
@@ -232,37 +212,24 @@ class IncarnationLoader {
 		if (tag === undefined) return next(url, context);
 		const replacements = this.#replacements.get(tag.incarnation);
 		const text = replacements?.get(tag.url);
-		const { format, source, sizeBytes } =
+		const { format, source } =
 			replacements === undefined || text === undefined
 				? this.#source(tag.url, () => next(tag.url, context))
 				: this.#replacement(replacements, tag.url, text);
-		this.#modules++;
-		this.#sizeBytes += sizeBytes;
 		return { format, source, shortCircuit: true };
 	};
 
 	#source(url: string, read: () => LoadFnOutput): Source {
-		let source = this.#sources.get(url);
-		if (source === undefined) {
-			const { format, source: content } = read();
-			source = compilable(url, format ?? 'module', content);
-			this.#sources.set(url, source);
-		}
-		return source;
+		return getOrAdd(this.#sources, url, () => {
+			const { format, source } = read();
+			return compilable(url, format ?? 'module', source);
+		});
 	}
 
 	#replacement(replacements: ReadonlyMap<string, string>, url: string, text: string): Source {
-		let sources = this.#replaced.get(replacements);
-		if (sources === undefined) {
-			sources = new Map();
-			this.#replaced.set(replacements, sources);
-		}
-		let source = sources.get(url);
-		if (source === undefined) {
-			source = compilable(url, /\.m?ts$/.test(url) ? 'module-typescript' : 'module', text);
-			sources.set(url, source);
-		}
-		return source;
+		const sources = getOrAdd(this.#replaced, replacements, () => new Map());
+		const format = /\.m?ts$/.test(url) ? 'module-typescript' : 'module';
+		return getOrAdd(sources, url, () => compilable(url, format, text));
 	}
 }
 
@@ -293,10 +260,9 @@ function compilable(url: string, format: string, content: unknown): Source {
 	const bytes = content as string | Uint8Array;
 	if (format === 'module' || format === 'module-typescript') {
 		const text = typeof bytes === 'string' ? bytes : new TextDecoder().decode(bytes);
-		const source = format === 'module' ? text : strip(text);
-		return { format: 'module', source, sizeBytes: source.length };
+		return { format: 'module', source: format === 'module' ? text : strip(text) };
 	}
-	return { format, source: bytes, sizeBytes: bytes.length };
+	return { format, source: bytes };
 }
 
 /** Strips types without the experimental warning: Node itself does so for every TypeScript file. */

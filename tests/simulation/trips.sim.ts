@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type Simulation, selectFaults, simulation, type World } from '@flotilla/simulator';
-import { Trips } from './trips/contracts.ts';
+import { guideWithinMs, Trips } from './trips/contracts.ts';
 
 const app = import.meta.resolve('./trips/app.ts');
 
@@ -56,6 +56,34 @@ export const guidedTrips: Simulation = simulation(
 				await accepting;
 			}
 		});
+	},
+);
+
+/** Each guide accepts while the saga begins to wait. A missed signal would only count at the end of the wait. */
+export const promptGuides: Simulation = simulation(
+	'a signal wakes a saga that is about to wait',
+	app,
+	{ instances: { trips: 2, seats: 1, purses: 1 }, faults: 'none' },
+	async (world) => {
+		const client = world.client(Trips);
+		const accept = async (id: string): Promise<void> => {
+			await world.sleep(world.random.next() ** 2 * 30);
+			await client.accept({ id, guide: 'gil' });
+			await world.sleep(guideWithinMs / 2);
+			const recorded = world.rows('trips')`select 1 from trips where id = ${id}`;
+			assert.equal(recorded.length, 1, 'a saga sleeps although it has its signal');
+		};
+		const guides = new Map<unknown, Promise<void>>();
+		world.always('a guide hears of each request', 'trips', (rows) => {
+			for (const { id } of rows`select id from requests`) {
+				if (!guides.has(id)) guides.set(id, accept(String(id)));
+			}
+		});
+		await world.times(10, async (number) => {
+			await world.sleep(number * 500);
+			await client.guide({ id: `${number}`, traveller: `${number}`, amount: 300 });
+		});
+		await Promise.all(guides.values());
 	},
 );
 

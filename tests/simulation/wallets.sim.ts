@@ -40,6 +40,34 @@ export const crowd: Simulation = simulation(
 	},
 );
 
+/** One participant dies at each decision, so only the other one learns it. */
+export const halfTold: Simulation = simulation(
+	'a participant that missed a commit learns it later',
+	app,
+	{ instances: 1, faults: 'none', forMs: 120_000 },
+	async (world) => {
+		const balanceIn = (service: string): unknown =>
+			world.rows(service)`select balance from accounts where owner = 'ada'`[0]?.balance;
+		const decided = new Set<unknown>();
+		world.always('a crash follows each decision', 'exchange', (rows) => {
+			for (const { id } of rows`select id from flotilla_decisions where outcome = 'commit'`) {
+				if (decided.has(id)) continue;
+				const machine = decided.add(id).size % 2 === 0 ? 'euros-1' : 'dollars-1';
+				void world.sleep(0).then(() => world.faults.crash(machine));
+				void world.sleep(3_000).then(() => world.faults.restart(machine));
+			}
+		});
+		world.eventually('both currencies have both exchanges', () =>
+			assert.deepEqual([balanceIn('euros'), balanceIn('dollars')], [98, 102]),
+		);
+		for (const idempotencyKey of ['first', 'second']) {
+			const client = world.client(Exchange);
+			await world.insist(() => client.toDollars({ owner: 'ada', amount: 1 }, { idempotencyKey }));
+			await world.sleep(5_000);
+		}
+	},
+);
+
 async function exchangeMoney(world: World): Promise<void> {
 	/** The dollars that each owner got in answered exchanges, and those of exchanges without an answer yet. */
 	const gained = new Map(owners.map((owner) => [owner, 0]));

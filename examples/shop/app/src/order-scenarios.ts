@@ -182,7 +182,9 @@ export const orderScenarios: Readonly<Record<string, (shop: TestShop) => Promise
 	'a correction of the stock needs its latest version, and never goes below the reserved pieces':
 		async (shop) => {
 			const { products } = shop;
+			const { sku, onHand, version } = await shop.stock('COF-001');
 			await shop.customer('ada').order('COF-001', 5);
+			await assert.rejects(products.adjustStock({ sku, onHand, version }), { code: 'stale' });
 			const seen = await shop.stock('COF-001');
 			const adjusted = await products.adjustStock({
 				sku: 'COF-001',

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type Simulation, simulation } from '@flotilla/simulator';
+import { type Simulation, simulation, type World } from '@flotilla/simulator';
 import { Mailer, Orders, Users } from '@shop/contracts';
 import { principalOf } from './testing-customers.ts';
 import { confirmedOrders } from './testing-replay.ts';
@@ -14,6 +14,7 @@ export const receipts: Simulation = simulation(
 		const mails = new Map<string, string>();
 		const reports = new Set<string>();
 		world.double('https://mail.example', async (request) => {
+			if (world.random.next() < 0.2) return new Response(null, { status: 503 });
 			const key = request.headers.get('idempotency-key') ?? '';
 			const { to } = (await request.json()) as { readonly to: string };
 			if (key.startsWith('cash-report')) {
@@ -34,12 +35,7 @@ export const receipts: Simulation = simulation(
 			world.sometimes('there is a receipt', mails.size > 0);
 		});
 		// Nobody cancels an order here.
-		world.always('no cash report shows a loss', 'mailer', (rows) =>
-			assert.deepEqual(
-				rows`select * from cash_reports a join cash_reports b on a.number < b.number and a.cash_minor > b.cash_minor`,
-				[],
-			),
-		);
+		noReportShowsLoss(world);
 		world.eventually(
 			'every cash report is mailed',
 			() => reports.size === world.rows('mailer')`select 1 from cash_reports`.length,
@@ -66,3 +62,51 @@ export const receipts: Simulation = simulation(
 		});
 	},
 );
+
+/** A mailer has read the cash and stands still. It goes on after another one has reported more cash. */
+export const lateReport: Simulation = simulation(
+	'a late cash report is not recorded',
+	import.meta.resolve('./app-with-mail.ts'),
+	{
+		instances: {
+			users: 1,
+			products: 1,
+			orders: 1,
+			payments: 1,
+			cards: 1,
+			wallets: 1,
+			visits: 1,
+			mailer: 2,
+		},
+		faults: 'none',
+		forMs: 40_000,
+	},
+	async (world) => {
+		world.double('https://mail.example', () => new Response(null, { status: 202 }));
+		noReportShowsLoss(world);
+		const mailer = world.client(Mailer);
+		await world.times(4, async () => void (await world.insist(() => mailer.reportCash())));
+		world.faults.pause('payments-1', 1_000);
+		const late = mailer.reportCash().catch(() => {});
+		await world.sleep(500);
+		const [lock] = world.rows(
+			'mailer',
+		)`select holder from flotilla_leases where lock_name is not null`;
+		const holder = world.instances('mailer').find((name) => String(lock?.holder).includes(name));
+		world.faults.pause(holder ?? assert.fail('nobody holds the lock'), 30_000);
+		const pause = world.sleep(31_000);
+		const orders = world.client(Orders, { principal: principalOf('ada', 'user') });
+		await orders.place({ lines: [{ sku: 'COF-001', quantity: 1 }] });
+		await world.insist(() => mailer.reportCash());
+		await Promise.all([late, pause]);
+	},
+);
+
+function noReportShowsLoss(world: World): void {
+	world.always('no cash report shows a loss', 'mailer', (rows) =>
+		assert.deepEqual(
+			rows`select * from cash_reports a join cash_reports b on a.number < b.number and a.cash_minor > b.cash_minor`,
+			[],
+		),
+	);
+}

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { type Simulation, simulation, type World } from '@flotilla/simulator';
-import { GiftCards, Orders, Wallets } from '@shop/contracts';
+import { euros, GiftCards, Orders, Payments, Wallets } from '@shop/contracts';
 import { principalOf } from './testing-customers.ts';
+import { confirmedOrders, replayedOrders, totalMinorOf } from './testing-replay.ts';
 import { checkoutsEnd, neverWrong } from './testing-rules.ts';
 
 const CARDS = 6;
@@ -32,6 +33,33 @@ export const giftCards: Simulation = simulation(
 			await world.times(2, async (number) => {
 				if (await redeemAndOrder(world, `customer-${number}`, code)) redeemed++;
 			});
+		});
+	},
+);
+
+/** In a choreography a refusal commits, so no rollback gives back the credit of a declined order. */
+export const credit: Simulation = simulation(
+	'credit pays only for confirmed orders',
+	import.meta.resolve('./app-by-events.ts'),
+	{ instances: 'one process', forMs: 5_000 },
+	async (world) => {
+		neverWrong(world);
+		world.eventually('the credit lacks the price of the confirmed orders', () => {
+			assert.ok(replayedOrders(world).every(({ status }) => status !== 'pending'));
+			const [left] = world.rows('payments')`select balance_minor from credits`;
+			assert.equal(left?.balance_minor, CARD_MINOR - totalMinorOf(confirmedOrders(world)));
+		});
+		const deposit = { userId: 'ada', amount: euros(CARD_MINOR) };
+		await world.insist(() => world.client(Payments).deposit(deposit, { idempotencyKey: 'ada' }));
+		const orders = world.client(Orders, { principal: principalOf('ada', 'user') });
+		await world.times(6, async (number) => {
+			await world.sleep(world.random.next() * 4_000);
+			// Every third order is too dear.
+			const lines = [{ sku: number % 3 === 0 ? 'COF-011' : 'COF-001', quantity: 1 }];
+			const options = { idempotencyKey: `${number}` };
+			const { id } = await world.insist(() => orders.place({ lines }, options));
+			await world.sleep(world.random.next() * 500);
+			if (number % 2 === 1) await world.insist(() => orders.try.cancel({ id }));
 		});
 	},
 );

@@ -65,6 +65,23 @@ test('a holder that cannot renew is told at two thirds, counted from before its 
 	assert.equal(holder.ended.reason?.code, 'FLOTILLA_LOCK_LOST');
 });
 
+test('a renewal also counts from before its request', async () => {
+	await using site = await open();
+	const holder = site.claimant('1');
+	await holder.acquire(0);
+	// The renewal leaves at 1,000 ms, and its answer arrives at 1,700 ms.
+	site.clock.advance(1_000);
+	site.clock.advance(700);
+	await site.database.transaction(async () => {});
+	await turn();
+	await site.database.close();
+	site.clock.advance(1_299);
+	await turn();
+	assert.ok(!holder.ended.signal.aborted);
+	site.clock.advance(1);
+	assert.equal(holder.ended.reason?.code, 'FLOTILLA_LOCK_LOST');
+});
+
 test('a grant that arrives after two thirds is not handed out', async () => {
 	await using site = await open();
 	const acquired = site.claimant('1').acquire(5_000);

@@ -206,6 +206,21 @@ describe('a replicated database', () => {
 		});
 		assert.deepEqual(await read(b, 'select id from t'), [20]);
 	});
+
+	test('runs a transaction that only reads, or fails, again if another member writes during it', async () => {
+		for (const fails of [false, true]) {
+			const [a, b] = await copies('create table t (id int primary key); insert into t values (1)');
+			let overtaking: Promise<void> | undefined;
+			const seen = a.exclusive(async (t) => {
+				const { rows } = await t.query({ strings: ['select id from t'], values: [] });
+				overtaking ??= write(b, 'update t set id = 2');
+				await overtaking;
+				if (fails) throw new Error(`${rows[0]?.id}`);
+				return `${rows[0]?.id}`;
+			});
+			assert.equal(await seen.catch(({ message }: Error) => message), '2');
+		}
+	});
 });
 
 test('a new member, and one without its SQLite file, get every value from a snapshot', async () => {

@@ -29,3 +29,20 @@ test('while the collector is away, the newest 32 MiB wait, the rest is counted, 
 	);
 	assert.deepEqual([seen.dropped, seen.warnings], [80, 1]);
 });
+
+test('the limit holds although a slow collector accepts parcels that were dropped meanwhile', async () => {
+	const clock = { monotonicMs: () => 0 };
+	const queue = new ExportQueue({ clock, dropped: () => {}, warn: () => {} });
+	const sizeBytes = 1024 * 1024;
+	let sent = 0;
+	const overfill = (): void => {
+		const send = async (): Promise<undefined> => void sent++;
+		for (const _ of times(40, Number)) queue.add({ sizeBytes, count: 1, send });
+	};
+	for (const _ of times(3, Number)) {
+		sent = 0;
+		queue.add({ sizeBytes, count: 1, send: async () => void overfill() });
+		await queue.send();
+		assert.equal(sent, 32);
+	}
+});

@@ -48,6 +48,16 @@ test('waiting events add one instance after another', () => {
 	assert.equal(report(40, 3, 0.1, 7_000), undefined);
 });
 
+test('a fall leaves enough instances for the busiest moment of its calm', () => {
+	for (const peakSecond of [20, 160, 320]) {
+		const report = scaler(1, 20);
+		assert.equal(report(0, 10, 1)?.to, 20);
+		const seconds = Array.from({ length: 16 }, (_, look) => 20 * (look + 1));
+		const falls = seconds.map((second) => report(second, 20, second === peakSecond ? 0.53 : 0.1));
+		assert.equal(falls.at(-1)?.to, 18, `peak at ${peakSecond} s`);
+	}
+});
+
 test('instances stay within their bounds, and fall by a quarter at most, after five fully measured minutes', () => {
 	const stretch = fc.record({
 		looks: fc.integer({ min: 1, max: 40 }),

@@ -51,6 +51,25 @@ test('a voter that restarts helps no second leader in its term', () => {
 	}
 });
 
+test('a voter that compacts its log and restarts keeps its vote', () => {
+	const group = groupOf(raft, 'abc');
+	group.elect('b');
+	group.beat('b');
+	group.wake('b', 1_000);
+	group.timeOut('c');
+	const requests = group.deliver(({ message }) => message.kind !== 'request-vote');
+	group.elect('a', votesAmong('ab'));
+	const snapshot = { position: group.status('b').decided, sizeBytes: 1, digest: 'digest' };
+	assert.ok(group.step('b', { kind: 'snapshot', snapshot }).startsOver);
+	group.restart('b');
+	group.inFlight.push(...requests);
+	group.deliver(votesAmong('bc'));
+	assert.partialDeepStrictEqual(group.status('c'), {
+		role: 'candidate',
+		term: group.status('a').term,
+	});
+});
+
 test('changes of two leaders make no separate majorities (the bug of 2015)', () => {
 	const group = groupOf(raft, 'abcd');
 	group.elect('a');

@@ -1,3 +1,4 @@
+import { blindBugs } from './blind-bugs.ts';
 import { consistencyBugs } from './consistency-bugs.ts';
 import { coreBugs } from './core-bugs.ts';
 import { lockBugs } from './lock-bugs.ts';
@@ -40,6 +41,7 @@ export const bank: readonly Mutant[] = [
 	...replicationBugs,
 	...runtimeBugs,
 	...consistencyBugs,
+	...blindBugs,
 	{
 		name: 'handler outside of the transaction',
 		story: 'The event is recorded as seen first, and handled in a transaction of its own.',

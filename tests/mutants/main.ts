@@ -2,7 +2,7 @@
 // five ranges of seeds, and the unchanged code must be clean in all of them. With --ranges 1 only
 // the first range runs. --only-bugs leaves out the unchanged code, which other tests simulate. With
 // --write the command updates the table in docs/reference/bug-bank.md.
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { type BatchOptions, isSimulation, runBatch } from '@flotilla/simulator';
@@ -14,13 +14,17 @@ const SEEDS_IN_RANGE = 200;
 const RANGES = 5;
 
 const files = [
+	'../../examples/shop/app/src/checkout.sim.ts',
+	'../../examples/shop/app/src/receipts.sim.ts',
 	'../../examples/shop/app/src/shop.sim.ts',
+	'../../examples/shop/app/src/wallets.sim.ts',
 	'../simulation/bank.sim.ts',
 	'../simulation/charging.sim.ts',
 	'../simulation/ledger.sim.ts',
 	'../simulation/guests.sim.ts',
 	'../simulation/levels.sim.ts',
 	'../simulation/members.sim.ts',
+	'../simulation/outcomes.sim.ts',
 	'../simulation/policies.sim.ts',
 	'../simulation/parcels.sim.ts',
 	'../simulation/prices.sim.ts',
@@ -81,8 +85,12 @@ async function huntNext(): Promise<void> {
 const isWhole = positionals.length === 0 && !values['only-bugs'];
 const clean = isWhole ? await checkClean() : { findings: 0, runs: 0 };
 missed += clean.findings;
-if (values.write)
-	writeFileSync(new URL('../../docs/reference/bug-bank.md', import.meta.url), page());
+if (values.write) {
+	const url = new URL('../../docs/reference/bug-bank.md', import.meta.url);
+	// The sections below the table are written by hand.
+	const [sections = ''] = /\n## .*/s.exec(readFileSync(url, 'utf8')) ?? [];
+	writeFileSync(url, page() + sections);
+}
 process.exitCode = missed > 0 ? 1 : 0;
 
 async function hunt(mutant: Mutant, seeds: readonly number[]): Promise<Found> {

@@ -74,10 +74,12 @@ class Member:
         self.token, self.serves, self.mesh = token, list(serves), mesh
         self.instance = f"python-{secrets.token_hex(4)}"
 
-    def proof(self, role, offered, server_nonce, client_nonce):
+    def proof(self, role, offered, server_nonce, client_nonce, ends):
         if self.mesh:
             return ""
         text = f"flotilla fabric {offered} 1 {role} {server_nonce} {client_nonce}"
+        if self.token.startswith("flotilla-loopback-"):
+            text += "".join(" {} {}".format(*address) for address in ends)
         return hmac.new(self.token.encode(), text.encode(), hashlib.sha256).hexdigest()
 
     def check(self, given, *proved):
@@ -90,6 +92,7 @@ class Frames:
 
     def __init__(self, reader, writer):
         self.reader, self.writer = reader, writer
+        self.local, self.remote = map(writer.get_extra_info, ("sockname", "peername"))
         writer.transport.set_write_buffer_limits(high=STREAM_BYTES_WAITING)
 
     async def read(self, longest=FRAME_BYTES):
@@ -133,11 +136,11 @@ class Connection:
                 offered, nonce = greeting["wire"], secrets.token_hex(32)
                 if not greeting.get("wireMin", offered) <= 1 <= offered:
                     raise FlotillaError("FLOTILLA_CONNECTION_FAILED", f"{host}:{port} speaks version {offered}.")
-                nonces = (greeting["nonce"], nonce)
+                agreed = (offered, greeting["nonce"], nonce, (frames.remote, frames.local))
                 hello = {"wire": 1, "instance": member.instance, "nonce": nonce, "serves": member.serves}
-                frames.write(HELLO, 0, {**hello, "proof": member.proof("client", offered, *nonces)})
+                frames.write(HELLO, 0, {**hello, "proof": member.proof("client", *agreed)})
                 welcome = await frames.expect(WELCOME, "serves")
-                member.check(welcome.get("proof"), "server", offered, *nonces)
+                member.check(welcome.get("proof"), "server", *agreed)
                 if member.mesh:
                     member.mesh.certified(frames.writer, welcome["serves"])
                 return cls(frames, welcome["serves"])
@@ -371,8 +374,9 @@ class Service:
         hello = await frames.expect(HELLO, "wire", "instance", "nonce")
         if hello["wire"] != 1:
             raise FlotillaError("FLOTILLA_CONNECTION_FAILED", "This side speaks version 1.")
-        self.member.check(hello.get("proof"), "client", 1, nonce, hello["nonce"])
-        proof = self.member.proof("server", 1, nonce, hello["nonce"])
+        agreed = (1, nonce, hello["nonce"], (frames.local, frames.remote))
+        self.member.check(hello.get("proof"), "client", *agreed)
+        proof = self.member.proof("server", *agreed)
         frames.write(WELCOME, 0, {"serves": self.member.serves, "proof": proof})
         return hello
 

@@ -10,7 +10,7 @@ import unittest
 from flotilla import GREETING, HELLO, REQUEST, WELCOME
 from flotilla import Connection, Fleet, FlotillaError, Frames, Member, Refusal, Service
 
-TOKEN = "the token of these tests"
+TOKEN = "flotilla-loopback-of these tests"
 USER = {"subject": "ada", "issuer": "test", "scopes": ["user"]}
 
 echo = Service("echo", version=2)

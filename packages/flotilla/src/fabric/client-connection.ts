@@ -302,7 +302,8 @@ export class ClientConnection {
 		opening.greeted = true;
 		this.peer = greeting.instance;
 		const nonce = freshNonce(host.crypto);
-		const agreed = { offered: greeting.wire, wire, server: greeting.nonce, client: nonce };
+		const ends = [this.#stream.remote, this.#stream.local];
+		const agreed = { offered: greeting.wire, wire, server: greeting.nonce, client: nonce, ends };
 		let proof: string | undefined;
 		if (token !== undefined) {
 			proof = proofOf('client', token, agreed, host.crypto);

@@ -204,6 +204,24 @@ test('brackets in a text do not count, wherever its quotation marks and backslas
 	}
 });
 
+test('the depth of any JSON is counted as its parser counts it', () => {
+	const depthOf = (value: unknown): number =>
+		typeof value === 'object' && value !== null
+			? 1 + Math.max(0, ...Object.values(value).map(depthOf))
+			: 0;
+	const stringUnit = fc.constantFrom(...'"\\[]{}é😀');
+	fc.assert(
+		fc.property(fc.jsonValue({ stringUnit }), (value) => {
+			const parse = (depth: number) => () => {
+				const around = depth - depthOf(value);
+				parseBody(Buffer.from('['.repeat(around) + JSON.stringify(value) + ']'.repeat(around)));
+			};
+			assert.doesNotThrow(parse(limits.frameDepth));
+			assert.throws(parse(limits.frameDepth + 1), /nested deeper than/);
+		}),
+	);
+});
+
 test('frames that were taken stay as they are while further ones are written', () => {
 	const writer = new FrameWriter();
 	const bodies = Array.from({ length: 200 }, (_, index) => `${index}`.repeat((index * 37) % 900));

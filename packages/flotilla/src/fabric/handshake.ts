@@ -1,6 +1,7 @@
 import { hex } from '../context/hex.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
+import type { Address } from '../host/network.ts';
 import { type Fields, fieldsOf, optional, text, texts, whole } from './fields.ts';
 import { malformed } from './frame.ts';
 
@@ -72,7 +73,15 @@ export interface Agreed {
 	readonly server: string;
 	/** The nonce of the connector. */
 	readonly client: string;
+	/** The addresses of the listener and of the connector. */
+	readonly ends?: readonly (Address | undefined)[];
 }
+
+/**
+ * Begins a generated token. Its proofs also cover the addresses of the connection, so that a stranger on the port of a
+ * dead instance cannot relay them. Other tokens must pass through address translation.
+ */
+export const loopbackTokenPrefix = 'flotilla-loopback-';
 
 /**
  * Proves knowledge of the fleet token without sending it: an HMAC over the handshake. It contains the role,
@@ -81,11 +90,20 @@ export interface Agreed {
 export function proofOf(
 	role: 'client' | 'server',
 	token: string,
-	{ offered, wire, server, client }: Agreed,
+	{ offered, wire, server, client, ends = [] }: Agreed,
 	crypto: Cryptography,
 ): string {
 	const key = new TextEncoder().encode(token);
-	return hex(crypto.hmac(key, `flotilla fabric ${offered} ${wire} ${role} ${server} ${client}`));
+	const bound = token.startsWith(loopbackTokenPrefix) ? ends : [];
+	const words = [
+		offered,
+		wire,
+		role,
+		server,
+		client,
+		...bound.flatMap((end) => [end?.host, end?.port]),
+	];
+	return hex(crypto.hmac(key, `flotilla fabric ${words.join(' ')}`));
 }
 
 /** Verifies a proof; `expected` is `undefined` when no token is configured. */

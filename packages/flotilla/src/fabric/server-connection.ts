@@ -214,7 +214,8 @@ export class ServerConnection implements AnswerSink {
 		let proof: string | undefined;
 		if (token !== undefined) {
 			const { wire, nonce: client } = hello;
-			const agreed = { offered: wireVersions.wire, wire, server: this.#nonce, client };
+			const ends = [this.#stream.local, this.#stream.remote];
+			const agreed = { offered: wireVersions.wire, wire, server: this.#nonce, client, ends };
 			const expected = proofOf('client', token, agreed, host.crypto);
 			if (!isProved(expected, hello.proof, host.crypto)) {
 				const message = `The instance '${hello.instance}' did not prove that it knows the fleet token: all processes need the same \`fabric.token\`.`;

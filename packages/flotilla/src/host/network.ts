@@ -75,6 +75,8 @@ export interface Listener {
 
 export interface ByteStream {
 	readonly remote: Address;
+	/** The address of this end; absent in a simulation. */
+	readonly local?: Address;
 	readonly peer?: PeerIdentity;
 	/**
 	 * Starts the stream. The owner must call it exactly once, before it returns or awaits anything.

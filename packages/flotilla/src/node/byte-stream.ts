@@ -21,6 +21,7 @@ const silenceMs = 30_000;
  */
 export class SocketStream implements ByteStream {
 	readonly remote: Address;
+	readonly local: Address;
 	readonly peer?: PeerIdentity;
 	readonly #socket: Socket;
 	#handlers: ByteStreamHandlers | undefined;
@@ -36,6 +37,7 @@ export class SocketStream implements ByteStream {
 	constructor(socket: Socket, remote: Address, peer: PeerIdentity | undefined) {
 		this.#socket = socket;
 		this.remote = remote;
+		this.local = { host: socket.localAddress ?? '', port: socket.localPort ?? 0 };
 		if (peer !== undefined) this.peer = peer;
 		socket.setNoDelay(true);
 		socket.setKeepAlive(true, silenceMs);

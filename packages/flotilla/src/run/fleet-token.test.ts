@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { contract } from '../contract/contract.ts';
 import { type FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { frameKind } from '../fabric/frame.ts';
-import { connectRaw, enterRaw, rawNonce, rawToken } from '../fabric/testing-raw-peer.ts';
+import { connectRaw, enterRaw, listenRaw, rawNonce, rawToken } from '../fabric/testing-raw-peer.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../host/registry.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { app } from '../service/app.ts';
@@ -70,12 +70,42 @@ test('processes of one user agree on a token, and nobody else gets in', async ()
 	assert.deepEqual(await caller.client(Greeter).hello(), { text: 'hello' });
 
 	const file = join(folder, 'user/tested/fleet-token');
-	assert.match(await readFile(file, 'utf8'), /^(?:[0-9a-f]{64}\n){1,2}$/);
+	assert.match(await readFile(file, 'utf8'), /^(?:flotilla-loopback-[0-9a-f]{64}\n){1,2}$/);
 	assert.equal((await stat(file)).mode & 0o777, 0o600);
 	using stranger = await connectRaw(server.address as Endpoint);
 	await stranger.next();
 	stranger.send([frameKind.hello, 0, { wire: 1, instance: 'raw', nonce: rawNonce() }]);
 	assert.match((await stranger.next())?.body ?? '', /FLOTILLA_UNAUTHENTICATED/);
+});
+
+test('a stranger on the port of a dead instance cannot relay a handshake to a live one', async () => {
+	// The caller connects again until it has closed.
+	await using listening = new AsyncDisposableStack();
+	const stranger = await listenRaw(listening);
+	await using opened = new AsyncDisposableStack();
+	const { start } = await openPlace(opened);
+	const server = await start('greeter');
+	const registry = staticRegistry({ greeter: [{ host: stranger.host, port: stranger.port }] });
+	const caller = await start('caller', { registry });
+	caller
+		.client(Greeter)
+		.hello(undefined, { timeoutMs: 1_000 })
+		.catch(() => {});
+	using victim = await stranger.accept();
+	using target = await connectRaw(server.address as Endpoint);
+	victim.send([frameKind.greeting, 0, (await target.next())?.body]);
+	target.send([frameKind.hello, 0, (await victim.next())?.body]);
+	assert.match((await target.next())?.body ?? '', /FLOTILLA_UNAUTHENTICATED/);
+});
+
+test('a token is not kept in a folder that other users share', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { folder, start } = await openPlace(opened);
+	const shared = join(folder, 'user/tested');
+	await mkdir(shared, { recursive: true });
+	await writeFile(join(shared, 'other'), '');
+	await chmod(shared, 0o777);
+	await assert.rejects(start('greeter'), { code: 'FLOTILLA_DISK_DENIED' });
 });
 
 test('a generated token is for one machine only', async () => {

@@ -1,6 +1,6 @@
 import type { FabricOptions } from '../discovery/peers.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { freshNonce } from '../fabric/handshake.ts';
+import { freshNonce, loopbackTokenPrefix } from '../fabric/handshake.ts';
 import { hasCredentials, isLoopback } from '../fabric/trust.ts';
 import type { Host } from '../host/host.ts';
 
@@ -34,6 +34,7 @@ export async function withToken(
  */
 async function sharedToken({ disk, crypto }: Host, folder: string): Promise<string> {
 	await disk.makeFolder(folder);
+	await disk.protectFolder(folder, fileName);
 	const file = await disk.open(`${folder}/${fileName}`, { create: true, mode: 0o600 });
 	const firstLine = async (): Promise<string | undefined> => {
 		const text = new TextDecoder().decode(await file.read(0, await file.sizeBytes()));
@@ -42,7 +43,7 @@ async function sharedToken({ disk, crypto }: Host, folder: string): Promise<stri
 	try {
 		const known = await firstLine();
 		if (known !== undefined) return known;
-		await file.append(new TextEncoder().encode(`${freshNonce(crypto)}\n`));
+		await file.append(new TextEncoder().encode(`${loopbackTokenPrefix}${freshNonce(crypto)}\n`));
 		await file.sync();
 		await disk.syncFolder(folder);
 		return (await firstLine()) as string;

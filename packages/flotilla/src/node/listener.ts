@@ -3,6 +3,7 @@ import { createServer as createTlsServer, TLSSocket, Server as TlsServer } from 
 import type { ErrorCode } from '../errors/error-table.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Address, ByteStream, Listener, ListenOptions } from '../host/network.ts';
+import { limits } from '../limits.ts';
 import { SocketStream } from './byte-stream.ts';
 import { peerIdentity } from './peer-identity.ts';
 import { remoteAddress } from './remote-address.ts';
@@ -14,7 +15,8 @@ export async function listen(
 	accept: (stream: ByteStream) => void,
 ): Promise<Listener> {
 	const { host, port, tls } = options;
-	const server = tls === undefined ? createServer() : createTlsServer(listeningTls(tls));
+	const server =
+		tls === undefined ? createServer() : boundHandshakes(createTlsServer(listeningTls(tls)));
 	await new Promise<void>((resolve, reject) => {
 		const refuse = (error: Error) => reject(bindError(error, options));
 		server.once('error', refuse);
@@ -31,6 +33,28 @@ export async function listen(
 	);
 	if (end !== undefined) server.once('close', end);
 	return new NodeListener(server, { mutual: tls?.authority !== undefined, accept });
+}
+
+/** Closes the oldest connection beyond the limit of handshakes, and each one whose handshake is late. */
+function boundHandshakes(server: TlsServer): TlsServer {
+	// Node.js does not tell which TCP socket is below a TLS socket.
+	const nameOf = (one: Socket): string =>
+		`${one.localAddress} ${one.remoteAddress} ${one.remotePort}`;
+	const begun = new Map<string, Socket>();
+	server.on('connection', (socket: Socket) => {
+		const name = nameOf(socket);
+		begun.set(
+			name,
+			socket.once('close', () => begun.delete(name)),
+		);
+		for (const [oldestName, oldest] of begun) {
+			if (begun.size <= limits.handshakesAtOnce) return;
+			begun.delete(oldestName);
+			oldest.destroy();
+		}
+	});
+	server.on('secureConnection', (socket) => begun.delete(nameOf(socket)));
+	return server.on('tlsClientError', (_, socket) => socket.destroy());
 }
 
 class NodeListener implements Listener {

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { createHash, X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
 import { test } from 'node:test';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import type { ByteStream, ConnectOptions, Listener, TlsOptions } from '../host/network.ts';
+import { limits } from '../limits.ts';
 import { NodeNetwork } from './network.ts';
 import { alternativeNames } from './peer-identity.ts';
 import { testAuthority } from './testing-certificates.ts';
@@ -139,6 +141,31 @@ test('a client that does not speak TLS does no harm', async () => {
 	});
 	const client = await server.connect(clientTls);
 	assert.equal(await client.say('hello'), 'hello');
+	client.stream.end();
+	await client.closed;
+});
+
+test('strangers that begin no handshake make room, and no client with a certificate does', async (t) => {
+	t.mock.property(limits as { handshakesAtOnce: number }, 'handshakesAtOnce', 2);
+	await using server = await echo(serverTls);
+	const client = await server.connect(clientTls);
+	await client.say('a');
+	using opened = new DisposableStack();
+	const stranger = async () => {
+		const socket = connectTcp(server.listener.address).on('error', () => {});
+		await once(
+			opened.adopt(socket.resume(), () => socket.destroy()),
+			'connect',
+		);
+		return socket;
+	};
+	const first = await stranger();
+	const closed = new Promise((resolve) => first.once('close', resolve));
+	const second = await stranger();
+	await stranger();
+	await closed;
+	assert.equal(await client.say('bb'), 'abb');
+	assert.equal(second.destroyed, false);
 	client.stream.end();
 	await client.closed;
 });

@@ -45,6 +45,8 @@ export async function serveHttp(
 	const server = createServer(
 		{ headersTimeout: limits.operationsRequestMs, requestTimeout: limits.operationsRequestMs },
 		async (request, response) => {
+			// A pipelined request has no socket for its response yet, which would wait in memory.
+			if (response.socket === null) return void request.socket.destroy();
 			const body = await bodyOf(request, bodyLengthMax(requestOf(request, '')));
 			const {
 				status,

@@ -1,4 +1,5 @@
-import { chmod, readdir, stat } from 'node:fs/promises';
+import { chmod, lstat, readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
 
 const accessOfOthers = 0o077;
 const writingOfOthers = 0o022;
@@ -27,6 +28,11 @@ export async function protectFolder(path: string, known: string): Promise<string
 		return (mode & writingOfOthers) === 0
 			? 'other users may read it, and it has other files'
 			: 'other users may write to it, and it has other files';
+	}
+	// The planter of a file keeps it open, or has made it a link to a file of this user.
+	for (const name of (mode & writingOfOthers) === 0 ? [] : names) {
+		const { uid: owner } = await lstat(join(path, name));
+		if (![user, uid, 0].includes(owner)) return `another user has put '${name}' there`;
 	}
 	await chmod(path, mode & 0o700);
 	return undefined;

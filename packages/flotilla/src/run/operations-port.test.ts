@@ -71,6 +71,30 @@ test('a feature serves operators who can read the data folder, and nobody else',
 	assert.equal((await post.ask('/fire', { method: 'POST', headers })).status, 500);
 });
 
+test('only the loopback address reaches the port, and no other spelling of a route skips the token', async () => {
+	await using post = await open({}, [mailbox]);
+	const { port } = new URL(post.fleet.operationsUrl ?? '');
+	const signal = AbortSignal.timeout(2_000);
+	await assert.rejects(fetch(`http://127.0.0.2:${port}/metrics`, { signal }));
+	assert.equal((await post.ask('/letters', { method: 'HEAD' })).status, 401);
+	assert.equal((await post.ask('/letters?/metrics')).status, 401);
+	for (const path of ['//letters', '/%6cetters', '/metrics/..%2fletters'])
+		assert.equal((await post.ask(path)).status, 404, path);
+	const body = 'x'.repeat(limits.operationsBodyLength + 1);
+	assert.equal((await post.ask('/aggregates/import', { method: 'POST', body })).status, 413);
+});
+
+test('a client cannot pile up responses by pipelining its requests', async () => {
+	await using worker = await open();
+	const { hostname, port } = new URL(worker.fleet.operationsUrl ?? '');
+	const socket = connect(Number(port), hostname).on('error', () => {});
+	const request = 'GET /metrics HTTP/1.1\r\nhost: a\r\n';
+	socket.write(`${`${request}\r\n`.repeat(100)}${request}connection: close\r\n\r\n`);
+	let text = '';
+	await new Promise((resolve) => socket.on('data', (part) => (text += part)).on('close', resolve));
+	assert.ok(text.split('200 OK').length <= 2);
+});
+
 test('clients that hold many connections keep out no health check', async () => {
 	await using worker = await open();
 	const { hostname, port } = new URL(worker.fleet.operationsUrl ?? '');

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import {
 	chmod,
 	copyFile,
+	lchown,
 	mkdir,
 	mkdtemp,
 	readdir,
@@ -617,10 +618,8 @@ test('only this user can read the created files', async () => {
 	const path = join(data.path, 'inner', 'data');
 	await using _ = await run(example, { dataDir: path, logLevel: 'error' });
 	assert.equal((await stat(path)).mode & 0o777, 0o700);
-	for (const name of await readdir(path)) {
-		if (name.includes('sqlite'))
-			assert.equal((await stat(join(path, name))).mode & 0o777, 0o600, name);
-	}
+	for (const name of await readdir(path))
+		assert.equal((await stat(join(path, name))).mode & 0o777, 0o600, name);
 });
 
 test('a data folder that existed becomes private, and so does its lock', async () => {
@@ -647,6 +646,18 @@ test('a folder of other files that others can read is refused and keeps its mode
 	);
 	assert.equal((await stat(data.path)).mode & 0o777, 0o755);
 	assert.deepEqual(await readdir(data.path), ['index.html']);
+});
+
+test('a folder in which another user has planted a description is refused and keeps its mode', {
+	skip: process.getuid?.() !== 0 && 'only root can make files of other users',
+}, async () => {
+	await using data = await folder();
+	const planted = join(data.path, 'flotilla.json');
+	await writeFile(planted, JSON.stringify({ format: 1, app: example.name }));
+	await lchown(planted, 4_321, 4_321);
+	await chmod(data.path, 0o777);
+	await assert.rejects(run(example, { dataDir: data.path }), { code: 'FLOTILLA_DISK_DENIED' });
+	assert.equal((await stat(data.path)).mode & 0o777, 0o777);
 });
 
 test('a folder that cannot be made is an error at once', async () => {

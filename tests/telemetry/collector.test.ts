@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { chmodSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -43,6 +43,19 @@ test('the collector takes bodies up to its limits, and keeps nothing of a refuse
 	);
 	await assert.rejects(openCollector({ folder: folder.path, port: 0 }), {
 		code: 'FLOTILLA_LOCKED',
+	});
+});
+
+test('a collector closes its folder to other users, and refuses one that they share', async () => {
+	using folder = scratch();
+	chmodSync(folder.path, 0o755);
+	await (await openCollector({ folder: folder.path, port: 0 })).close();
+	assert.equal(statSync(folder.path).mode & 0o777, 0o700);
+	using shared = scratch();
+	writeFileSync(join(shared.path, 'console-token'), 'planted');
+	chmodSync(shared.path, 0o777);
+	await assert.rejects(openCollector({ folder: shared.path, port: 0 }), {
+		code: 'FLOTILLA_DISK_DENIED',
 	});
 });
 
@@ -99,6 +112,32 @@ test('one port serves OTLP by HTTP, OTLP by gRPC, and a gateway that starts at t
 	await using fleet = await runStock(folder.path, collector.feature);
 	await using _ = await gateway(fleet, { listener: collector.listener, docs: false });
 	assert.ok((await visit).ok);
+});
+
+test('no request of HTTP/2 that ends together with its headers ends the collector', async () => {
+	using folder = scratch();
+	await using collector = await openCollector({ folder: folder.path, port: 0, token: 'secret' });
+	const frame = (type: number, flags: number, stream: number, body: readonly number[]) =>
+		Buffer.from([0, 0, body.length, type, flags, 0, 0, 0, stream, ...body]);
+	const text = (one: string) => [one.length, ...Buffer.from(one)];
+	const [reset, goAway] = [frame(3, 0, 1, [0, 0, 0, 2]), frame(7, 0, 0, [0, 0, 0, 0, 0, 0, 0, 2])];
+	const path = '/opentelemetry.proto.collector.logs.v1.LogsService/Export';
+	const post = { ':method': 'POST', ':scheme': 'http', ':authority': 'a', ':path': path };
+	for (const headers of [
+		post,
+		{ ...post, expect: '100-continue' },
+		{ ...post, expect: 'more' },
+		{ ':method': 'CONNECT', ':authority': 'a' },
+	]) {
+		const block = Object.entries(headers).flatMap((field) => [0, ...field.flatMap(text)]);
+		for (const end of [reset, goAway]) {
+			const socket = connect(collector.listener.address).on('error', () => {});
+			const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+			socket.end(Buffer.concat([preface, frame(4, 0, 0, []), frame(1, 4, 1, block), end]));
+			await new Promise((resolve) => socket.resume().on('close', resolve));
+		}
+	}
+	assert.equal(await postLogs(collector.url, '{}', { authorization: 'Bearer secret' }), 200);
 });
 
 test('telemetry waits for a collector that is away, and tells failures from refusals', async () => {

@@ -49,7 +49,7 @@ export interface Collector extends AsyncDisposable {
  * Opens a collector. If its folder cannot be written, it warns and keeps telemetry in memory.
  *
  * @throws {FlotillaError} `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_ADDRESS_UNAVAILABLE`, `FLOTILLA_LOCKED`,
- *   `FLOTILLA_CONFIGURATION`. Nothing stays open.
+ *   `FLOTILLA_CONFIGURATION`; `FLOTILLA_DISK_DENIED` if other users share the folder. Nothing stays open.
  */
 export async function openCollector(options: CollectorOptions): Promise<Collector> {
 	if (options.webhook !== undefined) webUrl('the webhook', options.webhook);

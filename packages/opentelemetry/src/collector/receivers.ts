@@ -64,6 +64,8 @@ export function receivers(thread: StoreThread, token: string | undefined): Recei
 		{ settings: { maxConcurrentStreams: 16 } },
 		(request, response) => void answerGrpc(intake, request, response),
 	);
+	// Without a listener, Node.js writes `100 Continue` even to a cancelled stream, which ends the process.
+	grpc.on('checkContinue', (request, response) => grpc.emit('request', request, response));
 	grpc.setTimeout(idleMs);
 	return {
 		http: (socket) => {

@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
 import { extname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { FlotillaError, isFlotillaError } from 'flotilla';
@@ -51,18 +50,22 @@ export class StoreThread implements AsyncDisposable {
 		this.#lock = lock;
 	}
 
-	/** @throws {FlotillaError} `FLOTILLA_LOCKED`; `FLOTILLA_CONFIGURATION` if there is nothing to read. */
+	/** @throws {FlotillaError} `FLOTILLA_LOCKED`, `FLOTILLA_DISK_DENIED`; `FLOTILLA_CONFIGURATION` if there is nothing to read. */
 	static async open({ folder, readOnly, webhook, warn }: ThreadOptions): Promise<StoreThread> {
 		const file = { path: join(folder, 'telemetry.db'), readOnly, webhook };
 		if (readOnly) {
 			if (existsSync(file.path)) return new StoreThread(file, warn);
 			throw new FlotillaError('FLOTILLA_CONFIGURATION', `The folder ${folder} has no telemetry.`);
 		}
+		const { disk } = nodeHost();
 		try {
-			await mkdir(folder, { recursive: true, mode: 0o700 });
-			return new StoreThread(file, warn, await nodeHost().disk.lock(join(folder, 'lock')));
+			await disk.makeFolder(folder);
+			await disk.protectFolder(folder, 'lock');
+			return new StoreThread(file, warn, await disk.lock(join(folder, 'lock')));
 		} catch (error) {
-			if (isFlotillaError(error, 'FLOTILLA_LOCKED')) throw error;
+			// A failure of the disk has a cause. A shared folder has none, and the console would trust a token in it.
+			const isShared = isFlotillaError(error, 'FLOTILLA_DISK_DENIED') && error.cause === undefined;
+			if (isShared || isFlotillaError(error, 'FLOTILLA_LOCKED')) throw error;
 			return new StoreThread({ ...file, unusable: (error as Error).message }, warn);
 		}
 	}

@@ -28,6 +28,7 @@ import { addSagas } from './sagas/command.ts';
 import { addSim } from './sim/command.ts';
 import { addStatus } from './status/command.ts';
 import { paintError } from './terminal/paint.ts';
+import { printableLines } from './terminal/printable.ts';
 import { addTransactions } from './transactions/command.ts';
 import { addUp } from './up/command.ts';
 import { UsageError } from './usage-error.ts';
@@ -134,7 +135,7 @@ async function tell(error: unknown): Promise<number> {
 	if (error instanceof CommanderError) {
 		return error.exitCode === 0 ? exitCodes.ok : exitCodes.unusable;
 	}
-	console.error(paintError('red', await textOf(error)));
+	console.error(paintError('red', printableLines(await textOf(error))));
 	return exitCodes.unusable;
 }
 

@@ -1,5 +1,5 @@
 import { paint, paintError } from '../terminal/paint.ts';
-import { escaped, printable } from '../terminal/printable.ts';
+import { printable, printableLines } from '../terminal/printable.ts';
 
 /** A problem document (RFC 9457). Any field may be missing. */
 export interface Problem {
@@ -16,8 +16,7 @@ export interface Problem {
 /** Formats a JSON value: plain for programs, coloured for terminals. */
 export function jsonText(value: unknown, indent: number): string {
 	const text = JSON.stringify(value, undefined, indent) ?? 'null';
-	const shown = text.replaceAll(/[\u007f-\u009f]/g, escaped);
-	return shown.replaceAll(
+	return printableLines(text).replaceAll(
 		/("(?:\\.|[^"\\])*")(\s*:)?|\b(?:true|false|null)\b|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g,
 		(token: string, quoted: string | undefined, colon: string | undefined) => {
 			if (quoted === undefined) return paint('yellow', token);

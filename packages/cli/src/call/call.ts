@@ -1,6 +1,7 @@
 import { serverEvents } from 'flotilla/client';
 import { exitCodes } from '../exit-codes.ts';
 import { Interruption } from '../terminal/interruption.ts';
+import { printRows } from '../terminal/print-rows.ts';
 import { duration } from '../terminal/quantity.ts';
 import { UsageError } from '../usage-error.ts';
 import { jsonText, type Problem, problemText } from './answer-view.ts';
@@ -106,7 +107,7 @@ async function show(response: Response, json: boolean): Promise<number> {
 	if (isStream(response)) return showItems(response, json);
 	const text = await boundedText(response.body, 'The answer');
 	if (response.ok) {
-		if (text !== '') console.log(valueText(parsed(text) ?? text, json));
+		if (text !== '') printValue(parsed(text) ?? text, json, 2);
 		return exitCodes.ok;
 	}
 	const problem = (parsed(text) ?? {
@@ -123,19 +124,19 @@ async function showItems(response: Response, json: boolean): Promise<number> {
 	for await (const { name, data } of serverEvents(response.body)) {
 		const value = parsed(data);
 		if (name === 'problem') return showProblem((value ?? {}) as Problem, json);
-		console.log(json ? JSON.stringify(value ?? data) : jsonText(value ?? data, 0));
+		printValue(value ?? data, json, 0);
 	}
 	return exitCodes.ok;
 }
 
 function showProblem(problem: Problem, json: boolean): number {
-	if (json) console.log(JSON.stringify(problem));
+	if (json) printValue(problem, json, 0);
 	else console.error(problemText(problem));
 	return exitCodes.found;
 }
 
-function valueText(value: unknown, json: boolean): string {
-	return json ? JSON.stringify(value) : jsonText(value, 2);
+function printValue(value: unknown, json: boolean, indent: number): void {
+	printRows([value], json, () => jsonText(value, indent));
 }
 
 /** `undefined` if the text is not JSON. */

@@ -4,6 +4,7 @@ import type { MeshPolicy } from '@flotilla/mesh';
 import { exitCodes } from '../exit-codes.ts';
 import { loadPolicy } from '../mesh/load-policy.ts';
 import { type OpenProject, openProject } from '../project/open-project.ts';
+import { requireOwn } from '../project/ownership.ts';
 import type { Storage } from '../project/process-groups.ts';
 import { moduleOf } from '../project/project.ts';
 import { configNamed } from '../project/settings-options.ts';
@@ -82,5 +83,7 @@ export async function deploy(
 async function meshOf({ project, settings }: OpenProject): Promise<MeshPolicy | undefined> {
 	const folders = [project.folder, dirname(moduleOf(project, settings.app))];
 	const file = folders.map((folder) => join(folder, 'mesh.ts')).find(existsSync);
-	return file === undefined ? undefined : loadPolicy(file);
+	if (file === undefined) return undefined;
+	requireOwn(file);
+	return loadPolicy(file);
 }

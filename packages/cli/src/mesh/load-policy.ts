@@ -1,10 +1,13 @@
 import { pathToFileURL } from 'node:url';
 import type { MeshPolicy } from '@flotilla/mesh';
 import { fileVersion } from '../project/file-version.ts';
+import { requireOwn } from '../project/ownership.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** Imports the present content of a `mesh.ts`. Errors of the module pass through. */
 export async function loadPolicy(file: string): Promise<MeshPolicy> {
+	// Commands take this file when none is named.
+	if (file === 'mesh.ts') requireOwn(file, './mesh.ts');
 	const version = fileVersion(file);
 	if (version === '') throw new UsageError(`There is no file ${file}.`);
 	const { default: policy } = await import(`${pathToFileURL(file).href}?${version}`);

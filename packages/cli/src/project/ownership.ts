@@ -22,15 +22,15 @@ export function isOwn(path: string): boolean {
  * Refuses a file that another user may have written or could replace. For files that a command
  * finds by itself.
  *
- * @param cure The arguments with which the user can choose the file explicitly.
+ * @param cure The arguments with which the user can choose the file explicitly, if there are any.
  * @throws {UsageError}
  */
-export function requireOwn(file: string, cure: string): void {
+export function requireOwn(file: string, cure?: string): void {
 	const foreign = [file, dirname(file)].find((path) => existsSync(path) && !isOwn(path));
 	if (foreign === undefined) return;
 	throw new UsageError(
 		`${shownPath(foreign)} belongs to another user, or others may write to it, so ${shownPath(file)} was not run. ` +
-			`If you trust it, name it: ${cure}.`,
+			(cure ? `If you trust it, name it: ${cure}.` : 'Keep it in a folder of your own.'),
 	);
 }
 

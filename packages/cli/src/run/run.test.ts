@@ -269,3 +269,18 @@ test('a configuration or an app that others may write runs only when it is named
 		refused(await flotilla(folder, 'run'), /belongs to another user, or others may write to it/, 2);
 	});
 });
+
+test('a policy that others may write is not run, and up keeps no registry in their folder', () =>
+	inFolder({ 'mesh.ts': "throw new Error('it ran');", 'shared/other': '' }, async (folder) => {
+		chmodSync(join(folder, 'mesh.ts'), 0o666);
+		chmodSync(join(folder, 'shared'), 0o777);
+		const commands = [
+			'mesh export istio',
+			'deploy kubernetes --image shop:1 --out k8s',
+			'up --port 0 --data shared',
+		];
+		for (const one of await Promise.all(
+			commands.map((line) => flotilla(folder, ...line.split(' '))),
+		))
+			refused(one, /belongs to another user, or others may write to it/, 2);
+	}));

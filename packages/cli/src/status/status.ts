@@ -58,18 +58,16 @@ export async function status({ data, json }: AskedProcesses): Promise<void> {
 		ask<ReaderStatus>('GET /events'),
 	]);
 	const unanswered = [...new Set(silent)];
-	if (json) {
-		printRows(processes, json, () => '');
-		for (const one of unanswered) console.error(one);
-		return;
-	}
 	const rows = processes.map(({ app, processId, serves, startedAtMs }) => [
 		...[app, String(processId), duration(Date.now() - startedAtMs)],
 		serves.join(', ') || 'the edge',
 	]);
 	const problems = [...unanswered, ...processes.flatMap(brokenLinks), ...readers.flatMap(backlog)];
 	const all = table([['APP', 'PROCESS', 'SINCE', 'RUNS'], ...rows]);
-	console.log([all, ...(problems.length === 0 ? [] : ['', ...problems])].join('\n'));
+	printRows(processes, json, () =>
+		[all, ...(problems.length === 0 ? [] : ['', ...problems])].join('\n'),
+	);
+	if (json) for (const one of unanswered) console.error(one);
 }
 
 function brokenLinks({ processId, links }: ProcessStatus): readonly string[] {

@@ -1,9 +1,11 @@
-/** Prints rows as JSON, an object in each line, or as text for people. */
+import { printableLines } from './printable.ts';
+
+/** Prints rows as JSON, an object in each line, or as text for people. Both may quote strangers. */
 export function printRows(
-	rows: readonly object[],
+	rows: readonly unknown[],
 	json: boolean | undefined,
 	text: () => string,
 ): void {
-	if (!json) console.log(text());
-	else for (const row of rows) console.log(JSON.stringify(row));
+	for (const line of json ? rows.map((row) => JSON.stringify(row)) : [text()])
+		console.log(printableLines(line));
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type App, FlotillaError, isFlotillaError } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
 import { checkOptions, staticRegistry } from 'flotilla/run';
+import { isOwn } from '../project/ownership.ts';
 import { adviseOn } from '../project/port-in-use.ts';
 import type { Settings } from '../project/settings.ts';
 
@@ -24,7 +25,11 @@ export async function admitFleet(app: App, settings: Settings, folder: string): 
 		...{ policies, settings: ofServices },
 		fabric: { registry: staticRegistry({}) },
 	});
-	mkdirSync(folder, { recursive: true });
+	mkdirSync(folder, { recursive: true, mode: 0o700 });
+	if (!isOwn(folder)) {
+		const message = `${folder} belongs to another user, or others may write to it. Nothing was started: choose another folder with --data.`;
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
 	try {
 		await disk.lock(join(folder, `${app.name}.lock`));
 	} catch (cause) {

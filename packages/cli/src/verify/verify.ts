@@ -11,6 +11,7 @@ import {
 } from '@flotilla/checkers';
 import { exitCodes } from '../exit-codes.ts';
 import { paint } from '../terminal/paint.ts';
+import { printRows } from '../terminal/print-rows.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 
@@ -62,9 +63,8 @@ export function verify(path: string, options: VerifyArguments): number {
 	});
 	const picture =
 		verdict.verdict === 'violation' ? draw(path, verdict.explanation, options) : undefined;
-	if (json)
-		console.log(JSON.stringify({ file: path, ...verdict, ...(picture && { html: picture }) }));
-	else show(verdict, picture);
+	const row = { file: path, ...verdict, ...(picture && { html: picture }) };
+	printRows([row], json, () => textOf(verdict, picture));
 	return exitCodeOf[verdict.verdict];
 }
 
@@ -106,9 +106,10 @@ function draw(path: string, explanation: Explanation, { html }: VerifyArguments)
 	return shownPath(resolve(out));
 }
 
-function show(verdict: Verdict, picture: string | undefined): void {
+function textOf(verdict: Verdict, picture: string | undefined): string {
 	const [first = '', ...rest] = verdictText(verdict).trimEnd().split('\n');
 	const colour = ({ ok: 'green', violation: 'red', unknown: 'yellow' } as const)[verdict.verdict];
-	console.log([paint(colour, first), ...rest].join('\n'));
-	if (picture !== undefined) console.log(`\nPicture: ${picture}`);
+	return [paint(colour, first), ...rest, ...(picture ? ['', `Picture: ${picture}`] : [])].join(
+		'\n',
+	);
 }

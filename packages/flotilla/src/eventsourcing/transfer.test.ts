@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
+import { limits } from '../limits.ts';
 import { type LogWriter, logOf } from '../messaging/log-writer.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { aggregate, modelOf } from './aggregate.ts';
@@ -41,6 +42,7 @@ test('an import refuses an event that would stay unusable for ever, even with a 
 	await sign(source, 'Ada');
 	const [event] = await exported(source);
 	assert.ok(event);
+	const deep = '['.repeat(limits.frameDepth) + ']'.repeat(limits.frameDepth);
 	for (const change of [
 		...[
 			{ secret: 'k'.repeat(43) },
@@ -49,6 +51,7 @@ test('an import refuses an event that would stay unusable for ever, even with a 
 			{ context: 'null' },
 			{ context: '{"traceparent":1}' },
 			{ data: '{' },
+			{ context: event.context.replace('{', `{"more":${deep},`) },
 		],
 		...[
 			{ event: 'shop@1/signed' },

@@ -1,4 +1,5 @@
 import { readOrigin } from '../context/origin.ts';
+import { isExactJson } from '../contract/json-value.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { isObject } from '../fabric/fields.ts';
 import { limits } from '../limits.ts';
@@ -103,6 +104,8 @@ function isUsable({ id, stream, orderingKey, emittedAtMs, data, context }: Strea
 		new Date(emittedAtMs).getTime() >= 0 &&
 		data.length <= limits.eventLength &&
 		isObject(JSON.parse(data)) &&
+		// Only its depth matters: a frame that is too deep ends its connection at each delivery.
+		isExactJson(JSON.parse(context, (_, value) => (typeof value === 'string' ? '' : value))) &&
 		readOrigin(context).trace !== undefined
 	);
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, get } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
@@ -205,6 +205,10 @@ test('a proxy speaks mutual TLS for a plain program, in both directions', async 
 	);
 	assert.match(await post(`${orders}/erp/a`), /^403 .*allows orders/);
 	assert.match(await post(`${edge}/erp/a`, { origin: 'https://evil.example' }), /^403 .*browsers/);
+	for (const headers of [{ host: 'evil.example' }, { 'sec-fetch-site': 'cross-site' }]) {
+		const [response] = await once(get(`${edge}/erp/a`, { headers }), 'response');
+		assert.match(await text(response), /none of browsers/);
+	}
 	assert.match(
 		await post(`${erp}/products/products.v1.Products/Quote`),
 		/^200 .*erp for undefined/,

@@ -37,6 +37,10 @@ export async function renewedKeys(
 ): Promise<readonly StoredKey[]> {
 	const keys = await storedKeys(t);
 	const newest = keys.at(-1);
+	if (newest !== undefined && newest.createdAtMs > nowMs + limits.clockJumpMs) {
+		// A clock was far ahead, and the key would have no successor until that time.
+		await t.run`update flotilla_signing_keys set created_at_ms = ${nowMs} where number = ${newest.number}`;
+	}
 	if (newest !== undefined && nowMs - newest.createdAtMs < limits.signingKeyMs) return keys;
 	const { x, d } = crypto.generateKeyPair().privateKey;
 	const number = (newest?.number ?? 0) + 1;

@@ -209,6 +209,17 @@ test('a key that signs is replaced each month, and its successor is public befor
 	assert.deepEqual([last.length, last[0]], [2, both[1]], 'the first key is gone');
 });
 
+test('refresh tokens and keys go on changing after a clock was a year ahead', async () => {
+	await using desk = await openDesk();
+	const yearMs = 365 * 86_400_000;
+	desk.later(yearMs);
+	const first = await desk.begin(ann);
+	desk.later(-yearMs);
+	assert.notEqual((await desk.renew(first)).refreshToken, first.refreshToken);
+	desk.later(limits.signingKeyMs);
+	assert.equal((await desk.prepareKeys()).keys.length, 2);
+});
+
 test('a service without the tables of its sessions does not start', async () => {
 	const forgetful = service(
 		Desk,

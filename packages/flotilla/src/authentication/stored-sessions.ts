@@ -67,7 +67,8 @@ export class StoredSessions implements Sessions {
 		const isOfTurn = (number: number): boolean =>
 			this.#host.crypto.equal(Buffer.from(given), Buffer.from(this.#proof(family, seed, number)));
 		// At most one exchange in that time, so that a request which was on its way meanwhile is never two behind.
-		const isRecent = nowMs - renewedAtMs < limits.refreshRepeatedMs;
+		const ageMs = nowMs - renewedAtMs;
+		const isRecent = ageMs < limits.refreshRepeatedMs && ageMs > -limits.clockJumpMs;
 		if (!isOfTurn(turn) && !(isRecent && isOfTurn(turn - 1))) {
 			this.#log.warn('an old refresh token came again, so its session has ended', { subject });
 			await t.run`delete from flotilla_sessions where id = ${id}`;

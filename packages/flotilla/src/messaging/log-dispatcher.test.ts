@@ -71,6 +71,20 @@ test('a key that keeps failing is parked, the others go on, and it catches up in
 	while ((await world.parked()).length > 0) await world.turn();
 });
 
+test('a key that was parked while the clock was a year ahead goes on when it is back', async () => {
+	let wrongMs = 365 * 86_400_000;
+	await using world = await openWorld({ isHasty: true, wrongMs: () => wrongMs });
+	const seen: string[] = [];
+	await world.start(() => Promise.reject(new Error('the certificate has expired')));
+	await world.emit(['a']);
+	while ((await world.parked()).length === 0) await world.turn();
+	await world.close();
+	wrongMs = 0;
+	await world.start(async ({ id }) => void seen.push(id));
+	while ((await world.parked()).length > 0) await world.turn();
+	assert.deepEqual(seen, ['a 0']);
+});
+
 test('a subscriber that is away for long gets its events in order, and no key is parked', async () => {
 	await using world = await openWorld({ isHasty: true });
 	const order: string[] = [];
@@ -226,10 +240,10 @@ test('fault points repeat deliveries, make batches small, and leave the cursor b
 	}
 });
 
-async function openWorld({ isHasty = false } = {}) {
+async function openWorld({ isHasty = false, wrongMs = (): number => 0 } = {}) {
 	const folder = await mkdtemp(join(tmpdir(), 'dispatcher-'));
 	const host = nodeHost();
-	const clock = isHasty ? hastyClock(host.clock) : host.clock;
+	const clock = isHasty ? hastyClock(host.clock, wrongMs) : host.clock;
 	const database = await host.databases.open('sender', { folder });
 	await migrate(database, { platform: messagingMigrations, service: [] }, host);
 	return new World(folder, clock, database);
@@ -336,11 +350,11 @@ class World {
 }
 
 /** Makes short timers fire in one of the next turns, and the clocks run a thousand times faster. */
-function hastyClock(clock: Clock): Clock {
+function hastyClock(clock: Clock, wrongMs: () => number): Clock {
 	const fast = (nowMs: number, fromMs: number): number => fromMs + (nowMs - fromMs) * 1_000;
 	const [wallMs, monotonicMs] = [clock.wallMs(), clock.monotonicMs()];
 	return {
-		wallMs: () => Math.floor(fast(clock.wallMs(), wallMs)),
+		wallMs: () => Math.floor(fast(clock.wallMs(), wallMs)) + wrongMs(),
 		monotonicMs: () => fast(clock.monotonicMs(), monotonicMs),
 		defer: (callback) => clock.defer(callback),
 		setTimer: (delayMs, callback): Timer =>

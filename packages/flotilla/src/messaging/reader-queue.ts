@@ -388,7 +388,9 @@ export class ReaderQueue {
 	async #takeParked(): Promise<void> {
 		const { database, subscriber, clock } = this.#parts;
 		const nowMs = clock.wallMs();
-		if (nowMs < this.#parkedDueMs) return;
+		// No pause is longer, so a later time comes from a clock that was ahead.
+		const isDue = (atMs: number) => atMs <= nowMs || atMs > nowMs + limits.deliveryRetryMaxMs;
+		if (!isDue(this.#parkedDueMs)) return;
 		const taken = [...this.#queues.values()].filter(({ isParked }) => isParked).length;
 		// Reserve half of the deliveries for healthy keys.
 		const most = limits.deliveriesUnderWay / 2;
@@ -399,8 +401,9 @@ export class ReaderQueue {
 		);
 		this.#mayHaveParked = parked.length > 0;
 		const others = parked.filter(({ key }) => !this.#queues.has(key));
-		const due = others.filter(({ nextAtMs }) => nextAtMs <= nowMs).slice(0, most - taken);
-		this.#parkedDueMs = others[due.length]?.nextAtMs ?? nowMs + limits.deliveryRetryMaxMs;
+		const due = others.filter(({ nextAtMs }) => isDue(nextAtMs)).slice(0, most - taken);
+		this.#parkedDueMs =
+			others.find((one) => !due.includes(one))?.nextAtMs ?? nowMs + limits.deliveryRetryMaxMs;
 		for (const { key, position, attempts } of due) {
 			const queue = { ...newQueue(key, true, position), attempts };
 			this.#queues.set(key, queue);

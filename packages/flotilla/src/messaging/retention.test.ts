@@ -48,7 +48,7 @@ test('a reader that no longer runs is dropped, and one that runs survives a jump
 		while (clock.timers === 0) await new Promise(setImmediate);
 	};
 	aheadMs = limits.readerKeptMs;
-	await sweep();
+	for (let ms = 0; ms <= limits.clockJumpMs; ms += limits.logSweepEveryMs) await sweep();
 	assert.deepEqual(dropped, []);
 	await renew('running');
 	await sweep();

@@ -1,3 +1,4 @@
+import { ExpiryClock } from '../database/expiry-clock.ts';
 import type { Clock, Timer } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
 import { limits } from '../limits.ts';
@@ -24,6 +25,7 @@ const dayMs = 86_400_000;
  */
 export class Retention {
 	readonly #parts: RetentionParts;
+	readonly #expiry: ExpiryClock;
 	#timer: Timer | undefined;
 	#warnedMs = Number.NEGATIVE_INFINITY;
 	#working: Promise<void> | undefined;
@@ -32,6 +34,7 @@ export class Retention {
 
 	constructor(parts: RetentionParts) {
 		this.#parts = parts;
+		this.#expiry = new ExpiryClock(parts.clock);
 	}
 
 	start(): void {
@@ -50,8 +53,8 @@ export class Retention {
 	}
 
 	async #sweep(): Promise<void> {
-		const { database, clock, telemetry, keptMs = limits.eventsKeptMs } = this.#parts;
-		const nowMs = clock.wallMs();
+		const { database, telemetry, keptMs = limits.eventsKeptMs } = this.#parts;
+		const nowMs = this.#expiry.nowMs();
 		try {
 			await this.#checkReaders(await database.snapshot(listReaders), nowMs);
 			if (keptMs === Number.POSITIVE_INFINITY) return;

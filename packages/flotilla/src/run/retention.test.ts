@@ -48,15 +48,17 @@ const counter = service(
 /** A clock that the test can advance, and whose sweep timer it can fire. */
 class AdjustableClock implements Clock {
 	aheadMs = 0;
+	/** The error of the wall clock. */
+	wrongMs = 0;
 	sweep: () => void = () => {};
 	readonly #clock: Clock = nodeHost().clock;
 
 	wallMs() {
-		return this.#clock.wallMs() + this.aheadMs;
+		return this.#clock.wallMs() + this.aheadMs + this.wrongMs;
 	}
 
 	monotonicMs() {
-		return this.#clock.monotonicMs();
+		return this.#clock.monotonicMs() + this.aheadMs;
 	}
 
 	defer(callback: () => void) {
@@ -113,6 +115,28 @@ test('an answer is kept for 7 days, swept or not, and then the key is free again
 		assert.equal(await count('k'), 2);
 		assert.equal(await count('k'), 2);
 	}
+});
+
+test('an answer outlives a wall clock that is a year off for some hours', async () => {
+	const yearMs = 365 * 24 * hourMs;
+	await using world = await open();
+	const { clock, count, sweep } = world;
+	assert.equal(await count('before'), 1);
+	clock.wrongMs = yearMs;
+	for (const hours of [0, 23]) {
+		clock.aheadMs = hours * hourMs;
+		await sweep();
+		assert.equal(await count('before'), 1);
+	}
+	clock.wrongMs = -yearMs;
+	assert.equal(await count('behind'), 2);
+	clock.wrongMs = 0;
+	await sweep();
+	assert.deepEqual([await count('before'), await count('behind')], [1, 2]);
+	// The clock stays, so it was right.
+	clock.aheadMs += 25 * hourMs;
+	await sweep();
+	assert.deepEqual([await count('before'), await count('behind')], [1, 3]);
 });
 
 test('a call that the platform repeats after a long stop has no effect again', async () => {

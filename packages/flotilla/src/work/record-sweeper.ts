@@ -46,8 +46,11 @@ export class RecordSweeper {
 
 	async #sweep(): Promise<void> {
 		const { units, host, telemetry, peers } = this.#parts;
-		const nowMs = host.clock.wallMs();
-		for (const [service, { database }] of units) {
+		for (const [service, { database, expiry }] of units) {
+			const nowMs = expiry.nowMs();
+			if (host.clock.wallMs() - nowMs > limits.clockJumpMs) {
+				telemetry.log('warn', 'the clock has jumped forward by more than a day', { service });
+			}
 			try {
 				let swept: number;
 				do {

@@ -3,6 +3,7 @@ import type { Context } from '../context/context.ts';
 import { runInContext } from '../context/current.ts';
 import type { Contract } from '../contract/contract.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
+import { ExpiryClock } from '../database/expiry-clock.ts';
 import { reader, writer } from '../database/reading.ts';
 import type { Reader, Writer } from '../database/session.ts';
 import { singleStatement } from '../database/single-statement.ts';
@@ -79,11 +80,14 @@ export class UnitOfWork {
 		(work, { take }) => take(work);
 	/** `undefined` for a database without a replica. */
 	readonly replicaReads: ReplicaReads | undefined;
+	/** The time by which idempotency records expire. */
+	readonly expiry: ExpiryClock;
 
 	constructor(parts: UnitOfWorkParts) {
 		this.#parts = parts;
 		const { database, telemetry } = parts;
 		this.replicaReads = database.replica && new ReplicaReads(database, database.replica, telemetry);
+		this.expiry = new ExpiryClock(parts.host.clock);
 		this.#writes = this.#activity('transaction', 'info');
 		this.#reads = this.#activity('read', 'debug');
 	}
@@ -161,9 +165,8 @@ export class UnitOfWork {
 
 	/** Reads the idempotency record of a key. @param context The context of the call, if there is one. */
 	find(key: RecordKey, context?: Context): Promise<IdempotencyRecord | undefined> {
-		const { database, host } = this.#parts;
-		const nowMs = host.clock.wallMs();
-		return singleStatement(database, 'snapshot', async (session) => {
+		const nowMs = this.expiry.nowMs();
+		return singleStatement(this.database, 'snapshot', async (session) => {
 			if (context !== undefined) refuseCancelled(context);
 			return findRecord(session, key, nowMs);
 		});
@@ -176,7 +179,7 @@ export class UnitOfWork {
 		once: Idempotency<T> | undefined,
 		work: (t: Writer) => Promise<T> | T,
 	): Promise<{ readonly outcome: Outcome<T>; readonly parts: readonly TransactionRun[] }> {
-		const nowMs = this.#parts.host.clock.wallMs();
+		const nowMs = this.expiry.nowMs();
 		if (once !== undefined && typeof once.record !== 'function') {
 			const times = { nowMs, expiresAtMs: once.expiresAtMs };
 			const isFirst = await insertRecord(session, once.key, once.record, times);

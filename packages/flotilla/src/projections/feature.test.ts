@@ -138,9 +138,17 @@ test('a rebuild repairs a view whose log was restored from an older backup', asy
 	);
 	await notes.start({ projections: [lines(1)] });
 	assert.match(String((await progress(notes)).error), /ends before the cursor/);
+	const recorded = sql`select error as line from flotilla_views where error is not null`;
+	await notes.until(0, async () => (await select(notes, recorded)) !== '');
+	// The log uses its positions again, and grows beyond the cursor.
+	assert.equal(await shown(notes, await notes.write([...'xyz'])), 'a1 b1 c1 z1');
+	await notes.start({ projections: [lines(1)] });
+	await shown(notes, await notes.write(['!']));
+	assert.match(String((await progress(notes)).error), /ends before the cursor/);
 	await notes.operate('POST', '/events/rebuild?view=lines');
 	await built(notes);
-	assert.equal(await shown(notes), 'a1');
+	assert.equal(await shown(notes), 'a1 x1 y1 z1 !1');
+	assert.equal((await progress(notes)).error, undefined);
 });
 
 test('a start refuses a projection that is invalid, or has changed within its version', async () => {

@@ -9,10 +9,11 @@ import { limits } from '../limits.ts';
 import { redacted } from '../messaging/erasing-subscriber.ts';
 import { splitPersonal } from '../messaging/personal-fields.ts';
 import { readData } from '../messaging/stored-data.ts';
+import { latest } from '../messaging/token.ts';
 import type { Projecting, ProjectionHandler } from '../service/projection.ts';
 import { isTransient } from '../streams/followed-log.ts';
 import type { Page, PageEvent } from '../streams/log-pages.ts';
-import type { Generation } from './generations.ts';
+import { type Generation, rewoundError } from './generations.ts';
 import { pipelined } from './pipelined.ts';
 import { storedName, tablePieces } from './table-names.ts';
 import type { Source, View } from './view.ts';
@@ -76,8 +77,21 @@ export class GenerationWriter {
 		} catch (error) {
 			this.#failed(pace, page?.events ?? [], error);
 		}
-		await this.#report();
+		await this.#report(this.#paces.values().find(({ error }) => error !== undefined)?.error);
 		return isApplied;
+	}
+
+	/**
+	 * Whether a log ends before the cursor, as after a restore from a backup. Records that, because the log uses its
+	 * positions again: the generation misses those events, and soon nothing shows it.
+	 */
+	async isAheadOf(source: Source): Promise<boolean> {
+		const { name, log } = source;
+		const cursor = this.#cursorOf(source);
+		if ((log.head ?? cursor) >= cursor || (await log.position({ place: latest })) >= cursor)
+			return false;
+		await this.#report(`the log of ${name} ${rewoundError}`);
+		return true;
 	}
 
 	async #commit(source: Source, page: Page): Promise<boolean> {
@@ -135,10 +149,9 @@ export class GenerationWriter {
 		return `${event} at position ${position}: ${errorText(shown)}`;
 	}
 
-	async #report(): Promise<void> {
+	async #report(error: string | undefined): Promise<void> {
 		const { store, logger } = this.#view;
-		const error = this.#paces.values().find((pace) => pace.error !== undefined)?.error;
-		if (error === this.generation.error) return;
+		if (error === this.generation.error || this.generation.error?.endsWith(rewoundError)) return;
 		if (error !== undefined) logger.error('a view is stuck', { view: this.generation.view, error });
 		await store.report(this.generation, error);
 		this.generation = { ...this.generation, error };

@@ -21,6 +21,9 @@ export interface Generation extends GenerationId {
 	readonly error: string | undefined;
 }
 
+/** Ends the error of a generation whose log has gone back. Only a rebuild removes that error. */
+export const rewoundError = 'ends before the cursor: rebuild the view';
+
 type Version = Pick<Projection, 'name' | 'version'>;
 
 /** The generations to which this version applies events, the live one first. */

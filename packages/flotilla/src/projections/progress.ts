@@ -1,4 +1,4 @@
-import type { Generation } from './generations.ts';
+import { type Generation, rewoundError } from './generations.ts';
 import type { View } from './view.ts';
 
 /** A generation of a view, as `flotilla events views` shows it. */
@@ -27,8 +27,7 @@ export async function progressOf(
 		const after = cursors[name] ?? 0;
 		const page = await log.page({ after, events, count: 1 }).catch(() => undefined);
 		if (page === undefined) return { ...known, error: error ?? `${name} does not answer` };
-		if (page.head < after)
-			return { ...known, error: `the log of ${name} ends before the cursor: rebuild the view` };
+		if (page.head < after) return { ...known, error: `the log of ${name} ${rewoundError}` };
 		lag.lagPositions += page.head - Math.max(after, page.first - 1);
 		lag.lagSeconds = Math.max(
 			lag.lagSeconds,

@@ -1,7 +1,6 @@
 import { Lease } from '../database/lease.ts';
 import { limits } from '../limits.ts';
 import { Watcher } from '../messaging/change-signal.ts';
-import { latest } from '../messaging/token.ts';
 import { GenerationWriter } from './generation-writer.ts';
 import { hasReached, maintained } from './generations.ts';
 import type { Source, View } from './view.ts';
@@ -82,12 +81,14 @@ export class Projector {
 		const heads = Object.fromEntries(
 			sources.map(({ name, log }) => [name, log.head ?? Number.POSITIVE_INFINITY]),
 		);
+		const rewound: string[] = [];
 		for (const writer of this.#writers) {
 			for (const source of sources) {
 				if (writer.dueInMs(source) <= 0 && !(await writer.step(source))) this.reload();
+				if (await writer.isAheadOf(source).catch(() => false)) rewound.push(source.name);
 			}
 			const { state, cursors } = writer.generation;
-			if (state === 'building' && hasReached(cursors, heads)) await this.#switchTo(writer);
+			if (state === 'building' && hasReached(cursors, heads)) await this.#switchTo(writer, rewound);
 		}
 	}
 
@@ -120,25 +121,14 @@ export class Projector {
 		this.reload();
 	}
 
-	async #switchTo({ generation }: GenerationWriter): Promise<void> {
+	async #switchTo({ generation }: GenerationWriter, rewound: readonly string[]): Promise<void> {
 		const { store, logger, moved } = this.#view;
 		this.#loadedAtMs = Number.NEGATIVE_INFINITY;
-		if (!(await store.switchTo(generation, await this.#rewoundLogs()))) return;
+		if (!(await store.switchTo(generation, rewound))) return;
 		const { view, version, positionsRead: positions } = generation;
 		logger.info('a view was built', { view, version, positions });
 		moved();
 		this.#work.wake();
-	}
-
-	/** Finds the logs that end before the cursor of the live generation, as after a restore from a backup. */
-	async #rewoundLogs(): Promise<readonly string[]> {
-		const rewound: string[] = [];
-		for (const { name, log } of this.#view.sources) {
-			const cursor = this.#writers[0]?.generation.cursors[name] ?? 0;
-			if ((log.head ?? cursor) < cursor && (await log.position({ place: latest })) < cursor)
-				rewound.push(name);
-		}
-		return rewound;
 	}
 
 	/** Wakes the loop when a log has grown. A log that is away holds up no other. */

@@ -39,7 +39,8 @@ export async function* streamEvents(
 		after = yield* eventsOf(page, { ...parts, types, key });
 		isLive = after === page.head;
 		if (!isLive) continue;
-		while ((log.head ?? 0) <= after) await insist(parts, () => log.changed());
+		// A head before the cursor may be that of a restored log, which the next page shows.
+		while ((log.head ?? after) === after) await insist(parts, () => log.changed());
 	}
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { meanwhile } from '../call/testing-meanwhile.ts';
 import { limits } from '../limits.ts';
 import type { EventStreamOptions } from '../service/event-stream.ts';
 import { TestedNotes } from './testing-notes.ts';
@@ -58,6 +59,19 @@ test('a stream refuses a start that its log never had', async () => {
 	]) {
 		await assert.rejects(first(notes, 1, { from }), { code: 'FLOTILLA_POSITION_INVALID' });
 	}
+});
+
+test('a waiting stream fails when its log is restored from an older backup', async () => {
+	await using notes = new TestedNotes();
+	await notes.start();
+	await notes.write([...'abc']);
+	const stream = notes.environment.events({ from: { position: 3 } })[Symbol.asyncIterator]();
+	await stream.next();
+	const next = assert.rejects(stream.next(), { code: 'FLOTILLA_POSITION_INVALID' });
+	await notes.call(({ tx }) =>
+		tx(async (t) => void (await t.run`delete from flotilla_log where position > 1`)),
+	);
+	await meanwhile(notes.clock, next, 100);
 });
 
 test('a stream fails where retention has overtaken it, having read no more than a page ahead', async () => {

@@ -6,6 +6,7 @@ import {
 	existsSync,
 	mkdtempSync,
 	readFileSync,
+	renameSync,
 	rmSync,
 	statSync,
 	truncateSync,
@@ -33,6 +34,35 @@ test('what was committed is there when the database is opened again', async () =
 	const second = await databases.open('orders', { folder: join(folder.path, 'a', 'b') });
 	assert.equal(await count(second), 10);
 	await second.close();
+});
+
+test('a database refuses writes that would vanish with a deleted or replaced file', async () => {
+	const accidents: readonly ((path: string) => void)[] = [
+		(path) => rmSync(join(path, '..'), { recursive: true }),
+		(path) => rmSync(`${path}-wal`),
+		(path) => {
+			writeFileSync(`${path}.backup`, '');
+			renameSync(`${path}.backup`, path);
+		},
+	];
+	using folder = temporaryFolder();
+	const refusals = accidents.map(async (accident, index) => {
+		const database = await databases.open('orders', { folder: join(folder.path, `${index}`) });
+		await fill(database, 1);
+		accident(join(folder.path, `${index}`, 'orders.sqlite'));
+		const write = async (): Promise<never> => {
+			for (;;) await database.transaction((t) => t.query(sql`select 1`));
+		};
+		const message = /orders\.sqlite(-wal)? was deleted or replaced/;
+		await assert.rejects(write, { code: 'FLOTILLA_DATABASE_UNAVAILABLE', effect: 'none', message });
+		assert.equal(await count(database), 1);
+		await database.close();
+	});
+	await Promise.all(refusals);
+	// An orderly end saves the content of the deleted log.
+	const again = await databases.open('orders', { folder: join(folder.path, '1') });
+	assert.equal(await count(again), 1);
+	await again.close();
 });
 
 test('a name that is none is refused before any file is touched', async () => {

@@ -8,7 +8,7 @@ import {
 	statSync,
 	writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { SqliteConnection } from '../database/sqlite/sqlite-connection.ts';
 import {
 	type EmbeddedDatabases,
@@ -31,6 +31,9 @@ import { openSqliteReader, openSqliteWriter, openUnusedSqliteFile } from './sqli
  * half a second.
  */
 const CHECKED_BYTES_MAX = 256 * 1024 * 1024;
+
+/** The time between two looks at the paths of an open database. */
+const LOOK_EVERY_MS = 250;
 
 /**
  * SQLite files, one for each service: `FOLDER/NAME.sqlite`, with `-wal` and `-shm` beside it while
@@ -103,6 +106,7 @@ export class NodeDatabases implements EmbeddedDatabases {
 				writer,
 				reader,
 				openReader: () => openSqliteReader(path),
+				lost: watchFiles([resolve(path), resolve(`${path}-wal`)]),
 				diskFailed: this.#diskFailed,
 				...(rerunShare > 0 && { rerun: () => this.#random.next() < rerunShare }),
 				afterClose: () => void lock.release(),
@@ -117,6 +121,30 @@ export class NodeDatabases implements EmbeddedDatabases {
 function pathOf(name: string, folder: string): string {
 	if (/^[a-z0-9-]+$/.test(name)) return join(folder, `${name}.sqlite`);
 	throw new TypeError(`a database is named with a-z, 0-9 and -, unlike ${name}`);
+}
+
+/** SQLite goes on writing to a deleted file, and all those commits vanish with the process. */
+function watchFiles(paths: readonly string[]): () => FlotillaError | undefined {
+	const opened = paths.map(inodeOf);
+	let lookedMs = performance.now();
+	let lost: string | undefined;
+	return () => {
+		if (performance.now() - lookedMs >= LOOK_EVERY_MS) {
+			lookedMs = performance.now();
+			lost = paths.find((path, index) => inodeOf(path) !== opened[index]);
+		}
+		if (lost === undefined) return undefined;
+		const message = `${lost} was deleted or replaced while in use, so this process writes no more. Stop it with SIGTERM, and restore the data folder unless only the -wal file is gone.`;
+		return new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message);
+	};
+}
+
+function inodeOf(path: string): number | undefined {
+	try {
+		return statSync(path).ino;
+	} catch {
+		return undefined;
+	}
 }
 
 /**

@@ -36,6 +36,8 @@ export interface SqliteDatabaseOptions {
 	readonly rerun?: () => boolean;
 	/** Called once after a disk failure: the process must end. */
 	readonly diskFailed?: (error: FlotillaError) => void;
+	/** Returns the refusal of writes while the files are no longer at their paths. */
+	readonly lost?: () => FlotillaError | undefined;
 	/** Called once, after both connections are closed. */
 	readonly afterClose?: () => void;
 	/** Called before each use of the writing connection. */
@@ -103,13 +105,13 @@ export class SqliteDatabase implements Database {
 	}
 
 	transaction<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T> {
-		const refusal = this.#refusal(this.#commits.waiting);
+		const refusal = this.#refusal(this.#commits.waiting) ?? this.#options.lost?.();
 		if (refusal !== undefined) return Promise.reject(refusal);
 		return this.#commits.transaction(work, isolation === 'read-committed');
 	}
 
 	prepare<T>(id: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
-		const refusal = this.#refusal(this.#commits.waiting);
+		const refusal = this.#refusal(this.#commits.waiting) ?? this.#options.lost?.();
 		return refusal === undefined ? this.#commits.prepare(id, work) : Promise.reject(refusal);
 	}
 

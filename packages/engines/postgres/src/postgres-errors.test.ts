@@ -13,6 +13,13 @@ test('a server that cannot prepare transactions is told its setting', () => {
 	assert.match(message, /'max_prepared_transactions' of the PostgreSQL server is 0/);
 });
 
+test('a server without a free connection is told apart from one that is away', () => {
+	const answer = { severity: 'FATAL', code: '53300', message: 'sorry, too many clients already' };
+	const { code, message, details } = postgresError('orders', answer);
+	assert.deepEqual([code, details], ['FLOTILLA_DATABASE_UNAVAILABLE', { isCrowded: true }]);
+	assert.match(message, /too many clients already.*max_connections/);
+});
+
 test('a transaction that has waited for a lock in vain is not tried again', () => {
 	const message = 'canceling statement due to lock timeout';
 	const answer = { severity: 'ERROR', code: '55P03', message };

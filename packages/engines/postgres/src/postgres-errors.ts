@@ -22,6 +22,7 @@ const constraintKinds: Readonly<Record<string, string>> = {
 
 /** SQLSTATE: a lock was not free within `lock_timeout`. */
 const LOCKED = '55P03';
+const TOO_MANY_CONNECTIONS = '53300';
 
 /** Converts an error of the server or the driver. Errors of the platform pass unchanged. */
 export function postgresError(database: string, error: unknown): FlotillaError {
@@ -47,6 +48,13 @@ export function postgresError(database: string, error: unknown): FlotillaError {
 			'FLOTILLA_DATABASE_CONTENTION',
 			`A statement of database ${database} ${waited}. If this goes on, \`flotilla transactions list\` shows whether that one waits for its outcome.`,
 			{ details: { isLocked: true }, cause: error },
+		);
+	}
+	if (code === TOO_MANY_CONNECTIONS) {
+		return new FlotillaError(
+			'FLOTILLA_DATABASE_UNAVAILABLE',
+			`Database ${database}: ${message}. Raise 'max_connections' of the server, or lower 'maxConnectionsOfProcess'.`,
+			{ details: { isCrowded: true }, cause: error },
 		);
 	}
 	const text = `Database ${database}: ${message || String(error)}.`;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { limits } from '../../limits.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import type { ServerConnection } from './server-connection.ts';
@@ -74,12 +75,26 @@ class World {
 	}
 
 	refuse(): void {
-		this.opening.shift()?.reject(new Error('The server has no room.'));
+		this.opening.shift()?.reject(new Error('The server is away.'));
+	}
+
+	crowd(): void {
+		const options = { details: { isCrowded: true } };
+		const error = new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', 'It has no room.', options);
+		this.opening.shift()?.reject(error);
 	}
 }
 
 test('a pool opens no more connections than allowed, serves every transaction, and leaves none open', async () => {
-	const actions = fc.constantFrom('acquire', 'acquire', 'release', 'lose', 'answer', 'refuse');
+	const actions = fc.constantFrom(
+		'acquire',
+		'acquire',
+		'release',
+		'lose',
+		'answer',
+		'refuse',
+		'crowd',
+	);
 	await fc.assert(
 		fc.asyncProperty(fc.array(fc.tuple(actions, fc.nat(9)), { maxLength: 50 }), async (steps) => {
 			const world = new World();
@@ -99,6 +114,20 @@ test('a pool opens no more connections than allowed, serves every transaction, a
 			assert.equal(world.open.size, 0);
 		}),
 	);
+});
+
+test('while the server has no room, transactions take turns on the open connections, or fail without one', async () => {
+	const world = new World();
+	const step = async (action: 'acquire' | 'answer' | 'crowd' | 'lose' | 'release') => {
+		world[action](0);
+		await turn();
+		return [world.waiting, world.inUse.length, world.opening.length];
+	};
+	for (const action of ['acquire', 'answer', 'acquire'] as const) await step(action);
+	assert.deepEqual(await step('crowd'), [1, 1, 0]);
+	assert.deepEqual(await step('release'), [0, 1, 0]);
+	for (const action of ['acquire', 'crowd', 'lose', 'release'] as const) await step(action);
+	assert.deepEqual(await step('crowd'), [0, 0, 0]);
 });
 
 test('a transaction is refused when too many wait', async () => {

@@ -1,4 +1,4 @@
-import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import { limits } from '../../limits.ts';
 import type { ServerConnection } from './server-connection.ts';
 
@@ -57,23 +57,29 @@ export class ConnectionPool {
 	#openForWaiting(): void {
 		if (this.#waiting.length <= this.#opening.size || this.#count >= this.#connectionsMax) return;
 		this.#count += 1;
-		const opening = this.#openOne().finally(() => {
+		const opening = this.#openOne().then((crowded) => {
 			this.#opening.delete(opening);
+			// The transaction waits for a connection in use. The next one that comes asks the server again.
+			if (crowded && this.#count > this.#opening.size) return;
+			if (crowded) this.#waiting.shift()?.reject(crowded);
 			this.#openForWaiting();
 		});
 		this.#opening.add(opening);
 	}
 
-	async #openOne(): Promise<void> {
+	/** Returns the refusal of a server that has no room for another connection. */
+	async #openOne(): Promise<FlotillaError | undefined> {
 		try {
 			const connection = await this.#open();
 			connection.onLost(() => this.#forget(connection));
 			this.release(connection);
 		} catch (error) {
 			this.#count -= 1;
+			if (isFlotillaError(error) && error.details.isCrowded === true) return error;
 			// A failed connection attempt fails only one transaction.
 			this.#waiting.shift()?.reject(error);
 		}
+		return undefined;
 	}
 
 	/** Forgets a lost connection. If it is in use, its release updates the count. */

@@ -50,6 +50,17 @@ test('run serves an app, and SIGTERM lets a call under way end', async () => {
 	});
 });
 
+test('an app goes on when the reader of its standard output has gone', async () => {
+	const printing = GREETER.replace('hold: async () => {', `$& console.log('held');`);
+	await inFolder({ 'app.ts': printing }, async (folder) => {
+		await using app = new RunningCommand({ folder }, 'run', '--port', '0');
+		const url = await app.url();
+		app.child.stdout?.destroy();
+		for (const _ of [1, 2, 3]) assert.equal((await fetch(`${url}/v1/hold`)).status, 200);
+		assert.equal(await app.stop('SIGTERM'), 0);
+	});
+});
+
 test('run --json tells the addresses as one object', async () => {
 	await inFolder({ 'app.ts': GREETER }, async (folder) => {
 		const at = ['--port', '0', '--operations', '127.0.0.2:0'];

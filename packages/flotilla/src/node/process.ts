@@ -35,8 +35,11 @@ export interface ProcessControl extends Process {
  */
 export const programChannel = 'flotilla.program';
 
-/** Publishes on `programChannel`. Subscribers run before this returns. */
+/** Makes this process a program, and publishes on `programChannel`. Subscribers run before this returns. */
 export function announceProgram(): void {
+	// A program outlives the readers of its output, unlike the command that may have started it.
+	process.stdout.removeAllListeners('error').on('error', () => {});
+	process.stderr.on('error', () => {});
 	channel(programChannel).publish({});
 }
 

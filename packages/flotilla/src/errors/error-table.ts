@@ -258,7 +258,7 @@ export const errorTable = {
 		when: 'A database file is damaged, or is not a database.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Restore the file from a backup; this process did not change it.',
+		remedy: 'Restore the whole data folder from a backup; this process did not change it.',
 	},
 	FLOTILLA_DATABASE_IN_USE: {
 		when: 'Another process has the embedded database open for writing.',

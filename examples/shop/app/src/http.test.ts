@@ -139,6 +139,20 @@ test('the response depends on the caller: 401, 403 and 404', async () => {
 	assert.equal(await status(`GET /v1/orders/${order.id}`, stranger), 404);
 	assert.equal(await status(`POST /v1/orders/${order.id}/cancel`, stranger), 404);
 	assert.equal(await status(`GET /v1/orders/${order.id}/events`, stranger), 404);
+	assert.equal(await status(`GET /v1/orders/${order.id}/timeline`, stranger), 404);
+	await shop.ask('PUT /v1/basket/COF-001', { token, body: { quantity: 1 } });
+	const card = { token: shop.operatorToken, body: { amountMinor: 500 } };
+	const { body: code } = await shop.ask('POST /v1/gift-cards', card);
+	await shop.ask('POST /v1/wallet/gift-cards', { token, body: code });
+	const query = `{ ordersList { items { id } } visitsBasket { lines { sku } } walletsGet { balance { amountMinor } } }`;
+	const owned = async (who: string): Promise<number[]> => {
+		const { data } = (await shop.ask('POST /graphql', { token: who, body: { query } })).body;
+		const { ordersList, visitsBasket, walletsGet } = data;
+		return [ordersList.items.length, visitsBasket.lines.length, walletsGet.balance.amountMinor];
+	};
+	assert.deepEqual(await owned(token), [1, 1, 500]);
+	assert.deepEqual(await owned(stranger), [0, 0, 0]);
+	assert.equal((await shop.ask('POST /v1/gift-cards', { ...card, token })).status, 403);
 	assert.equal(await status('GET /v1/orders/no-such-order', token), 404);
 	assert.equal(await status('GET /v1/ledger', token), 403);
 	assert.equal(await status('GET /v1/revenue', token), 403);

@@ -30,7 +30,7 @@ export async function openMailCatcher(): Promise<MailCatcher> {
 			response.end(pageOf([...mails.values()].reverse()));
 			return;
 		}
-		const mail = mailOf(await bodyOf(request));
+		const mail = mailOf(await bodyOf(request).catch(() => ''));
 		response.statusCode = mail === undefined ? 422 : 202;
 		// A mail that comes again has the same key.
 		const key = String(request.headers['idempotency-key']);

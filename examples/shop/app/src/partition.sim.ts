@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Simulation, simulation, type World } from '@flotilla/simulator';
 import { Orders, Products, Visits } from '@shop/contracts';
+import { catalogue } from '@shop/products';
 import { principalOf } from './testing-customers.ts';
 import { neverWrong } from './testing-rules.ts';
 
@@ -68,7 +69,12 @@ export const partition: Simulation = simulation(
 		assert.equal((await listed()).length, 2);
 
 		await assert.rejects(phone.visits.countView({ sku: 'INVENTED' }), { code: 'notFound' });
-		await world.times(48, (line) => phone.visits.setQuantity({ sku: `X-${line}`, quantity: 1 }));
+		const invented = { sku: 'INVENTED', quantity: 1 };
+		await assert.rejects(phone.visits.setQuantity(invented), { code: 'notFound' });
+		const others = catalogue.filter((one) => ![sku, coffee.sku, tea.sku].includes(one.sku));
+		await Promise.all(
+			others.slice(0, 48).map(({ sku }) => phone.visits.setQuantity({ sku, quantity: 1 })),
+		);
 		await world.sleep(100);
 		await assert.rejects(phone.visits.setQuantity({ sku, quantity: 1 }), { code: 'basketFull' });
 	},

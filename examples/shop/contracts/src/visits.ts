@@ -19,7 +19,7 @@ export const Visits = contract('visits', {
 		setQuantity: {
 			description: 'Sets the quantity of a product in your basket. 0 removes it.',
 			input: BySku.extend({ quantity: z.int().min(0).max(1_000) }),
-			errors: { basketFull: BySku },
+			errors: { basketFull: BySku, notFound: BySku },
 			http: 'PUT /basket/{sku}',
 			auth: 'user',
 			idempotent: true,

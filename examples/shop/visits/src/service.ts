@@ -9,6 +9,10 @@ export const visits = service(Visits, { needs: { products: Products } }, ({ call
 	const views = shared('views', mapOf(counter));
 	// A register for each quantity, because a retried call would add to a counter twice.
 	const baskets = shared('baskets', mapOf(mapOf(register<number>())));
+	// Strangers must not fill the maps with invented products.
+	const exists = async (sku: string): Promise<boolean> =>
+		views.at(sku).get() > 0 ||
+		(await call.products.try.get({ sku }, { consistency: 'eventual' })).ok;
 	return {
 		queries: {
 			basket: (_, { principal }) => {
@@ -23,16 +27,13 @@ export const visits = service(Visits, { needs: { products: Products } }, ({ call
 				const basket = baskets.at(userOf(principal));
 				if (quantity === 0) return basket.remove(sku);
 				const isNew = basket.at(sku).get() === undefined;
+				if (isNew && !(await exists(sku))) throw errors.notFound({ sku });
 				if (isNew && basket.keys().length >= LINES_MAX) throw errors.basketFull({ sku });
 				await basket.at(sku).set(quantity);
 			},
 
 			countView: async ({ sku }, { errors }) => {
-				// Strangers must not fill the map with invented products.
-				if (views.at(sku).get() === 0) {
-					const product = await call.products.try.get({ sku }, { consistency: 'eventual' });
-					if (!product.ok) throw errors.notFound({ sku });
-				}
+				if (!(await exists(sku))) throw errors.notFound({ sku });
 				await views.at(sku).add(1);
 				return { views: views.at(sku).get() };
 			},

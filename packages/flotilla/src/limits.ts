@@ -1,6 +1,9 @@
 /** The value of `limits.jsonDepth` for code in pages, which need not load the whole table. */
 export const jsonDepthMax = 200;
 
+/** The value of `limits.issuePathLength`, for the same reason. */
+export const issuePathLengthMax = 1_000;
+
 /** The value of `limits.jobsUnderWay`, for the same reason. */
 export const jobsUnderWayMax = 64;
 
@@ -22,6 +25,8 @@ export const limits = {
 	innerCommandsUnanswered: 1_000,
 	/** Nesting depth of objects and arrays in values that cross a service boundary. */
 	jsonDepth: jsonDepthMax as typeof jsonDepthMax,
+	/** Characters of a key in the path of an issue, and of the path before it; the rest is omitted. */
+	issuePathLength: issuePathLengthMax as typeof issuePathLengthMax,
 	/** Label sets of one metric; further ones are counted together as `other`. */
 	seriesPerMetric: 2_000,
 	/** Attributes of a span; a definition with more is refused. */

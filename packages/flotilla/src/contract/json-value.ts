@@ -1,4 +1,4 @@
-import { jsonDepthMax } from '../limits.ts';
+import { issuePathLengthMax, jsonDepthMax } from '../limits.ts';
 
 /** The reason why a value is not JSON, and its place, a JSON Pointer (RFC 6901). */
 export class NotJson {
@@ -19,6 +19,12 @@ export class NotJson {
 /** A key as a segment of a JSON Pointer. */
 export function pointerSegment(key: PropertyKey): string {
 	return String(key).replaceAll('~', '~0').replaceAll('/', '~1');
+}
+
+/** The path of an issue below another one. It is bounded, because every issue below a long key would repeat that key. */
+export function issuePath(parent: string, key: PropertyKey): string {
+	if (parent.length >= issuePathLengthMax) return parent;
+	return `${parent}/${pointerSegment(String(key).slice(0, issuePathLengthMax).toWellFormed())}`;
 }
 
 /**

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { z } from 'zod';
 import { resolveReference, type Schema, wireSchema } from './schema.ts';
+import { unknownFields } from './unknown-fields.ts';
 
 /** A validator that accepts everything and returns its argument. */
 const trusting = {
@@ -164,6 +165,14 @@ test('a refusal says where, as a JSON Pointer', async () => {
 	const schema = z.object({ 'a/b': z.array(z.object({ '~': z.string() })) });
 	assert.match(await refusal(schema, { 'a/b': [{ '~': 1 }] }), /^\/a~1b\/0\/~0 /);
 	assert.match(await refusal(z.string(), 1), /^ /);
+});
+
+test('the issues below a long key do not each repeat all of it', async () => {
+	const { check, json } = wireSchema(z.record(z.string(), z.object({ a: z.int() })));
+	const value = { ['k'.repeat(100_000)]: { a: '', b: 1 } };
+	const path = `/${'k'.repeat(1_000)}`;
+	assert.equal((await check(value)).issues?.[0]?.path, path);
+	assert.deepEqual(unknownFields(json, value), [path]);
 });
 
 test('a field that is undefined is absent, as it would be after a wire', async () => {

@@ -1,5 +1,5 @@
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec';
-import { copyJson, isExactJson, NotJson, pointerSegment } from './json-value.ts';
+import { copyJson, isExactJson, issuePath, NotJson } from './json-value.ts';
 import { copiesObjects } from './zod-schema.ts';
 
 /**
@@ -103,8 +103,7 @@ function toChecked(result: StandardSchemaV1.Result<unknown>): Checked {
 		issues: result.issues.map(({ message, path }) => ({
 			path: (path ?? [])
 				.map((segment) => (typeof segment === 'object' ? segment.key : segment))
-				.map((key) => `/${pointerSegment(key)}`)
-				.join(''),
+				.reduce(issuePath, ''),
 			message,
 		})),
 	};

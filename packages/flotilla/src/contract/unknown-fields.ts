@@ -1,3 +1,4 @@
+import { issuePath } from './json-value.ts';
 import { type JsonSchema, resolveReference } from './schema.ts';
 
 /** A field of the objects that a JSON Schema describes. */
@@ -135,7 +136,7 @@ function visitFields(
 		for (const leaf of objects) pushSchemasOfKey(leaf, key, inner);
 		const item = value[key];
 		if (inner.length > 0 && (typeof item !== 'object' || item === null)) continue;
-		const pointer = `${path}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
+		const pointer = issuePath(path, key);
 		if (inner.length === 0) found.push(pointer);
 		else visit(inner, item, pointer, root, found);
 	}

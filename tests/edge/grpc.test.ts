@@ -161,6 +161,11 @@ test('a forgotten field is refused, never taken for 0 or false', async () => {
 	}
 });
 
+test('an unknown field is refused, also where a message takes any value', async () => {
+	const typo = { ...all, either: { a: null, b: 1 } };
+	await assert.rejects(client.call(`${SERVICE}/Echo`, typo), refused(3, /either\/b/));
+});
+
 test('a streaming result arrives message by message', async () => {
 	const values: unknown[] = [];
 	for await (const value of client.stream(`${SERVICE}/Count`, { to: 300 })) values.push(value);

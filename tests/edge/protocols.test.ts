@@ -51,6 +51,18 @@ const behaviours: Readonly<Record<string, (call: Call, edge: TestEdge) => Promis
 		assert.equal((await call('broken', {})).code, 'FLOTILLA_HANDLER_FAILED');
 	},
 
+	async 'a text that no database can hold never reaches a handler'(call) {
+		const { code = '' } = await call('start', { id: 'a\0b' }, ada());
+		assert.match(code, /^FLOTILLA_(?:INPUT_INVALID|REQUEST_MALFORMED)$/);
+	},
+
+	async 'guesses of a password are limited'(call, { handlers }) {
+		const guess = () => call('enter', { name: 'ada', secret: 'guess' });
+		const codes = (await Promise.all([guess(), guess(), guess()])).map(({ code }) => code);
+		assert.ok(codes.includes('refused') && codes.includes('FLOTILLA_RATE_LIMITED'), `${codes}`);
+		assert.equal(handlers.ran.filter((name) => name === 'enter').length, 1);
+	},
+
 	async 'a command runs once for each idempotency key'(call) {
 		const options = ada({ 'idempotency-key': 'one' });
 		const first = await call('start', { id: 'once' }, options);
@@ -113,7 +125,9 @@ for (const [protocol, open] of Object.entries(protocols)) {
 				perSeconds: 86_400,
 				operations: ['probe.member'],
 			} as const;
-			edge = opened.use(await openTestEdge({ ...served, rates: [rate] }));
+			edge = opened.use(
+				await openTestEdge({ ...served, rates: [rate], limits: { attemptsPerAccount: 1 } }),
+			);
 			client = opened.use(await open(edge.edge.url));
 		});
 		after(() => opened.disposeAsync());

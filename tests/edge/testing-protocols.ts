@@ -109,7 +109,7 @@ function graphql(transport: Transport): ProtocolClient {
 		...transport,
 		async call({ service, name, kind, output }, input, options) {
 			const args = Object.entries(input)
-				.map(([key, value]) => `${key}: "${value}"`)
+				.map(([key, value]) => `${key}: ${JSON.stringify(value)}`)
 				.join();
 			const selection = output ? `{ ${[...knownFields(output.json).keys()]} }` : '';
 			const field = `${service}${capitalized(name)}${args && `(${args})`}`;

@@ -32,6 +32,8 @@ export class Connections {
 	readonly #secured = new Set<Socket>();
 	readonly #tls: EdgeTls | undefined;
 	readonly #underWay = new Set<ServerResponse>();
+	/** The number of pipelined requests that wait on each connection. */
+	readonly #queued = new WeakMap<Socket, { count: number }>();
 	readonly #stallTimeoutMs: number;
 	readonly #headersTimeoutMs: number;
 	/** Responses that were ready at the last check, and not read. */
@@ -52,6 +54,7 @@ export class Connections {
 		this.#http2 = new Http2Sessions(server, this.#clock, {
 			...limits,
 			connectionMs: tls?.connectionMs,
+			addressOf,
 		});
 		this.#tls = tls;
 		tls?.onSecured((socket) => {
@@ -105,6 +108,21 @@ export class Connections {
 				this.#server.emit('connection', socket);
 				socket.resume();
 			}
+		});
+	}
+
+	/**
+	 * Serves a pipelined request after the earlier responses on its connection, or never. Otherwise one connection
+	 * could begin any number of calls, also behind a request that has ended it.
+	 */
+	queue(response: ServerResponse, serve: () => void): void {
+		const { socket } = response.req;
+		const queued = this.#queued.get(socket) ?? { count: 0 };
+		this.#queued.set(socket, queued);
+		if (++queued.count >= fixedLimits.requestsPerConnection) socket.destroy();
+		response.once('socket', () => {
+			queued.count--;
+			if (socket.writable) serve();
 		});
 	}
 

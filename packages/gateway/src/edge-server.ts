@@ -146,6 +146,10 @@ export class EdgeServer {
 
 	/** @param refusal The response to a request that is not malformed; that of its route when absent. */
 	#receive(request: HttpRequest, response: ServerResponse, refusal?: FlotillaError): void {
+		if (response.socket === null) {
+			this.connections.queue(response, () => this.#receive(request, response, refusal));
+			return;
+		}
 		const { options } = this.#router;
 		const { fleet, crossOrigin } = options;
 		const context = new RequestContext(

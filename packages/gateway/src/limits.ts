@@ -22,10 +22,17 @@ export interface GatewayLimits {
 	 * deeper one gets 400.
 	 */
 	readonly jsonDepth: number;
+	/**
+	 * Fields and items in an answer of GraphQL; further ones fail. Every 100 characters count as one more, a call or link
+	 * as 5 more, and an error as 100.
+	 */
+	readonly graphqlValues: number;
 	/** Open connections; further ones are closed immediately. */
 	readonly connections: number;
 	/** Open connections from one address, at most half of `connections`; further ones are closed. Proxies are not limited. */
 	readonly connectionsPerAddress: number;
+	/** Requests in progress from one address on all its HTTP/2 connections; further ones are refused and can be sent again. Proxies are not limited. */
+	readonly requestsPerAddress: number;
 	/** Connections that wait for the gateway to start; further ones are closed. */
 	readonly connectionsWaiting: number;
 	/**
@@ -70,8 +77,10 @@ export const limitRanges: {
 	queryLength: { min: 128, standard: 8_192, max: 65_536 },
 	jsonEntries: { min: 100, standard: 10_000, max: 10_000_000 },
 	jsonDepth: { min: 2, standard: 100, max: 200 },
+	graphqlValues: { min: 1_000, standard: 100_000, max: 100_000_000 },
 	connections: { min: 1, standard: 10_000, max: 1_000_000 },
 	connectionsPerAddress: { min: 1, standard: 1_000, max: 1_000_000 },
+	requestsPerAddress: { min: 1, standard: 2_000, max: 100_000_000 },
 	connectionsWaiting: { min: 0, standard: 1_000, max: 100_000 },
 	attemptsPerAddress: { min: 1, standard: 20, max: 1_000_000 },
 	attemptsPerAccount: { min: 1, standard: 10, max: 1_000_000 },
@@ -98,6 +107,8 @@ export const fixedLimits = {
 	firstEventMs: 1_000,
 	/** How often an event stream verifies its credentials again, and compares their expiry with the clock, which may have been set meanwhile. */
 	expiryCheckMs: 60_000,
+	/** Bytes of a body beyond which its stream or unread response ends when other bodies need the memory. */
+	lastingBodyBytes: 16_384,
 	/** How long a refused body is read and dropped, so that the client can read the response. */
 	refusedBodyMs: 2_000,
 	/** How long a closing gateway still accepts connections, at least. */
@@ -145,8 +156,10 @@ export const fixedLimits = {
 	graphqlLength: 32_768,
 	/** Characters of all GraphQL documents that are kept, each of which takes up to 200 bytes. */
 	graphqlLengthKept: 262_144,
-	/** Tokens of a GraphQL document: names, values and marks. */
+	/** Tokens of a GraphQL document (names, values and marks), and its lines. */
 	graphqlTokens: 4_000,
+	/** Characters that the variables of a GraphQL operation add, because it uses them more than once. */
+	graphqlCopiedLength: 32_768,
 	/** Nesting depth of the brackets of a GraphQL document, also those of its values. */
 	graphqlBrackets: 50,
 	/** Fields at the root of a GraphQL operation, each of which is a call. */
@@ -157,6 +170,10 @@ export const fixedLimits = {
 	graphqlLevels: 12,
 	/** Fields and fragments of a GraphQL document, those of a fragment each time that it is used. */
 	graphqlFields: 1_000,
+	/** Errors in the variables of a GraphQL request, each of which quotes its value; further ones are omitted. */
+	graphqlVariableErrors: 3,
+	/** Characters of an error in a GraphQL document or its variables; a longer one is cut. */
+	graphqlErrorLength: 1_000,
 	/** Calls that the links of a GraphQL request make; further ones fail. */
 	graphqlLinks: 200,
 	/** Connections to one foreign service; further requests wait. */
@@ -181,7 +198,7 @@ export const fixedLimits = {
 	preflightSeconds: 600,
 	/** How long a connection waits for the gateway to start. */
 	connectionWaitMs: 30_000,
-	/** Requests in progress on one HTTP/2 connection; further ones are refused and can be sent again. */
+	/** Requests in progress on one connection. HTTP/2 refuses further ones, which can be sent again; HTTP/1.1 ends the connection. */
 	requestsPerConnection: 100,
 	/** Bytes of the text of an error of gRPC; a longer one is cut. Many clients take only 8 KiB of metadata. */
 	grpcErrorTextBytes: 512,

@@ -518,6 +518,25 @@ test('requests that are sent all at once are answered one after another', async 
 	);
 });
 
+test('a request behind a malformed one never runs', async () => {
+	using connection = await edge.connect();
+	const ran = edge.handlers.ran.length;
+	connection.write(`GET /v1/probe/a HTTP/1.1\r\nhost: edge\r\nhost: other\r\n\r\n${write(ok)}`);
+	assert.equal((await connection.answer()).status, 400);
+	assert.equal(await connection.rest(), '');
+	assert.deepEqual(edge.handlers.ran.slice(ran), []);
+});
+
+test('a request line of HTTP/1.1 cannot claim another version, whose features it lacks', async () => {
+	await using own = await openTestEdge({ grpc: true });
+	for (const version of ['2.0', '0.9']) {
+		using connection = await own.connect();
+		const request = body('POST /probe.v1.Probe/Ping', '', 'content-type: application/grpc');
+		connection.write(request.replace('1.1', version));
+		assert.equal((await connection.answer()).status, 400, version);
+	}
+});
+
 test('a refused body does not spoil the next request on its connection', async () => {
 	using connection = await edge.connect();
 	const large = ' '.repeat(20_000);

@@ -39,6 +39,24 @@ test('a body keeps its memory until its response, then gives it back', async () 
 	assert.equal(await write(edge, large), 201);
 });
 
+test('streams with large bodies end when others need the memory, and those with small ones go on', async () => {
+	await using edge = await openTestEdge({ graphql: true, limits: { bodiesBytes: 1_048_576 } });
+	const query = '{"query":"subscription { probeCount(to: 1, thenFail: false) { number } }"}';
+	using small = await edge.connect();
+	using padded = await edge.connect();
+	for (const [connection, length] of [
+		[small, 16_384],
+		[padded, 400_000],
+	] as const) {
+		connection.write(head('/graphql', length) + query.padEnd(length));
+		await connection.until('"number":1');
+	}
+	assert.equal(await write(edge, large), 201);
+	assert.doesNotMatch(await padded.rest(), /event: complete/);
+	edge.handlers.release('count');
+	await small.until('event: complete');
+});
+
 test('a body with more than its operation can need is refused before it is parsed', async () => {
 	await using edge = await openTestEdge();
 	const keys = Array.from({ length: 90_000 }, (_, index) => `"k${index}":0`).join();

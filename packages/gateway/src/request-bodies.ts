@@ -1,24 +1,22 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Effect, FlotillaError } from 'flotilla';
+import { fixedLimits } from './limits.ts';
 
 const empty = Buffer.alloc(0);
 
-/** A body that is being received. */
-interface Arriving {
-	/** Gives its memory back and refuses it. */
-	readonly refuse: (error: Error) => void;
-}
+/** Gives the memory of a body back, unless its call is in progress. */
+type Evict = () => void;
 
 /**
- * Receives request bodies and bounds the memory of all of them together. When it is full, the body that has
- * been arriving for the longest time is refused first: slow senders cannot keep others out.
+ * Receives request bodies and bounds the memory of all of them together. When it is full, the oldest body that
+ * waits for its client goes first: neither slow senders, slow readers nor streams can keep others out.
  */
 export class RequestBodies {
 	readonly #bytesMax: number;
 	/** The buffers of all requests in progress. */
 	#bytes = 0;
 	/** The oldest first. */
-	readonly #arriving = new Set<Arriving>();
+	readonly #evictable = new Set<Evict>();
 
 	constructor(bytesMax: number) {
 		this.#bytesMax = bytesMax;
@@ -38,28 +36,31 @@ export class RequestBodies {
 		// The sender's chunks may be tiny, and each would cost far more memory than it has bytes.
 		let buffer = empty;
 		let length = 0;
-		const settle = (): void => {
-			this.#arriving.delete(arriving);
-			request.off('data', take);
-		};
+		let hasArrived = false;
 		const free = (): void => {
-			settle();
+			this.#evictable.delete(evict);
+			request.off('data', take);
 			this.#bytes -= buffer.length;
 			buffer = empty;
 		};
-		const arriving: Arriving = {
-			refuse: (error) => {
+		const refuse = (error: Error): void => {
+			free();
+			received.reject(error);
+		};
+		const evict = (): void => {
+			if (!hasArrived) refuse(noRoom());
+			else if (response.headersSent) {
 				free();
-				received.reject(error);
-			},
+				response.destroy();
+			}
 		};
 		const take = (chunk: Buffer): void => {
 			const needed = length + chunk.length;
 			if (needed > buffer.length) {
 				const size = Math.min(Math.max(2 * buffer.length, needed), bytesMax);
-				const error = needed > bytesMax ? tooLarge(bytesMax) : this.#makeRoom(size, arriving);
+				const error = needed > bytesMax ? tooLarge(bytesMax) : this.#makeRoom(size, evict);
 				if (error !== undefined) {
-					arriving.refuse(error);
+					refuse(error);
 					return;
 				}
 				const larger = Buffer.allocUnsafeSlow(size);
@@ -70,25 +71,26 @@ export class RequestBodies {
 			chunk.copy(buffer, length);
 			length = needed;
 		};
-		this.#arriving.add(arriving);
+		this.#evictable.add(evict);
 		response.on('close', free);
-		request.on('error', arriving.refuse);
-		if (Number(request.headers['content-length']) > bytesMax) arriving.refuse(tooLarge(bytesMax));
+		request.on('error', refuse);
+		if (Number(request.headers['content-length']) > bytesMax) refuse(tooLarge(bytesMax));
 		else request.on('data', take);
 		request.on('end', () => {
 			// In HTTP/2, the half of a cancelled body ends like a whole one.
-			if (request.aborted) return arriving.refuse(cancelled());
-			settle();
+			if (request.aborted) return refuse(cancelled());
+			hasArrived = true;
+			if (buffer.length <= fixedLimits.lastingBodyBytes) this.#evictable.delete(evict);
 			received.resolve(buffer.subarray(0, length));
 		});
 		return received.promise;
 	}
 
-	/** Refuses other bodies until `bytes` more fit. Returns an error if that does not suffice. */
-	#makeRoom(bytes: number, receiver: Arriving): FlotillaError | undefined {
-		for (const arriving of this.#arriving) {
+	/** Evicts other bodies until `bytes` more fit. Returns an error if that does not suffice. */
+	#makeRoom(bytes: number, receiver: Evict): FlotillaError | undefined {
+		for (const evict of this.#evictable) {
 			if (this.#bytes + bytes <= this.#bytesMax) break;
-			if (arriving !== receiver) arriving.refuse(noRoom());
+			if (evict !== receiver) evict();
 		}
 		return this.#bytes + bytes <= this.#bytesMax ? undefined : noRoom();
 	}

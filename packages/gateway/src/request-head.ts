@@ -32,6 +32,9 @@ export function malformedHead(request: IncomingMessage): string | undefined {
 	if (!/^[!"$-~]*$/.test(url)) {
 		return 'The request target has a fragment or characters that must be percent-encoded.';
 	}
+	if (request.httpVersionMajor !== 1 && headers[':method'] === undefined) {
+		return 'The request line names another version than HTTP/1.1.';
+	}
 	const { host } = headers;
 	if (host === undefined && request.httpVersion !== '1.0') return 'The request has no Host header.';
 	if (!/^[\w.~!$&'()*+,;=%:[\]-]*$/.test(host ?? '')) return 'The Host header is not a valid host.';

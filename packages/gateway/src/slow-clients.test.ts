@@ -68,6 +68,22 @@ test('an address cannot hold all connections, so that health can be asked for', 
 	for (const connection of held) connection.socket.destroy();
 });
 
+test('requests that wait behind another one take nothing that their connection could leave behind', async () => {
+	await using edge = await openTestEdge({ limits: { streamsPerAddress: 1 } });
+	const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: edge\r\n\r\n`;
+	using connection = await edge.connect();
+	connection.write(get('/v1/held/first') + get('/v1/count?to=1&thenFail=false').repeat(99));
+	const signal = await edge.handlers.begun('first');
+	const cancelled = once(signal, 'abort');
+	assert.equal((await edge.fetch('/v1/probe/a')).status, 200);
+	assert.deepEqual(edge.handlers.ran, ['held', 'find']);
+	assert.ok(!signal.aborted);
+	// The 101st ends the connection.
+	connection.write(get('/v1/probe/a'));
+	await cancelled;
+	assert.equal((await edge.fetch('/v1/count?to=1')).status, 200);
+});
+
 test('a call may take longer than a request may', async () => {
 	await using edge = await openTestEdge({ limits });
 	using connection = await edge.connect();

@@ -165,11 +165,22 @@ test('documents that call nothing count for their address too', async () => {
 	assert.ok(refused.headers.has('retry-after'));
 });
 
-test('only POST changes anything', async () => {
+test('only POST with JSON changes anything', async () => {
 	const query = encodeURIComponent('mutation { probePing }');
 	const response = await edge.fetch(`/graphql?query=${query}`);
 	assert.equal(response.status, 405);
 	assert.equal(response.headers.get('allow'), 'POST');
+	// Forms of other sites can send these types, and their scripts a body without one.
+	const body = Buffer.from('{"query":"mutation { probePing }"}');
+	for (const type of [
+		'text/plain',
+		'application/x-www-form-urlencoded',
+		'multipart/form-data',
+		'',
+	]) {
+		const headers = type === '' ? {} : { 'content-type': `${type}; a=application/json` };
+		assert.equal((await edge.fetch('/graphql', { method: 'POST', headers, body })).status, 415);
+	}
 	assert.ok(!edge.handlers.ran.includes('ping'));
 	assert.deepEqual(await ask(edge, 'mutation { probePing }'), { data: { probePing: true } });
 });

@@ -10,13 +10,14 @@ import {
 	GraphQLError,
 	type GraphQLSchema,
 	getOperationAST,
+	locatedError,
 	mapSourceToResponseEvent,
 	OperationTypeNode,
 	validateSubscriptionArgs,
 } from 'graphql';
 import { eventText, writeEvents } from '../event-stream.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
-import type { GatewayLimits } from '../limits.ts';
+import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import type { OperationPipeline } from '../pipeline/operation-pipeline.ts';
 import { preferredWaitSeconds } from '../prefer.ts';
 import { isBug, problemOf } from '../problem.ts';
@@ -26,6 +27,7 @@ import type { RequestContext } from '../request-context.ts';
 import { unsupportedContent } from '../request-head.ts';
 import type { JsonResponses } from '../responses/json-responses.ts';
 import { parseStrictJson } from '../strict-json.ts';
+import { countFields } from './answer-size.ts';
 import { Documents } from './documents.ts';
 import {
 	type GraphqlRequest,
@@ -33,6 +35,7 @@ import {
 	requestOfQuery,
 	responseTypeFor,
 } from './graphql-request.ts';
+import { refuseCopies } from './query-size.ts';
 import { RequestCalls } from './request-calls.ts';
 
 interface HandlerParts {
@@ -52,6 +55,7 @@ export class GraphqlHandler {
 
 	constructor(parts: HandlerParts) {
 		this.#parts = parts;
+		countFields(parts.schema);
 		this.#documents = new Documents(parts.schema);
 	}
 
@@ -109,7 +113,13 @@ export class GraphqlHandler {
 		const prepared = this.#documents.prepare(query);
 		if (prepared.errors !== undefined) return { result: prepared, isQuery: false };
 		const { document } = prepared;
-		const operation = getOperationAST(document, operationName)?.operation;
+		const definition = getOperationAST(document, operationName);
+		try {
+			if (definition) refuseCopies(document, definition, variables);
+		} catch (error) {
+			return { result: { errors: [locatedError(error, definition)] }, isQuery: false };
+		}
+		const operation = definition?.operation;
 		if (operation === OperationTypeNode.MUTATION && context.request.method !== 'POST') {
 			const details = { allow: 'POST' };
 			const message = 'Mutations need the method POST.';
@@ -121,6 +131,7 @@ export class GraphqlHandler {
 			operationName,
 			variableValues: variables,
 			contextValue: this.#callsOf(context),
+			options: { maxCoercionErrors: fixedLimits.graphqlVariableErrors },
 		};
 		const result = operation === OperationTypeNode.SUBSCRIPTION ? subscribe(args) : execute(args);
 		return { result: await result, isQuery: operation === OperationTypeNode.QUERY };
@@ -133,7 +144,7 @@ export class GraphqlHandler {
 			idempotencyKey: idempotencyKeyOf(key as string | undefined),
 			waitMs: seconds && seconds * 1_000,
 		});
-		return new RequestCalls(this.#parts.pipeline, request);
+		return new RequestCalls(this.#parts.pipeline, request, this.#parts.limits.graphqlValues);
 	}
 
 	/** Writes the responses of a subscription as https://the-guild.dev/graphql/sse defines it. */
@@ -160,7 +171,10 @@ export class GraphqlHandler {
 	/** A result with its errors as clients may see them. */
 	#shown({ errors, ...result }: ExecutionResult, context: RequestContext): unknown {
 		if (errors === undefined) return result;
-		return { errors: errors.map((error) => this.#errorOf(error, context)), ...result };
+		return {
+			errors: [...new Set(errors)].map((error) => this.#errorOf(error, context)),
+			...result,
+		};
 	}
 
 	#errorOf(error: GraphQLError, context: RequestContext): unknown {
@@ -174,7 +188,9 @@ export class GraphqlHandler {
 		if (isBug(problem.status) && !isFlotillaError(cause)) context.hiddenCause = cause;
 		const { code, effect, data, errors } = problem;
 		const { retryAfterMs } = isFlotillaError(cause) ? cause.details : {};
-		const message = isOfDocument ? error.message : problem.detail;
+		const message = isOfDocument
+			? error.message.slice(0, fixedLimits.graphqlErrorLength)
+			: problem.detail;
 		return { message, locations, path, extensions: { code, effect, data, errors, retryAfterMs } };
 	}
 }

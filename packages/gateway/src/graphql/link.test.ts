@@ -100,6 +100,7 @@ async function openLibrary(): Promise<Library> {
 	const edge: Gateway = opened.use(
 		await gateway(fleet, {
 			port: 0,
+			limits: { graphqlValues: 5_000 },
 			graphql: {
 				links: [
 					link('LinkedBook.writer', Authors, 'get', ({ author }: Book) => ({ id: author })),
@@ -158,6 +159,36 @@ test('a request gets at most 200 answers for its links', async () => {
 		[[200, 'FLOTILLA_QUERY_TOO_LARGE']],
 	);
 	assert.equal(library.levels.flat().length, 200);
+});
+
+test('lists, aliases and links cannot multiply an answer beyond its limit', async () => {
+	await using library = await openLibrary();
+	const aliases = (count: number, field: string): string =>
+		Array.from({ length: count }, (_, index) => `a${index}: ${field}`).join(' ');
+	const books = (fields: string): string => `{ booksList(count: 100) { items { ${fields} } } }`;
+	assert.equal((await ask(library.edge, books(aliases(45, 'title')))).errors, undefined);
+	const long = 'x'.repeat(20_000);
+	for (const [query, effect = 'none'] of [
+		[books(aliases(50, 'title'))],
+		[books(aliases(50, '__typename'))],
+		[books(aliases(25, 'writer { name enemy { name } }'))],
+		[books(aliases(50, 'secret { name }'))],
+		[books(`${long}: title`)],
+		[`{ __schema { types { fields { ${long}: name } } } }`],
+		[
+			`mutation { booksRename(id: 1, name: "${long}", rival: 0) { writer { ${aliases(50, 'name')} } } }`,
+			'unknown',
+		],
+	] as const) {
+		const answer = await ask(library.edge, query);
+		const refusals = answer.errors?.filter(({ message }) => /more than 5000 values/.test(message));
+		assert.deepEqual(
+			refusals?.map(({ extensions }) => extensions),
+			[{ code: 'FLOTILLA_QUERY_TOO_LARGE', effect }],
+			query.slice(0, 60),
+		);
+		assert.ok(JSON.stringify(answer).length < 550_000);
+	}
 });
 
 test('links below a mutation see what it has changed, and those of each event are asked anew', async () => {

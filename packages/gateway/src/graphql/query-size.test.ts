@@ -18,6 +18,7 @@ const nested = (levels: number): string => `${'{ a '.repeat(levels)}${'}'.repeat
 /** Documents at a limit and beyond it. Some of their fields do not exist, which is found later. */
 const documents: readonly (readonly [string, (count: number) => string, number])[] = [
 	['characters', (count) => `{ __typename }${' '.repeat(count - 14)}`, 32_768],
+	['lines', (count) => `${'\n'.repeat(count - 1)}{ __typename }`, 4_000],
 	['tokens', (count) => `{ a(b: [${many(count - 9, () => '1')}]) }`, 4_000],
 	[
 		'levels of brackets',
@@ -53,6 +54,32 @@ test('a document beyond a limit is refused, and one at the limit is not', async 
 		assert.equal(errors?.[0]?.extensions.code, 'FLOTILLA_QUERY_TOO_LARGE', `${max + 1} ${what}`);
 		assert.match(errors[0].message, new RegExp(`${what}; the limit is ${max}`));
 	}
+});
+
+test('a variable cannot multiply the size of a request', async () => {
+	// With its quotation marks it has 1,024 characters.
+	const text = 'x'.repeat(1_022);
+	for (const [standard, variables] of [
+		['', { v: text }],
+		[`= "${text}"`, {}],
+	] as const) {
+		const codeOf = async (uses: number) => {
+			const query = `query ($v: String! ${standard}) { ...f }
+				fragment f on Query { probeFind(id: $v, tag: [${many(uses - 1, () => '$v')}]) { subject } }`;
+			return (await ask(edge, query, { variables })).errors?.[0]?.extensions.code;
+		};
+		assert.equal(await codeOf(33), 'FLOTILLA_INPUT_INVALID');
+		assert.equal(await codeOf(34), 'FLOTILLA_QUERY_TOO_LARGE');
+	}
+});
+
+test('the errors of a wrong variable are few, and do not each repeat all of it', async () => {
+	const query =
+		'mutation ($v: [ProbeWritePartsInput!]) { probeWrite(name: "a", parts: $v) { input } }';
+	const v = [Object.fromEntries(Array.from({ length: 5_000 }, (_, index) => [`k${index}`, 1]))];
+	const { errors = [] } = await ask(edge, query, { variables: { v } });
+	assert.match(errors[0]?.message ?? '', /required field "sku"/);
+	assert.ok(JSON.stringify(errors).length < 5_000);
 });
 
 test('the query by which tools read the schema is not too large', async () => {

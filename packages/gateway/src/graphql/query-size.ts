@@ -4,10 +4,12 @@ import {
 	type FragmentDefinitionNode,
 	Kind,
 	Lexer,
+	type OperationDefinitionNode,
 	type SelectionNode,
 	type SelectionSetNode,
 	Source,
 	TokenKind,
+	visit,
 } from 'graphql';
 import { fixedLimits } from '../limits.ts';
 
@@ -36,6 +38,8 @@ export function refuseLong(text: string): void {
 	let depth = 0;
 	for (let tokens = 1; lexer.advance().kind !== TokenKind.EOF; tokens++) {
 		check('tokens', tokens, fixedLimits.graphqlTokens);
+		// Each error searches all lines for its location.
+		check('lines', lexer.token.line, fixedLimits.graphqlTokens);
 		depth += nesting.get(lexer.token.kind) ?? 0;
 		check('levels of brackets', depth, fixedLimits.graphqlBrackets);
 	}
@@ -71,6 +75,43 @@ export function refuseLarge({ definitions }: DocumentNode): void {
 		check('aliases or repeated fields', size.aliases, fixedLimits.graphqlAliases);
 		check('levels', size.levels, fixedLimits.graphqlLevels);
 	}
+}
+
+/**
+ * Refuses an operation that makes a large input of a small request, because it uses a variable many times.
+ *
+ * @throws {FlotillaError} `FLOTILLA_QUERY_TOO_LARGE`
+ */
+export function refuseCopies(
+	document: DocumentNode,
+	operation: OperationDefinitionNode,
+	variables: Readonly<Record<string, unknown>> = {},
+): void {
+	let length = 0;
+	for (const { variable, defaultValue } of operation.variableDefinitions ?? []) {
+		const { value: name } = variable.name;
+		const copies = (usesIn(document, operation).get(name) ?? 0) - 1;
+		if (copies <= 0) continue;
+		const { start = 0, end = 0 } = defaultValue?.loc ?? {};
+		length += copies * (JSON.stringify(variables[name])?.length ?? end - start);
+	}
+	check('characters in copies of its variables', length, fixedLimits.graphqlCopiedLength);
+}
+
+const knownUses = new WeakMap<OperationDefinitionNode, ReadonlyMap<string, number>>();
+
+/** How often an operation and the fragments of its document use each variable. */
+function usesIn(document: DocumentNode, operation: OperationDefinitionNode) {
+	const known = knownUses.get(operation);
+	if (known !== undefined) return known;
+	const uses = new Map<string, number>();
+	visit(document, {
+		OperationDefinition: (one) => (one === operation ? undefined : false),
+		VariableDefinition: () => false,
+		Variable: ({ name: { value } }) => void uses.set(value, (uses.get(value) ?? 0) + 1),
+	});
+	knownUses.set(operation, uses);
+	return uses;
 }
 
 class Sizes {

@@ -2,9 +2,12 @@ import { FlotillaError } from 'flotilla';
 import type { Operation } from 'flotilla/edge';
 import { fixedLimits } from '../limits.ts';
 import type { Admission, EdgeRequest, OperationPipeline } from '../pipeline/operation-pipeline.ts';
+import { AnswerSize } from './answer-size.ts';
 
 /** The calls that one request of GraphQL makes. */
 export class RequestCalls {
+	readonly size: AnswerSize;
+	readonly #valuesMax: number;
 	readonly #pipeline: OperationPipeline;
 	readonly #request: EdgeRequest;
 	/** The answers of queries, by address and input. */
@@ -13,7 +16,9 @@ export class RequestCalls {
 	readonly #admissions = new Map<Operation, Promise<Admission>>();
 	#linked = 0;
 
-	constructor(pipeline: OperationPipeline, request: EdgeRequest) {
+	constructor(pipeline: OperationPipeline, request: EdgeRequest, valuesMax: number) {
+		this.size = new AnswerSize(valuesMax);
+		this.#valuesMax = valuesMax;
 		this.#pipeline = pipeline;
 		this.#request = request;
 	}
@@ -64,7 +69,7 @@ export class RequestCalls {
 
 	/** The calls for the next event of a subscription, which asks everything anew. */
 	anew(): RequestCalls {
-		return new RequestCalls(this.#pipeline, this.#request);
+		return new RequestCalls(this.#pipeline, this.#request, this.#valuesMax);
 	}
 
 	#once({ address }: Operation, input: unknown, ask: () => Promise<unknown>): Promise<unknown> {

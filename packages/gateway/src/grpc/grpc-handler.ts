@@ -14,6 +14,7 @@ import type { Problem } from '../problem.ts';
 import type { RequestBodies } from '../request-bodies.ts';
 import type { HttpRequest, RequestContext } from '../request-context.ts';
 import { unsupportedContent } from '../request-head.ts';
+import { refuseUnknownFields } from '../request-input.ts';
 import { parseStrictJson } from '../strict-json.ts';
 import type { SchemaMessage } from './contract-messages.ts';
 import { decodeMessage } from './decode.ts';
@@ -195,7 +196,12 @@ export class GrpcHandler {
 
 function inputOf({ operation, request }: GrpcMethod, message: unknown): unknown {
 	if (operation.input === undefined) return undefined;
-	return request.isWrapped ? (message as { readonly value?: unknown } | null)?.value : message;
+	const input = request.isWrapped
+		? (message as { readonly value?: unknown } | null)?.value
+		: message;
+	// A `google.protobuf.Value` takes any fields.
+	refuseUnknownFields(operation, input);
+	return input;
 }
 
 function messageOf(type: SchemaMessage, value: unknown): Uint8Array {

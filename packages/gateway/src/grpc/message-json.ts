@@ -1,4 +1,5 @@
 import { FlotillaError } from 'flotilla';
+import { shortened } from '../strict-json.ts';
 import { absentValue, type FieldType, type MessageType } from './message-type.ts';
 
 /**
@@ -12,7 +13,7 @@ export function messageOfJson(type: MessageType, json: unknown): unknown {
 	const fields = [...type.fields.values()];
 	const unknown = Object.keys(json).find((key) => !fields.some(({ name }) => name === key));
 	if (unknown !== undefined) {
-		const message = `The message cannot be read: ${type.name} has no field '${unknown}'.`;
+		const message = `The message cannot be read: ${type.name} has no field '${shortened(unknown)}'.`;
 		throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', message);
 	}
 	const value: Record<string, unknown> = {};

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Server } from 'node:http';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, createConnection, createServer } from 'node:net';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { nodeHost } from 'flotilla/engine';
@@ -108,6 +108,26 @@ for (const [name, attack] of [
 	});
 }
 
+test('a client cannot keep an idle connection by leaving its own side open', async () => {
+	const socket = createConnection({ ...edge.edge.address, allowHalfOpen: true });
+	socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+	socket.resume().write(settings);
+	// Only a write tells that the other side is gone.
+	const pings = setInterval(() => socket.write(ping), 50);
+	await once(socket, 'error');
+	clearInterval(pings);
+});
+
+test('a request that is cancelled before the gateway sees it gets no answer, not even 100 Continue', async () => {
+	using connection = await edge.connect();
+	const expect = [0, 6, ...Buffer.from('expect'), 12, ...Buffer.from('100-continue')];
+	const headers = frame(1, 4, 1, [0x83, 0x86, 0x84, 1, 1, 0x61, ...expect]);
+	connection.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+	connection.write(Buffer.concat([settings, headers, frame(3, 0, 1, [0, 0, 0, 8]), ping]));
+	await connection.until(frame(6, 1, 0, [1, 2, 3, 4, 5, 6, 7, 8]).toString('latin1'));
+	assert.equal((await edge.fetch('/health/live')).status, 200);
+});
+
 test('a closing gateway answers what is in progress, and leaves no connection', async () => {
 	await using closing = await openTestEdge();
 	const session = open(closing.edge.url);
@@ -159,4 +179,18 @@ test('the 101st request at once on a connection is refused', async () => {
 		frame(3, 0, 201, [0, 0, 0, constants.NGHTTP2_REFUSED_STREAM]).toString('latin1'),
 	);
 	assert.equal(own.handlers.ran.length, 100);
+});
+
+test('an address has a limited number of requests on all its connections together', async () => {
+	await using own = await openTestEdge({ limits: { requestsPerAddress: 2 } });
+	const [first, second] = [open(own.edge.url), open(own.edge.url)];
+	const held = ['a', 'b'].map((name) => answerOf(first.request({ ':path': `/v1/held/${name}` })));
+	await own.handlers.begun('b');
+	const find = () => answerOf(second.request({ ':path': '/v1/probe/a' }));
+	await assert.rejects(find(), /NGHTTP2_REFUSED_STREAM/);
+	for (const name of ['a', 'b']) own.handlers.release(name);
+	await Promise.all(held);
+	await promisify(first.ping.bind(first, Buffer.alloc(8)))();
+	assert.equal((await find())[0], 200);
+	for (const session of [first, second]) session.close();
 });

@@ -6,16 +6,22 @@ import {
 	type Http2Server,
 	Http2ServerRequest,
 	Http2ServerResponse,
+	type Http2Session,
 	type ServerHttp2Session,
 } from 'node:http2';
 import type { Socket } from 'node:net';
 import { FlotillaError } from 'flotilla';
 import { RateLimiter } from 'flotilla/edge';
 import type { Clock, Timer } from 'flotilla/engine';
+import type { ClientAddresses } from '../client-address.ts';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
+import { Shares } from '../shares.ts';
 
 /** A connection takes new requests for at most `connectionMs`, or for ever. */
-type SessionLimits = GatewayLimits & { readonly connectionMs?: number | undefined };
+type SessionLimits = GatewayLimits & {
+	readonly connectionMs?: number | undefined;
+	readonly addressOf?: ClientAddresses['ofConnection'];
+};
 
 const PING_FRAME_BYTES = 17;
 
@@ -27,12 +33,15 @@ export class Http2Sessions {
 	readonly #server: Http2Server;
 	readonly #clock: Clock;
 	readonly #limits: SessionLimits;
-	readonly #open = new Set<ServerHttp2Session>();
+	/** With the address of their client, unless it is a proxy. */
+	readonly #open = new Map<Http2Session, string | undefined>();
+	readonly #requests: Shares;
 
 	/** @param target Receives the requests, as the events of node:http. */
 	constructor(target: Server, clock: Clock, limits: SessionLimits) {
 		this.#clock = clock;
 		this.#limits = limits;
+		this.#requests = new Shares(limits.requestsPerAddress);
 		this.#server = createServer({
 			Http2ServerRequest,
 			Http2ServerResponse: Response,
@@ -43,11 +52,11 @@ export class Http2Sessions {
 			maxSessionInvalidFrames: fixedLimits.invalidFrames,
 			maxSessionRejectedStreams: fixedLimits.invalidFrames,
 		});
-		this.#server.on('session', (session) => this.#watch(session));
 		// A client that breaks the protocol loses its connection, which is all it can be told.
 		this.#server.on('sessionError', () => {});
 		for (const event of ['request', 'checkContinue', 'checkExpectation']) {
 			this.#server.on(event, (request: Http2ServerRequest, response: Http2ServerResponse) => {
+				if (!this.#admit(request)) return;
 				this.#likeHttp1(request, response);
 				target.emit(event, request, response);
 			});
@@ -58,12 +67,13 @@ export class Http2Sessions {
 	accept(socket: Socket): void {
 		// node:http2 never ends its side of a half-open connection.
 		socket.allowHalfOpen = false;
+		this.#server.once('session', (session) => this.#watch(session, socket));
 		this.#server.emit('connection', socket);
 	}
 
 	/** Asks clients to send further requests elsewhere. New connections may still ask for health. */
 	beginDraining(): void {
-		for (const session of this.#open) {
+		for (const session of this.#open.keys()) {
 			// node:http2 ignores all requests after a GOAWAY. So it names the last one that counts, and clients repeat the others.
 			if (!session.closed) session.goaway();
 		}
@@ -71,12 +81,17 @@ export class Http2Sessions {
 
 	/** Refuses further requests, and closes each connection after its last response. */
 	close(): void {
-		for (const session of this.#open) session.close();
+		for (const session of this.#open.keys()) session.close();
 	}
 
-	#watch(session: ServerHttp2Session): void {
-		this.#open.add(session);
-		const idle = new IdleTimer(this.#clock, this.#limits.keepAliveTimeoutMs, () => session.close());
+	#watch(session: ServerHttp2Session, socket: Socket): void {
+		this.#open.set(session, this.#limits.addressOf?.(socket));
+		const idle = new IdleTimer(this.#clock, this.#limits.keepAliveTimeoutMs, () => {
+			session.close();
+			// node:http2 would wait for ever until the client closes its side too.
+			const timer = this.#clock.setTimer(fixedLimits.refusedBodyMs, () => socket.destroy());
+			socket.once('close', () => timer.cancel());
+		});
 		this.#limitAge(session);
 		const frames = new RateLimiter({ count: fixedLimits.controlFrames, periodMs: 10_000 });
 		const count = (): void => {
@@ -118,6 +133,18 @@ export class Http2Sessions {
 		});
 		const timer = this.#clock.setTimer(connectionMs, () => session.close());
 		session.once('close', () => timer.cancel());
+	}
+
+	/** Refuses a request whose address has its share: each response that a client does not read stays in memory. */
+	#admit({ stream }: Http2ServerRequest): boolean {
+		// Cancelled in the same packet. Writing to it would throw.
+		if (stream.closed || stream.destroyed) return false;
+		const address = this.#open.get(stream.session as Http2Session);
+		if (address === undefined) return true;
+		const isAdmitted = this.#requests.take(address);
+		if (isAdmitted) stream.once('close', () => this.#requests.release(address));
+		else stream.close(constants.NGHTTP2_REFUSED_STREAM);
+		return isAdmitted;
 	}
 
 	/** Gives a request the headers that it would have in HTTP/1.1, and limits the time for its body. */

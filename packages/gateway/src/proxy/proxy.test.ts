@@ -431,19 +431,25 @@ test('requests that wait for a connection are bounded, and those that got none d
 	await using stuck = await Upstream.open(() => {});
 	await using edge = await openTestEdge({
 		routes: [proxy('/*', { to: stuck.origin, auth: 'public', timeoutMs: 600_000 })],
+		limits: { requestsPerAddress: 10_000 },
 	});
-	using connection = await edge.connect();
-	const get = (path: string): string => `GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`;
 	const { proxyConnections, proxyWaiting } = fixedLimits;
-	connection.write(get('/a').repeat(proxyConnections));
+	const statuses: Promise<number>[] = [];
+	const send = async (count: number): Promise<void> => {
+		const session = connect(edge.edge.url);
+		for (let left = count; left > 0; left--) {
+			const response = once(session.request({ ':path': '/a' }).resume(), 'response');
+			statuses.push(response.then(([headers]) => headers[':status']));
+		}
+		// Its answer tells that the others have arrived.
+		await once(session.request({ ':path': '/v1/probe/a' }).resume(), 'response');
+		session.close();
+	};
+	while (statuses.length < proxyConnections) await send(64);
 	while (stuck.requests.length < proxyConnections) await once(stuck.server, 'request');
-	connection.write(get('/a').repeat(proxyWaiting) + get('/v1/held/last'));
-	await edge.handlers.begun('last');
-	edge.handlers.release('last');
+	while (statuses.length < proxyConnections + proxyWaiting) await send(80);
 	assert.equal((await edge.fetch('/a')).status, 503);
 	await stuck[Symbol.asyncDispose]();
-	for (let left = proxyConnections + proxyWaiting; left > 0; left--) {
-		assert.equal((await connection.answer()).status, 502);
-	}
+	assert.deepEqual(new Set(await Promise.all(statuses)), new Set([502]));
 	assert.equal((await edge.fetch('/a')).status, 502);
 });

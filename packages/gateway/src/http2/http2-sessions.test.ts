@@ -94,7 +94,9 @@ for (const [name, attack] of [
 	['requests that are cancelled at once', (index: number) => cancelled(2 * index + 1)],
 ] as const) {
 	test(`a few ${name} are fine, and a flood of them ends the connection`, async () => {
-		using connection = await edge.connect();
+		// On a busy machine, the short timeouts of the shared edge would end the connection first.
+		await using own = await openTestEdge();
+		using connection = await own.connect();
 		const frames = (from: number, to: number): Buffer =>
 			Buffer.concat(Array.from({ length: to - from }, (_, index) => attack(from + index)));
 		connection.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');

@@ -107,12 +107,17 @@ test('large answers to GET are compressed as the client likes, and those of comm
 
 test('beyond the limit of compressions, answers are sent as they are', async () => {
 	await using edge = await openNotes();
-	using connection = await RawConnection.open(edge.port);
+	const connections: RawConnection[] = [];
+	while (connections.length <= fixedLimits.compressions) {
+		const connection = await RawConnection.open(edge.port);
+		connection.write('GET /v1/notes/1 HTTP/1.1\r\nHost: a\r\n\r\n');
+		await connection.answer();
+		connections.push(connection);
+	}
+	// The gateway has accepted all connections, so it reads their requests in one turn.
 	const head = 'GET /v1/notes/900 HTTP/1.1\r\nHost: a\r\nAccept-Encoding: gzip\r\n';
-	connection.write(
-		`${`${head}\r\n`.repeat(fixedLimits.compressions)}${head}Connection: close\r\n\r\n`,
-	);
-	const all = await connection.rest();
+	for (const connection of connections) connection.write(`${head}Connection: close\r\n\r\n`);
+	const all = (await Promise.all(connections.map((connection) => connection.rest()))).join('');
 	assert.equal(all.match(/content-encoding: gzip/g)?.length, fixedLimits.compressions);
 	assert.match(all, /x{900}/);
 	assert.equal((await edge.ask('/v1/notes/900')).headers.get('content-encoding'), 'gzip');

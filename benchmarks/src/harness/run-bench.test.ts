@@ -58,7 +58,11 @@ test('a new result replaces its chapter and keeps those of the other benchmarks'
 
 test('the page begins with the ratio of each chapter that is furthest below its budget', async () => {
 	const result = await runBench(benchOf({ slower }), smokePlan);
-	const rows = ['| won | 3x | 2x | met |', '| slow | 0.9x | 1x | missed |', '| far | 5x | 20x | missed |'];
+	const rows = [
+		'| won | 3x | 2x | met |',
+		'| slow | 0.9x | 1x | missed |',
+		'| far | 5x | 20x | missed |',
+	];
 	const page = `# Old\n\n## other\n\n${rows.join('\n')}\n| no budget | 0.1x |  |  |\n`;
 	const text = documentText(result, page, ['other', 'increment']);
 	assert.match(text, /^\| \[other\]\(#other\) \| 1 of 3 \| far \| 5x \| 20x \|$/m);

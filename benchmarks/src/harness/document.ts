@@ -37,7 +37,7 @@ function opening(chapters: readonly string[]): string[] {
 		'```sh\nnpm run bench -- NAME --write   # or all\n```',
 		'Absolute figures belong to one machine in one minute, so do not compare them between chapters. Only the ratios carry over to another machine, and only roughly: run the command on yours.',
 		'## At a glance',
-		'A budget is the ratio that we want. Above 1x, Flotilla is ahead. Each row has the ratio of its chapter that is furthest below its budget, or nearest to it.',
+		'A budget is the ratio that we want. More is better. Each row has the ratio of its chapter that is furthest below its budget, or nearest to it.',
 		markdown({
 			head: ['chapter', 'budgets met', 'weakest ratio', 'measured', 'budget'],
 			isNumber: [false, true, false, true, true],

@@ -41,6 +41,8 @@ export const limits = {
 	recordsKeptMs: 604_800_000,
 	/** A wall clock that jumps forward by more than this must stay there so long before records and events expire: a day. */
 	clockJumpMs: 86_400_000,
+	/** Crashes in a row whose job or event a data folder remembers; earlier ones are forgotten. */
+	crashesKept: 200,
 	/** How far in the future the timestamp of a generated idempotency key may lie. */
 	idempotencyKeyAheadMs: 86_400_000,
 	/** How much longer a record is kept each time that the saga which may need it has not ended: a day. */

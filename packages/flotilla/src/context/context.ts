@@ -25,4 +25,6 @@ export interface Context {
 	readonly inTransaction: boolean;
 	/** The command or event that this code handles. It does not travel. */
 	readonly cause?: Cause;
+	/** In a transaction: the context that opened it. */
+	readonly outer?: Context;
 }

@@ -3,6 +3,7 @@
  * the remaining output and joins the threads of the pool, one of which may be blocked on a pipe
  * that nothing reads.
  */
+import { writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 
 /** An object with unwritten data that the end of the process should wait for. */
@@ -42,6 +43,33 @@ export function endProcess(code: number): void {
 export function endAtOnce(signal: 'SIGTERM' | 'SIGINT'): void {
 	if (unwritten.size === 0) process.exit(128 + constants.signals[signal]);
 	endBySignal(signal);
+}
+
+/** Gets a function that writes a file at once. Returns a last line for standard error, if it has one. */
+type ExitListener = (writeFile: (path: string, text: string) => void) => string | undefined;
+
+const exitListeners = new Set<ExitListener>();
+
+/**
+ * Calls `listener` when the process exits with a failure, in the context of the code that threw or called `exit`.
+ *
+ * @returns A function that removes the listener.
+ */
+export function onFailedExit(listener: ExitListener): () => void {
+	if (!process.listeners('exit').includes(tellExit)) process.on('exit', tellExit);
+	exitListeners.add(listener);
+	return () => exitListeners.delete(listener);
+}
+
+function tellExit(code: number): void {
+	for (const listener of code === 0 ? [] : exitListeners) {
+		try {
+			const line = listener((path, text) => writeFileSync(path, text, { mode: 0o600 }));
+			if (line !== undefined) process.stderr.write(`${line}\n`);
+		} catch {
+			// A failing disk must not hide the reason of the exit.
+		}
+	}
 }
 
 function endBySignal(signal: NodeJS.Signals): void {

@@ -24,6 +24,7 @@ import { withToken } from './fleet-token.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
 import { openMember } from './open-member.ts';
 import { checkRegistry, openRegistry } from './open-registry.ts';
+import { avoidPoison } from './poison.ts';
 import { RunningFleet } from './running-fleet.ts';
 import { readSettings } from './service-settings.ts';
 
@@ -129,13 +130,15 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 			await registry?.close();
 			await closeDatabases(databases, { folder, member });
 		};
+		// A simulated process never exits by itself.
+		const poison = options.host ? undefined : await avoidPoison(services, host.disk, folder.path);
 		const fleet = new RunningFleet({
 			broker: options.broker,
-			observers: observersOf(options),
+			observers: [...observersOf(options), () => poison?.feature ?? {}],
 			lockStore: options.lockStore,
 			...{
 				app: around ? { ...app, features: [() => ({ around }), ...app.features] } : app,
-				services,
+				services: poison?.services ?? services,
 				settings,
 				fabric,
 				registry,

@@ -275,7 +275,7 @@ export function recordExpiry(nowMs: number): number {
 }
 
 /** Marks the context: code in a transaction may await only its statements. */
-function transactionContext(context: Context): Context {
-	const { trace, deadlineMs, priority, principal, peer, cancellation } = context;
-	return { trace, deadlineMs, priority, principal, peer, cancellation, inTransaction: true };
+function transactionContext(outer: Context): Context {
+	const { trace, deadlineMs, priority, principal, peer, cancellation } = outer;
+	return { trace, deadlineMs, priority, principal, peer, cancellation, inTransaction: true, outer };
 }

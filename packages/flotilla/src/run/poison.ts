@@ -1,0 +1,77 @@
+import type { CallContext } from '../call/call-context.ts';
+import { madeKeys } from '../call/made-keys.ts';
+import { currentContext } from '../context/current.ts';
+import type { Disk } from '../host/disk.ts';
+import { readWhole } from '../host/whole-file.ts';
+import { limits } from '../limits.ts';
+import { onFailedExit } from '../node/end-process.ts';
+import type { Feature } from '../service/feature.ts';
+import type { AnyHandler, Service } from '../service/service.ts';
+
+const fileName = 'crashes.txt';
+
+/**
+ * Keeps a job or an event from ending its process again and again. A process that crashes in a handler notes the work
+ * in its data folder. After two such crashes the next process lets that work fail without running it. A restart without a
+ * crash forgets the notes, so a mended handler gets its turn.
+ */
+export async function avoidPoison(
+	services: readonly Service[],
+	disk: Disk,
+	folder: string,
+): Promise<{ readonly services: readonly Service[]; readonly feature: Feature }> {
+	const crashes = (await readWhole(disk, folder, fileName))?.split('\n') ?? [];
+	const poisoned = new Set(crashes.filter((work, index) => crashes.indexOf(work) < index));
+	let stop = (): void => {};
+	const feature: Feature = {
+		start: async () => {
+			if (crashes.length > 0) await disk.remove(`${folder}/${fileName}`);
+			stop = onFailedExit((writeFile) => {
+				const work = runningWork();
+				if (work === undefined) return undefined;
+				writeFile(
+					`${folder}/${fileName}`,
+					[...crashes, work].slice(-limits.crashesKept).join('\n'),
+				);
+				return `The process ended in the handler of ${work}.`;
+			});
+		},
+		close: async () => stop(),
+	};
+	return {
+		services: poisoned.size === 0 ? services : services.map((one) => refusing(one, poisoned)),
+		feature,
+	};
+}
+
+/** Names the job or the event that the running code handles. */
+function runningWork(): string | undefined {
+	const context: Partial<CallContext> = currentContext()?.outer ?? currentContext() ?? {};
+	const { cause, idempotencyKey: key } = context;
+	if (cause === undefined) return undefined;
+	if (key === undefined) return `the event ${cause.id} (${cause.address})`;
+	if (!key.startsWith(madeKeys.job)) return undefined;
+	return `the job ${key.slice(madeKeys.job.length)} (${cause.address})`;
+}
+
+function refusing(service: Service, poisoned: ReadonlySet<string>): Service {
+	const guarded =
+		(handler: AnyHandler): AnyHandler =>
+		(input, call) => {
+			const work = runningWork();
+			if (work === undefined || !poisoned.has(work)) return handler(input, call);
+			throw new Error(
+				`The handler of ${work} has ended this process twice, so it did not run. Mend it, and restart the process.`,
+			);
+		};
+	const implement: Service['implement'] = (environment) => {
+		const { commands = {}, on = {}, ...rest } = service.implement(environment);
+		const subscribers = mapValues(on, (handlers = {}) => mapValues(handlers, guarded));
+		return { ...rest, commands: mapValues(commands, guarded), on: subscribers };
+	};
+	return { ...service, implement };
+}
+
+function mapValues<A, B>(record: Readonly<Record<string, A>>, map: (value: A) => B) {
+	return Object.fromEntries(Object.entries(record).map(([name, value]) => [name, map(value)]));
+}

@@ -102,6 +102,7 @@ export class Links {
 			if (!connection.isClosed) this.#connections.add(connection);
 			if (this.#closed || this.#links.get(nameOf(endpoint)) !== link) connection.retire();
 			else if (connection.isOpen) {
+				this.#warnOfCopy(endpoint, connection);
 				link.connection = connection;
 				link.failure = undefined;
 				link.connectedAtMs = host.clock.monotonicMs();
@@ -122,6 +123,17 @@ export class Links {
 			});
 			throw error;
 		}
+	}
+
+	/** An instance has the name of its data folder. Only a warning: one process may have two addresses. */
+	#warnOfCopy(endpoint: Endpoint, connection: ClientConnection): void {
+		const other = this.#links.values().find((one) => one.connection?.peer === connection.peer);
+		if (other === undefined) return;
+		this.#parts.telemetry.log('warn', 'two endpoints answer as one instance', {
+			...logFields(endpoint, connection),
+			other: logFields(other.endpoint).endpoint,
+			remedy: 'If one of them runs on a copy of the data folder, stop it: their data diverges.',
+		});
 	}
 
 	#pause(link: Link): void {

@@ -95,6 +95,24 @@ for (const [name, code, answer] of answers) {
 	});
 }
 
+test('a caller warns when a copy of an instance answers beside it', async () => {
+	await using opened = new AsyncDisposableStack();
+	const endpoints: Address[] = [];
+	const registry = { instancesOf: () => endpoints };
+	for (const name of ['mail-1', 'mail-2', 'mail-1']) {
+		const peers = peersOf(opened, name, ['mail@1'], registry);
+		await peers.listen();
+		endpoints.push(peers.address as Address);
+	}
+	const log: LogRecord[] = [];
+	const caller = peersOf(opened, 'caller', [], registry, undefined, log);
+	// The search for an unknown instance connects to all.
+	await codeOf(caller.ask({ service: 'mail', instance: 'mail-3' }, 'name', ''));
+	const warnings = log.filter(({ message }) => message === 'two endpoints answer as one instance');
+	assert.equal(warnings.length, 1);
+	assert.match(JSON.stringify(warnings), /mail-1/);
+});
+
 test('a request reaches the instance that it names, and bytes come back as bytes', async () => {
 	await using opened = new AsyncDisposableStack();
 	const endpoints: { host: string; port: number }[] = [];

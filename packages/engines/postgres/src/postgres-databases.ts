@@ -74,14 +74,6 @@ const REPLICA_SUBJECT = 'The replicaUrl of a PostgreSQL server';
 
 type ServiceConnection = Omit<ConnectionOptions, 'url'>;
 
-interface OpenParts {
-	readonly servers: Servers;
-	readonly replicas: Servers | undefined;
-	readonly physicalName: string;
-	readonly rerunShare: number;
-	readonly connectionsMax: number;
-}
-
 /** Opens the databases of services on one PostgreSQL server. Has no connections of its own. */
 export class PostgresDatabases implements Databases {
 	readonly #options: PostgresOptions;
@@ -96,35 +88,10 @@ export class PostgresDatabases implements Databases {
 	}
 
 	/** Ignores the folder. */
-	async open(name: string, options: OpenDatabaseOptions): Promise<Database> {
-		const { rerunShare = 0, among = 1 } = options;
+	async open(name: string, { rerunShare = 0, among = 1 }: OpenDatabaseOptions): Promise<Database> {
 		const physicalName = this.#physicalName(name);
 		const servers = this.#serversOf(name);
 		const replicas = this.#replicasOf(name);
-		try {
-			const connectionsMax = this.#connectionsMax(among);
-			return await this.#open(name, {
-				servers,
-				replicas,
-				physicalName,
-				rerunShare,
-				connectionsMax,
-			});
-		} catch (error) {
-			const { cause = error } = error as { readonly cause?: unknown };
-			const reason = cause instanceof AggregateError ? cause.errors[0] : cause;
-			throw new FlotillaError(
-				'FLOTILLA_DATABASE_UNAVAILABLE',
-				`Database ${physicalName} at ${servers.addresses} cannot be opened: ${reasonOf(reason)}.`,
-				{ details: { database: physicalName }, cause },
-			);
-		}
-	}
-
-	async #open(
-		name: string,
-		{ servers, replicas, physicalName, rerunShare, connectionsMax }: OpenParts,
-	): Promise<Database> {
 		const { layout = 'database' } = this.#options;
 		const { clock, random } = nodeHost();
 		const connection: ServiceConnection = {
@@ -138,7 +105,7 @@ export class PostgresDatabases implements Databases {
 			name,
 			dialect: 'postgres',
 			connect: () => connectTo(servers, connection),
-			connectionsMax,
+			connectionsMax: this.#connectionsMax(among),
 			clock,
 			random: this.#options.random ?? random,
 			endOfTurn,
@@ -150,20 +117,16 @@ export class PostgresDatabases implements Databases {
 				connect: () => connectTo(replicas, { ...connection, isReplica: true }),
 			},
 		};
-		if (layout === 'schema') {
-			// `if not exists` would need the right to create schemas, even where the schema exists.
-			await make(
-				servers,
-				connection,
-				`do $$ begin if to_regnamespace('${physicalName}') is null then create schema "${physicalName}"; end if; end $$`,
-			);
-		}
 		try {
-			return await ServerDatabase.open(options);
+			return await openOrMake(servers, connection, options);
 		} catch (error) {
-			if (layout === 'schema' || codeOf(error) !== NO_SUCH_DATABASE) throw error;
-			await makeDatabase(servers, connection, physicalName);
-			return ServerDatabase.open(options);
+			const { cause = error } = error as { readonly cause?: unknown };
+			const reason = cause instanceof AggregateError ? cause.errors[0] : cause;
+			throw new FlotillaError(
+				'FLOTILLA_DATABASE_UNAVAILABLE',
+				`Database ${physicalName} at ${servers.addresses} cannot be opened: ${reasonOf(reason)}.`,
+				{ details: { database: physicalName }, cause },
+			);
 		}
 	}
 
@@ -198,21 +161,40 @@ export class PostgresDatabases implements Databases {
 	}
 }
 
+async function openOrMake(
+	servers: Servers,
+	connection: ServiceConnection,
+	options: ServerDatabaseOptions,
+): Promise<Database> {
+	const { schema } = connection;
+	if (schema !== undefined) {
+		// `if not exists` would need the right to create schemas, even where the schema exists.
+		await make(
+			servers,
+			connection,
+			`do $$ begin if to_regnamespace('${schema}') is null then create schema "${schema}"; end if; end $$`,
+		);
+	}
+	try {
+		return await ServerDatabase.open(options);
+	} catch (error) {
+		if (schema !== undefined || codeOf(error) !== NO_SUCH_DATABASE) throw error;
+		await makeDatabase(servers, connection);
+		return ServerDatabase.open(options);
+	}
+}
+
 function connectTo(servers: Servers, connection: ServiceConnection): Promise<PostgresConnection> {
 	return servers.connect((url) => PostgresConnection.open({ ...connection, url }));
 }
 
-async function makeDatabase(
-	servers: Servers,
-	connection: ServiceConnection,
-	physicalName: string,
-): Promise<void> {
+async function makeDatabase(servers: Servers, connection: ServiceConnection): Promise<void> {
 	const { database: _, ...elsewhere } = connection;
 	// Makes text sort and change to lower case as in SQLite.
 	await make(
 		servers,
 		{ ...elsewhere, ...(!servers.hasDatabase && { database: 'postgres' }) },
-		`create database "${physicalName}" template template0 encoding 'UTF8' lc_collate 'C' lc_ctype 'C'`,
+		`create database "${connection.physicalName}" template template0 encoding 'UTF8' lc_collate 'C' lc_ctype 'C'`,
 	);
 }
 

@@ -1,6 +1,6 @@
 import { hash, timingSafeEqual } from 'node:crypto';
-import type { IncomingHttpHeaders } from 'node:http';
-import type { Readable } from 'node:stream';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { Http2ServerRequest } from 'node:http2';
 import { createGunzip } from 'node:zlib';
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { limits } from '../limits.ts';
@@ -12,9 +12,7 @@ import type { StoreThread } from './store-thread.ts';
 export interface Incoming {
 	readonly signal: Signal;
 	readonly format: 'json' | 'protobuf' | 'grpc';
-	readonly address: string;
-	readonly headers: IncomingHttpHeaders;
-	readonly body: Readable;
+	readonly request: IncomingMessage | Http2ServerRequest;
 }
 
 /** The bytes before a message of gRPC: whether it is compressed, and its length. */
@@ -35,7 +33,8 @@ export class Intake {
 
 	/** Resolves after the commit; with the refusal if nothing was kept. */
 	async take(incoming: Incoming): Promise<FlotillaError | undefined> {
-		const { signal, format, address, headers } = incoming;
+		const { signal, format, request } = incoming;
+		const address = request.socket.remoteAddress ?? '';
 		let heldBytes = 0;
 		const hold = (bytes: number): void => {
 			if (!this.#bytes.take(address, bytes)) {
@@ -44,10 +43,11 @@ export class Intake {
 			heldBytes += bytes;
 		};
 		try {
-			this.#admit(headers);
+			this.#admit(request.headers);
 			hold(requestBytes);
 			const body = await unpackedBody(incoming, hold);
-			const waitedMs = Math.min(Math.max(0, Number(headers[waitedHeader]) || 0), limits.keepMs);
+			const claimedMs = Number(request.headers[waitedHeader]) || 0;
+			const waitedMs = Math.min(Math.max(0, claimedMs), limits.keepMs);
 			await this.#thread.call('receive', { signal, body, isJson: format === 'json' }, waitedMs);
 			return undefined;
 		} catch (error) {
@@ -79,7 +79,7 @@ export class Intake {
 }
 
 async function unpackedBody(
-	{ format, headers, body }: Incoming,
+	{ format, request }: Incoming,
 	hold: (bytes: number) => void,
 ): Promise<Buffer> {
 	const read = async (chunks: AsyncIterable<Buffer>, bytesMax: number): Promise<Buffer> => {
@@ -100,13 +100,14 @@ async function unpackedBody(
 	};
 	const headBytes = format === 'grpc' ? frameHeadBytes : 0;
 	const sent = await read(
-		body.iterator({ destroyOnReturn: false }),
+		request.iterator({ destroyOnReturn: false }),
 		headBytes + limits.packedBytes,
 	);
 	const packed = sent.subarray(headBytes);
 	if (format === 'grpc' && (sent.length < headBytes || sent.readUInt32BE(1) !== packed.length)) {
 		throw new Error('it must have exactly one whole message');
 	}
+	const { headers } = request;
 	const encoding =
 		format === 'grpc' ? sent[0] && headers['grpc-encoding'] : headers['content-encoding'];
 	if (!encoding || encoding === 'identity') return packed;

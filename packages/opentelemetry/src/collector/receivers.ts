@@ -85,7 +85,7 @@ async function answerHttp(
 	request: IncomingMessage,
 	response: ServerResponse,
 ): Promise<void> {
-	const { method, url = '/', headers, socket } = request;
+	const { method, url = '/', headers } = request;
 	if (method !== 'POST' || !url.startsWith('/v1/')) {
 		// The client has reused this connection for the console, which gets new ones.
 		response.writeHead(307, { location: url.replace(/^[/\\]*/, '/'), connection: 'close' }).end();
@@ -101,13 +101,7 @@ async function answerHttp(
 						'FLOTILLA_CONTENT_TYPE_UNSUPPORTED',
 						`OTLP has the types ${[...formats.keys()].join(' and ')}.`,
 					)
-				: await intake.take({
-						signal,
-						format,
-						headers,
-						address: socket.remoteAddress ?? '',
-						body: request,
-					});
+				: await intake.take({ signal, format, request });
 	request.resume();
 	const status = { message: refusal?.message };
 	response.statusCode = refusal === undefined ? 200 : errorTable[refusal.code].status;
@@ -123,20 +117,14 @@ async function answerGrpc(
 	request: Http2ServerRequest,
 	response: Http2ServerResponse,
 ): Promise<void> {
-	const { url, headers, socket, stream } = request;
+	const { url, stream } = request;
 	const late = setTimeout(() => stream.destroy(), limits.requestMs).unref();
 	stream.once('close', () => clearTimeout(late));
 	const signal = grpcPaths.get(url);
 	const refusal =
 		signal === undefined
 			? unknownPath(grpcPaths)
-			: await intake.take({
-					signal,
-					format: 'grpc',
-					headers,
-					address: socket.remoteAddress ?? '',
-					body: request,
-				});
+			: await intake.take({ signal, format: 'grpc', request });
 	request.resume();
 	if (stream.destroyed || stream.closed) return;
 	response.writeHead(200, { 'content-type': 'application/grpc', 'grpc-accept-encoding': 'gzip' });

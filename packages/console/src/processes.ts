@@ -12,31 +12,15 @@ export interface LocalProcess extends z.infer<typeof Description> {
 }
 
 /**
- * The operations ports of the processes on this machine. Their addresses come from data folders, never from telemetry,
- * whose senders could name any address.
+ * Lists the operations ports of the processes on this machine. Their addresses come from data folders, never from
+ * telemetry, whose senders could name any address.
  */
-export class Processes {
-	readonly #folders: () => readonly string[];
-
-	constructor(folders: () => readonly string[]) {
-		this.#folders = folders;
-	}
-
-	async list(): Promise<readonly LocalProcess[]> {
-		return (await Promise.all(this.#folders().map(processOn))).flat();
-	}
-
-	async named(name: string): Promise<LocalProcess | undefined> {
-		return (await this.list()).find((one) => one.name === name);
-	}
-
-	async survey(): Promise<Survey> {
-		return new Survey(await this.list());
-	}
+export async function processesOn(folders: readonly string[]): Promise<readonly LocalProcess[]> {
+	return (await Promise.all(folders.map(processOn))).flat();
 }
 
 /** Questions to all processes. A process that fails does not hide the answers of the others. */
-class Survey {
+export class Survey {
 	readonly unreachable = new Set<string>();
 	readonly #processes: readonly LocalProcess[];
 

@@ -5,7 +5,7 @@ import { run } from 'flotilla/run';
 import { AuditLog } from './audit-log.ts';
 import { Faults } from './faults.ts';
 import type { ConsoleOptions } from './options.ts';
-import { Processes } from './processes.ts';
+import { processesOn } from './processes.ts';
 import { consoleService } from './service.ts';
 
 const page = new URL('../dist/page/', import.meta.url);
@@ -28,7 +28,7 @@ export async function serveConsole(
 	await using opened = new AsyncDisposableStack();
 	const service = consoleService({
 		store,
-		processes: new Processes(options.dataFolders),
+		processes: () => processesOn(options.dataFolders()),
 		audit: opened.use(new AuditLog(join(folder, 'audit.sqlite'))),
 		faults: opened.use(injectFault && new Faults(injectFault, store)),
 	});

@@ -4,12 +4,12 @@ import type { AuditLog } from './audit-log.ts';
 import { type AuditEntry, Console } from './contract.ts';
 import type { Faults } from './faults.ts';
 import { Mesh } from './mesh.ts';
-import { ask, type LocalProcess, type Processes } from './processes.ts';
+import { ask, type LocalProcess, Survey } from './processes.ts';
 import { readWork, SagaJournal } from './work.ts';
 
 interface ConsoleParts {
 	readonly store: Store;
-	readonly processes: Processes;
+	readonly processes: () => Promise<readonly LocalProcess[]>;
 	readonly audit: AuditLog;
 	/** `undefined` if no supervisor would bring a process back. */
 	readonly faults: Faults | undefined;
@@ -40,9 +40,9 @@ export function consoleService(parts: ConsoleParts): Service {
 		queries: {
 			...queriesOf(store),
 			trace: async (input) => ({ trace: await store.trace(input) }),
-			work: () => readWork(processes),
+			work: async () => readWork(new Survey(await processes())),
 			saga: async ({ id }) => {
-				const survey = await processes.survey();
+				const survey = new Survey(await processes());
 				const [saga = null] = await survey.rows(
 					`/sagas/one?${new URLSearchParams({ id })}`,
 					SagaJournal,
@@ -50,12 +50,12 @@ export function consoleService(parts: ConsoleParts): Service {
 				return { saga };
 			},
 			mesh: async () => {
-				const survey = await processes.survey();
+				const survey = new Survey(await processes());
 				const [mesh = null] = await survey.rows('/mesh', Mesh);
 				return { mesh, unreachable: [...survey.unreachable] };
 			},
 			faults: async () => ({
-				rows: (faults ? await processes.list() : []).map(({ name, processId }) => ({
+				rows: (faults ? await processes() : []).map(({ name, processId }) => ({
 					process: name,
 					processId,
 					fault: faults?.of(name),
@@ -131,7 +131,7 @@ async function audited(
 	const entry = await audit.record(
 		{ commandId, subject: principal?.subject ?? '', action, target },
 		async () => {
-			const found = await processes.named(process);
+			const found = (await processes()).find(({ name }) => name === process);
 			return found === undefined ? `No process '${process}' runs on this machine.` : apply(found);
 		},
 	);

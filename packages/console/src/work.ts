@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { limits } from './limits.ts';
-import type { Processes } from './processes.ts';
+import type { Survey } from './processes.ts';
 
 const located = {
 	process: z.string().describe('The process that told of it.'),
@@ -81,8 +81,7 @@ export const Work = z.object({
 });
 
 /** Asks all processes. The instances of a service share its database, so their rows count once. */
-export async function readWork(processes: Processes): Promise<z.infer<typeof Work>> {
-	const survey = await processes.survey();
+export async function readWork(survey: Survey): Promise<z.infer<typeof Work>> {
 	const [readers, parked, jobs, sagas, transactions, locks, groups] = await Promise.all([
 		survey.rows('/events', Reader),
 		survey.rows('/events/parked', ParkedKey),

@@ -33,7 +33,9 @@ export async function call(
 	const target = findTarget(typed, { folder: process.cwd(), environment: process.env });
 	const input = await readInput(json);
 	using interruption = new Interruption();
-	using clock = new Deadline(typed.timeout ?? TIMEOUT_MS);
+	const { timeout: timeoutMs = TIMEOUT_MS } = typed;
+	const clock = new AbortController();
+	using timer = setTimeout(() => clock.abort(), timeoutMs);
 	const signal = AbortSignal.any([interruption.signal, clock.signal]);
 	let operation: DescribedOperation | undefined;
 	let isStreaming = false;
@@ -45,7 +47,7 @@ export async function call(
 		});
 		const response = await send(request, signal);
 		isStreaming = isStream(response);
-		if (typed.timeout === undefined && isStreaming) clock.stop();
+		if (typed.timeout === undefined && isStreaming) clearTimeout(timer);
 		return await show(response, typed.json ?? false);
 	} catch (error) {
 		if (error instanceof UsageError) throw error;
@@ -54,7 +56,8 @@ export async function call(
 			return interruption.exitCode;
 		}
 		if (isStreaming && clock.signal.aborted) return exitCodes.ok;
-		throw new UsageError(failureText(error, target, operation, clock));
+		const waited = clock.signal.aborted ? duration(timeoutMs) : undefined;
+		throw new UsageError(failureText(error, target, operation, waited));
 	}
 }
 
@@ -157,39 +160,17 @@ function failureText(
 	error: unknown,
 	{ url, advice }: CallTarget,
 	operation: DescribedOperation | undefined,
-	clock: Deadline,
+	/** The timeout in words, if it has passed. */
+	waited: string | undefined,
 ): string {
 	const cause = (error as Error).cause as NodeJS.ErrnoException | undefined;
 	const reason = cause?.code ?? cause?.message ?? (error as Error).message;
 	if (operation === undefined) {
-		const what = clock.signal.aborted ? `no answer within ${clock.text}` : reason;
+		const what = waited ? `no answer within ${waited}` : reason;
 		return `Nothing answers at ${url} (${what}). ${advice}`;
 	}
-	const what = clock.signal.aborted
-		? `${operation.id} has not answered within ${clock.text}.`
+	const what = waited
+		? `${operation.id} has not answered within ${waited}.`
 		: `The connection to ${url} broke: ${reason}.`;
 	return mayHaveTakenEffect(operation) ? `${what} ${UNKNOWN}` : what;
-}
-
-/** Aborts after a timeout, unless it is disposed of first. */
-class Deadline implements Disposable {
-	readonly signal: AbortSignal;
-	/** The timeout in words. */
-	readonly text: string;
-	readonly #timer: NodeJS.Timeout;
-
-	constructor(timeoutMs: number) {
-		const controller = new AbortController();
-		this.signal = controller.signal;
-		this.text = duration(timeoutMs);
-		this.#timer = setTimeout(() => controller.abort(), timeoutMs);
-	}
-
-	stop(): void {
-		clearTimeout(this.#timer);
-	}
-
-	[Symbol.dispose](): void {
-		this.stop();
-	}
 }

@@ -3,6 +3,7 @@ import { pathToFileURL } from 'node:url';
 import type { App, Contract, Service } from 'flotilla';
 import { programChannel } from 'flotilla/run';
 import { exitCodes } from '../exit-codes.ts';
+import { hasBrand } from '../project/app-module.ts';
 import { findProject, moduleOf } from '../project/project.ts';
 import { readSettings } from '../project/read-settings.ts';
 import { shownPath } from '../terminal/shown-path.ts';
@@ -65,14 +66,6 @@ export function contractsIn(value: unknown): readonly Contract[] {
 	}
 	if (!hasBrand<App>(value, 'app')) return [];
 	return [...value.services.flatMap(contractsIn), ...value.elsewhere];
-}
-
-function hasBrand<T>(value: unknown, brand: string): value is T {
-	return (
-		typeof value === 'object' &&
-		value !== null &&
-		(value as { readonly '~flotilla'?: unknown })['~flotilla'] === brand
-	);
 }
 
 /** Refuses a module that is a program, before the program starts. */

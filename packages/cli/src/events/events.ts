@@ -5,6 +5,7 @@ import {
 	askProcesses,
 	findOperationsPorts,
 } from '../project/operations-port.ts';
+import type { ReaderStatus } from '../status/status.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
 import { printRows } from '../terminal/print-rows.ts';
@@ -25,11 +26,7 @@ export interface TailArguments extends AskedProcesses {
 	readonly follow?: boolean;
 }
 
-interface ReaderState {
-	readonly service: string;
-	readonly reader: string;
-	readonly waiting: number;
-	readonly oldestAtMs?: number;
+interface ReaderState extends ReaderStatus {
 	readonly parked: number;
 }
 

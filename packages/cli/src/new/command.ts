@@ -1,8 +1,7 @@
 import { type Command, Option } from 'commander';
 import { paint } from '../terminal/paint.ts';
 import { shellWord, shownPath } from '../terminal/shown-path.ts';
-import type { NewProject } from './project.ts';
-import type { DatabaseKind } from './template.ts';
+import type { NewProject, ProjectOptions } from './create-project.ts';
 
 /** `flotilla new`: creates a small project. */
 export function addNew(program: Command): void {
@@ -21,20 +20,11 @@ export function addNew(program: Command): void {
 			'after',
 			'\nExamples:\n  flotilla new my-app\n  flotilla new my-app --database postgres\n  flotilla new ../orders --no-install',
 		)
-		.action(
-			async (
-				folder: string,
-				options: {
-					readonly install: boolean;
-					readonly database: DatabaseKind;
-					readonly json?: boolean;
-				},
-			) => {
-				const { createProject } = await import('./create-project.ts');
-				const project = await createProject(folder, options);
-				console.log(options.json === true ? JSON.stringify(project) : nextSteps(project));
-			},
-		);
+		.action(async (folder: string, options: ProjectOptions & { readonly json?: boolean }) => {
+			const { createProject } = await import('./create-project.ts');
+			const project = await createProject(folder, options);
+			console.log(options.json === true ? JSON.stringify(project) : nextSteps(project));
+		});
 }
 
 function nextSteps({ name, folder, isInstalled }: NewProject): string {

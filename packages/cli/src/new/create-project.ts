@@ -5,9 +5,23 @@ import { UsageError } from '../usage-error.ts';
 import { hasModernNode, npmInstall } from './machine.ts';
 import { manifestText, PLATFORM, POSTGRES } from './manifest.ts';
 import { type PlatformPackages, platformPackages } from './platform-packages.ts';
-import type { NewProject } from './project.ts';
 import { findProjectFolder, type ProjectFolder } from './project-folder.ts';
 import { type DatabaseKind, projectFiles } from './template.ts';
+
+export interface ProjectOptions {
+	readonly install: boolean;
+	readonly database: DatabaseKind;
+}
+
+/** The project that `flotilla new` created, as `--json` prints it. */
+export interface NewProject extends ProjectFolder {
+	/** Paths of the files written, relative to `folder`. */
+	readonly files: readonly string[];
+	/** The source of the platform's packages: tarballs in `vendor`, or npm. */
+	readonly packages: 'vendor' | 'registry';
+	/** Whether `npm install` has run in it. */
+	readonly isInstalled: boolean;
+}
 
 /**
  * Creates a project. Checks everything before it writes anything.
@@ -15,10 +29,7 @@ import { type DatabaseKind, projectFiles } from './template.ts';
  * @throws {UsageError} The name or the folder cannot be used, or `npm install` failed. In the last
  *   case the project is complete except for its packages.
  */
-export async function createProject(
-	path: string,
-	options: { readonly install: boolean; readonly database: DatabaseKind },
-): Promise<NewProject> {
+export async function createProject(path: string, options: ProjectOptions): Promise<NewProject> {
 	const project = findProjectFolder(path);
 	const { database } = options;
 	const names = database === 'postgres' ? [...PLATFORM, POSTGRES] : PLATFORM;

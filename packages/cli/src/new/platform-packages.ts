@@ -92,14 +92,8 @@ function packedIn(root: string, packer: string, chosen: readonly string[]): Plat
 }
 
 /** Adds the dependencies of the packages, so that npm does not look for them in a registry. */
-function withNeeds(
-	names: readonly string[],
-	index: Readonly<Record<string, Packed>>,
-	found: Set<string> = new Set(),
-): Set<string> {
-	for (const name of names.filter((one) => !found.has(one))) {
-		found.add(name);
-		withNeeds(index[name]?.needs ?? [], index, found);
-	}
+function withNeeds(names: readonly string[], index: Readonly<Record<string, Packed>>): Set<string> {
+	const found = new Set(names);
+	for (const name of found) for (const need of index[name]?.needs ?? []) found.add(need);
 	return found;
 }

@@ -42,8 +42,8 @@ export async function loadApp(path: string, options: LoadOptions): Promise<App |
 
 function appOf(exported: Readonly<Record<string, unknown>>, path: string): App {
 	const { default: app, ...others } = exported;
-	if (isApp(app)) return app;
-	const [name] = Object.entries(others).find(([, value]) => isApp(value)) ?? [];
+	if (hasBrand<App>(app, 'app')) return app;
+	const [name] = Object.entries(others).find(([, value]) => hasBrand<App>(value, 'app')) ?? [];
 	const hint =
 		name === undefined
 			? 'Write `export default app(...)` in it, or name another module.'
@@ -53,8 +53,10 @@ function appOf(exported: Readonly<Record<string, unknown>>, path: string): App {
 	);
 }
 
-function isApp(value: unknown): value is App {
+export function hasBrand<T>(value: unknown, brand: string): value is T {
 	return (
-		typeof value === 'object' && value !== null && (value as Partial<App>)['~flotilla'] === 'app'
+		typeof value === 'object' &&
+		value !== null &&
+		(value as { readonly '~flotilla'?: unknown })['~flotilla'] === brand
 	);
 }

@@ -73,20 +73,16 @@ export function projectOf(path: string | undefined, config: string | undefined):
 	if (path !== undefined || config === undefined) return findProject(path);
 	const file = resolve(config);
 	if (!existsSync(file)) throw new UsageError(`There is no configuration ${config}.`);
+	return projectOfConfig(file);
+}
+
+function projectOfConfig(file: string): Project {
 	const folder = dirname(file);
 	return { folder, configFile: file, module: undefined, usualModule: firstOf(folder, MODULES) };
 }
 
 function projectOfFile(file: string): Project {
-	if (CONFIG_FILES.includes(basename(file))) {
-		const folder = dirname(file);
-		return {
-			folder,
-			configFile: file,
-			module: undefined,
-			usualModule: firstOf(folder, MODULES),
-		};
-	}
+	if (CONFIG_FILES.includes(basename(file))) return projectOfConfig(file);
 	const folder = homeOf(dirname(file));
 	const configFile = firstOf(folder, CONFIG_FILES);
 	return { folder, configFile, module: file, usualModule: undefined };

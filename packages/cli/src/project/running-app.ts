@@ -60,7 +60,7 @@ export async function startApp(
 ): Promise<RunningApp> {
 	requireLocked(app, options.project.folder);
 	await using opened = new AsyncDisposableStack();
-	const { host, port, logLevel } = settings;
+	const { host, port, logLevel, broker, lockStore, policies, around } = settings;
 	const data = resolve(
 		settings.data ??
 			join(
@@ -81,14 +81,8 @@ export async function startApp(
 	const fleet = opened.use(
 		await runnerOf(settings, options.project)(app, {
 			...{ dataDir: data, logLevel, ...part.options },
-			...(databases && { databases }),
-			...(settings.broker && { broker: settings.broker }),
-			...(settings.lockStore && { lockStore: settings.lockStore }),
-			...(settings.settings && { settings: settings.settings }),
-			...(settings.policies && { policies: settings.policies }),
-			...(settings.around && { around: settings.around }),
-			...(operations && { operations }),
-			...(telemetry && { telemetry: telemetry.feature }),
+			...defined({ databases, broker, lockStore, policies, around, operations }),
+			...defined({ settings: settings.settings, telemetry: telemetry?.feature }),
 		}),
 	);
 	if (listener === undefined) {
@@ -96,8 +90,17 @@ export async function startApp(
 		return { fleet, edge: undefined, data, [Symbol.asyncDispose]: () => close.disposeAsync() };
 	}
 	const extra = await options.verifier?.(fleet, data, listener.address.host);
-	const edge = opened.use(await openEdge(fleet, { data, listener, settings, options, extra }));
-	const { project, typed } = options;
+	const { project, typed, drainTimeoutMs } = options;
+	const edge = opened.use(
+		await gateway(fleet, {
+			listener,
+			...defined({ tls: settings.tls, rateStore: settings.rateStore }),
+			...(extra && { description: developerHint(data) }),
+			...(drainTimeoutMs !== undefined && { limits: { drainTimeoutMs } }),
+			...(await rulesOf(fleet, settings, extra)),
+			...(settings.grpc && { grpc: grpcOptions(project) }),
+		}),
+	);
 	const apply = async (next: Settings): Promise<void> =>
 		edge.reconfigure(await rulesOf(fleet, next, extra));
 	opened.use(typed && followConfiguration({ project, typed, settings, fleet, apply }));
@@ -132,31 +135,6 @@ function runnerOf(settings: Settings, { folder }: Project): typeof run {
 		(await import('@flotilla/mesh')).runInMesh(app, { ...options, mesh });
 }
 
-interface EdgeParts {
-	readonly data: string;
-	readonly listener: Awaited<ReturnType<typeof listen>>;
-	readonly settings: Settings;
-	readonly options: StartOptions;
-	readonly extra: Verifier | undefined;
-}
-
-async function openEdge(
-	fleet: Fleet,
-	{ data, listener, settings, options, extra }: EdgeParts,
-): Promise<Gateway> {
-	const { tls, rateStore } = settings;
-	const { drainTimeoutMs } = options;
-	return gateway(fleet, {
-		listener,
-		...(tls && { tls }),
-		...(rateStore && { rateStore }),
-		...(extra && { description: developerHint(data) }),
-		...(drainTimeoutMs !== undefined && { limits: { drainTimeoutMs } }),
-		...(await rulesOf(fleet, settings, extra)),
-		...(settings.grpc && { grpc: grpcOptions(options.project) }),
-	});
-}
-
 /** The numbers of the fields in messages of gRPC are those of the lock. */
 function grpcOptions({ folder }: Project): NonNullable<GatewayOptions['grpc']> {
 	const lock = readLock(lockPath(folder));
@@ -180,15 +158,14 @@ async function rulesOf(
 	warnOfClosedOperations(fleet, auth);
 	return {
 		...(docs === false && { docs }),
-		...(auth && { auth }),
-		...(pages && { pages }),
-		...(cors && { cors }),
-		...(graphql && { graphql }),
-		...(routes && { routes }),
-		...(rates && { rates }),
-		...(transforms && { transforms }),
-		...(trustedProxies && { trustedProxies }),
+		...defined({ auth, pages, cors, graphql, routes, rates, transforms, trustedProxies }),
 	};
+}
+
+/** Leaves out the values that are `undefined`, which options do not take. */
+function defined<T extends object>(values: T): { [Name in keyof T]?: Exclude<T[Name], undefined> } {
+	const given = Object.entries(values).filter(([, value]) => value !== undefined);
+	return Object.fromEntries(given) as never;
 }
 
 async function verifierOf(

@@ -27,9 +27,7 @@ const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 export const settings: Readonly<Record<keyof Config, Setting>> = {
 	app: {
 		description: 'the module that exports the app by default',
-		json: { type: 'string' },
-		wanted: 'the path of a module',
-		accepts: isText,
+		...text('the path of a module'),
 	},
 	port: {
 		description: 'where the edge listens; 0 lets the operating system choose',
@@ -42,17 +40,13 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	host: {
 		description: 'the address that it listens on',
 		placeholder: 'ADDRESS',
-		json: { type: 'string' },
 		default: '127.0.0.1',
-		wanted: 'an address or a host name',
-		accepts: isText,
+		...text('an address or a host name'),
 	},
 	data: {
 		description: 'the folder that keeps the data',
 		placeholder: 'DIR',
-		json: { type: 'string' },
-		wanted: 'the path of a folder',
-		accepts: isText,
+		...text('the path of a folder'),
 	},
 	database: {
 		description: 'a PostgreSQL server, postgres://..., instead of embedded SQLite',
@@ -65,16 +59,12 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	member: {
 		description: 'the name of this process in a group that replicates its databases',
 		placeholder: 'NAME',
-		json: { type: 'string' },
-		wanted: 'a name',
-		accepts: isText,
+		...text('a name'),
 	},
 	members: {
 		description: 'the 3, 5 or 7 members of that group, as a=HOST:PORT,b=HOST:PORT,...',
 		placeholder: 'LIST',
-		json: { type: 'string' },
-		wanted: 'NAME=HOST:PORT for each member, separated by commas',
-		accepts: isText,
+		...text('NAME=HOST:PORT for each member, separated by commas'),
 	},
 	protocol: {
 		description: 'how the members agree; raft when absent',
@@ -102,24 +92,18 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	listen: {
 		description: 'where other processes reach the services of this one',
 		placeholder: 'HOST:PORT',
-		json: { type: 'string' },
 		default: '127.0.0.1:0',
-		wanted: 'an address and a port, such as 10.0.0.4:7400',
-		accepts: (value) => typeof value === 'string' && addressOf(value) !== undefined,
+		...text('an address and a port, such as 10.0.0.4:7400', isAddress),
 	},
 	zone: {
 		description: 'the zone of this process, which its calls prefer',
 		placeholder: 'NAME',
-		json: { type: 'string' },
-		wanted: 'a name',
-		accepts: isText,
+		...text('a name'),
 	},
 	release: {
 		description: 'the version of this program, for canaries',
 		placeholder: 'VERSION',
-		json: { type: 'string' },
-		wanted: 'a version, such as 1.4.0',
-		accepts: isText,
+		...text('a version, such as 1.4.0'),
 	},
 	weight: {
 		description: 'the share of this process in the calls, beside other releases; 1 when absent',
@@ -137,8 +121,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	processes: {
 		description: 'the processes that `up` starts and `deploy` describes',
-		wanted: '{ NAME: { serve, instances } }, which only the file can hold',
-		accepts: isTable,
+		...inFile('{ NAME: { serve, instances } }', isTable),
 	},
 	fleetToken: {
 		description: 'the secret of all processes, from FLOTILLA_FLEET_TOKEN or the file',
@@ -155,15 +138,11 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	joinToken: {
 		description: 'the token for the first start in a mesh, from FLOTILLA_JOIN_TOKEN',
-		json: { type: 'string' },
-		wanted: 'the output of flotilla mesh token, or the absolute path of a file',
-		accepts: isText,
+		...text('the output of flotilla mesh token, or the absolute path of a file'),
 	},
 	meshAuthorities: {
 		description: 'the authorities of the mesh, for a pod that joins with its service account',
-		json: { type: 'string' },
-		wanted: 'the path of a PEM file',
-		accepts: isText,
+		...text('the path of a PEM file'),
 	},
 	meshPort: {
 		description: 'the port for gRPC inside a mesh; a free one when absent',
@@ -181,13 +160,11 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	settings: {
 		description: 'the settings of services, by name of the service',
-		wanted: '{ SERVICE: { ... } }, which only the file can hold',
-		accepts: isTable,
+		...inFile('{ SERVICE: { ... } }', isTable),
 	},
 	broker: {
 		description: 'the message broker of relays and feeds',
-		wanted: 'nats({ servers }), which only the file can hold',
-		accepts: (value) => isObject(value) && 'open' in (value as object),
+		...inFile('nats({ servers })', (value) => isObject(value) && 'open' in (value as object)),
 	},
 	lockStore: {
 		description: 'the server of locks and elections, in place of the databases of the services',
@@ -196,13 +173,11 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	policies: {
 		description: 'bounds for the calls to other processes, by name of the called service',
-		wanted: '{ SERVICE: { concurrent, attemptMs } }, which only the file can hold',
-		accepts: isTable,
+		...inFile('{ SERVICE: { concurrent, attemptMs } }', isTable),
 	},
 	around: {
 		description: 'a function around each call that is served',
-		wanted: '(call, next) => next(), which only the file can hold',
-		accepts: (value) => typeof value === 'function',
+		...inFile('(call, next) => next()', (value) => typeof value === 'function'),
 	},
 	auth: {
 		description: 'who a bearer token stands for',
@@ -219,8 +194,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	pages: {
 		description: 'folders that the edge serves to browsers',
-		wanted: 'a list of { at, folder, fallback }, which only the file can hold',
-		accepts: (value) => Array.isArray(value) && value.every(isPages),
+		...inFile('a list of { at, folder, fallback }', listOf(isPages)),
 	},
 	docs: {
 		description: 'whether /docs shows the operations to people: public, or false',
@@ -232,13 +206,11 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	cors: {
 		description: 'which pages of other origins may call the operations',
-		wanted: '{ origins, credentials }, which only the file can hold',
-		accepts: isCrossOrigins,
+		...inFile('{ origins, credentials }', isCrossOrigins),
 	},
 	grpc: {
 		description: 'whether the edge serves the operations over gRPC too',
-		wanted: 'true or false, which only the file can hold',
-		accepts: (value) => typeof value === 'boolean',
+		...inFile('true or false', (value) => typeof value === 'boolean'),
 	},
 	graphql: {
 		description: 'whether /graphql serves the operations too',
@@ -248,18 +220,15 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	routes: {
 		description: 'routes of the edge beside those of the contracts',
-		wanted: "a list such as [proxy('/erp/*', { ... })], which only the file can hold",
-		accepts: (value) => Array.isArray(value) && value.every(isObject),
+		...inFile("a list such as [proxy('/erp/*', { ... })]", listOf(isObject)),
 	},
 	transforms: {
 		description: 'other forms for the REST responses of operations',
-		wanted: "a list such as [transform(Orders, 'get', { ... })], which only the file can hold",
-		accepts: (value) => Array.isArray(value) && value.every(isObject),
+		...inFile("a list such as [transform(Orders, 'get', { ... })]", listOf(isObject)),
 	},
 	rates: {
 		description: 'how often addresses and principals may call the operations',
-		wanted: 'a list of { by, requests, perSeconds }, which only the file can hold',
-		accepts: (value) => Array.isArray(value) && value.every(isObject),
+		...inFile('a list of { by, requests, perSeconds }', listOf(isObject)),
 	},
 	rateStore: {
 		description: 'a server that counts the rates of all edges together',
@@ -268,16 +237,13 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	trustedProxies: {
 		description: 'the proxies in front of the edge, whose X-Forwarded-For counts',
-		wanted: 'a list of addresses and subnets, which only the file can hold',
-		accepts: (value) => Array.isArray(value) && value.every(isText),
+		...inFile('a list of addresses and subnets', listOf(isText)),
 	},
 	operations: {
 		description:
 			'where /metrics, health and operators are served; a free port of 127.0.0.1 when absent',
 		placeholder: 'HOST:PORT',
-		json: { type: 'string' },
-		wanted: 'an address and a port, such as 0.0.0.0:9090',
-		accepts: (value) => typeof value === 'string' && addressOf(value) !== undefined,
+		...text('an address and a port, such as 0.0.0.0:9090', isAddress),
 	},
 	telemetry: {
 		description:
@@ -289,9 +255,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	alertWebhook: {
 		description: 'the URL that gets the alerts, from FLOTILLA_ALERT_WEBHOOK or the file',
-		json: { type: 'string' },
-		wanted: 'a URL without a password that begins with http:// or https://',
-		accepts: isWebUrl,
+		...text('a URL without a password that begins with http:// or https://', isWebUrl),
 	},
 };
 
@@ -342,6 +306,22 @@ function jsonSchema(): Readonly<Record<string, unknown>> {
 		{ ...json, description },
 	]);
 	return { type: 'object', properties: Object.fromEntries(properties) };
+}
+
+function text(wanted: string, accepts = isText): Omit<Setting, 'description'> {
+	return { json: { type: 'string' }, wanted, accepts };
+}
+
+function inFile(form: string, accepts: Setting['accepts']): Omit<Setting, 'description'> {
+	return { wanted: `${form}, which only the file can hold`, accepts };
+}
+
+function listOf(accepts: Setting['accepts']): Setting['accepts'] {
+	return (value) => Array.isArray(value) && value.every(accepts);
+}
+
+function isAddress(value: unknown): boolean {
+	return typeof value === 'string' && addressOf(value) !== undefined;
 }
 
 function isObject(value: unknown): boolean {

@@ -10,18 +10,11 @@ export function addRoute(program: Command): void {
 		.argument('[APP]', 'the folder of an app, or a module that exports one (default: the app here)')
 		.option('--json', 'JSON: an object with route, auth, rates and targets')
 		.addHelpText('after', EXAMPLES)
-		.action(
-			async (
-				method: string,
-				path: string,
-				app: string | undefined,
-				options: { readonly json?: boolean },
-			) => {
-				const { printRoute } = await import('./route.ts');
-				// Timers or servers of the imported module must not keep the process alive.
-				process.exit(await printRoute({ method: method.toUpperCase(), path }, app, options));
-			},
-		);
+		.action(async (method: string, path: string, app: string | undefined, options) => {
+			const { printRoute } = await import('./route.ts');
+			// Timers or servers of the imported module must not keep the process alive.
+			process.exit(await printRoute({ method: method.toUpperCase(), path }, app, options));
+		});
 }
 
 const EXAMPLES = `

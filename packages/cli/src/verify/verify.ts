@@ -1,5 +1,5 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, dirname, extname, resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { basename, extname, resolve } from 'node:path';
 import {
 	type Explanation,
 	explanationPage,
@@ -9,6 +9,7 @@ import {
 	verifiable,
 	verifyHistory,
 } from '@flotilla/checkers';
+import { writeText } from '../contract/write-text.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { paint } from '../terminal/paint.ts';
 import { printRows } from '../terminal/print-rows.ts';
@@ -97,12 +98,7 @@ export function models(): string {
 /** Writes the diagram of a violation. @returns The path of the page. */
 function draw(path: string, explanation: Explanation, { html }: VerifyArguments): string {
 	const out = html ?? `${FOLDER}/${basename(path, extname(path))}.html`;
-	try {
-		mkdirSync(dirname(resolve(out)), { recursive: true });
-		writeFileSync(out, explanationPage(explanation));
-	} catch (error) {
-		throw new UsageError(`${out} cannot be written: ${(error as Error).message}`);
-	}
+	writeText(out, explanationPage(explanation));
 	return shownPath(resolve(out));
 }
 

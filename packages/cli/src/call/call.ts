@@ -90,7 +90,7 @@ export async function describedOperation(
 	const response = await fetch(place, { redirect: 'manual', signal });
 	const text = await boundedText(response.body, place);
 	const operations = operationsOf(parsed(text), place);
-	return findOperation(id, operations, async () => (await import('flotilla/edge')).nearest);
+	return findOperation(id, operations);
 }
 
 function send({ url, ...request }: CallRequest, signal: AbortSignal): Promise<Response> {

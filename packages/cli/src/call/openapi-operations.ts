@@ -43,14 +43,10 @@ function describe({ id, method, path, parameters, body }: Operation): DescribedO
 	};
 }
 
-/**
- * @param nearest Chooses the name that a misspelt one probably meant.
- * @throws {UsageError} There is no such operation. The message names similar ones.
- */
+/** @throws {UsageError} There is no such operation. The message names similar ones. */
 export async function findOperation(
 	id: string,
 	operations: readonly DescribedOperation[],
-	nearest: () => Promise<(name: string, candidates: readonly string[]) => string | undefined>,
 ): Promise<DescribedOperation> {
 	const found = operations.find((one) => one.id === id);
 	if (found !== undefined) return found;
@@ -58,7 +54,8 @@ export async function findOperation(
 	const service = id.split('.')[0] ?? '';
 	const ofService = ids.filter((one) => one.startsWith(`${service}.`));
 	const services = [...new Set(ids.map((one) => one.split('.')[0]))];
-	const candidate = (await nearest())(id, ofService.length > 0 ? ofService : ids);
+	const { nearest } = await import('flotilla/edge');
+	const candidate = nearest(id, ofService.length > 0 ? ofService : ids);
 	const question = candidate === undefined ? '' : ` Did you mean ${candidate}?`;
 	const list =
 		ofService.length > 0

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { openStore, type Store } from '@flotilla/opentelemetry/collector';
-import { paged } from '../console/queries.ts';
 import type { Usage } from '../load/usage.ts';
 import type { OpenProject } from '../project/open-project.ts';
 import { telemetryFolder } from '../project/telemetry.ts';
@@ -32,9 +31,7 @@ export async function measurementOfTelemetry(
 	const folder = (settings.data ? [settings.data] : usual).map(telemetryFolder).find(existsSync);
 	if (folder === undefined) refuse(`'${app.name}' has no telemetry here`);
 	await using store = await openStore({ folder, readOnly: true });
-	const runs = (await paged(Infinity, (page) => store.runs(page))).filter(
-		(run) => run.app === app.name,
-	);
+	const runs = (await allRows((page) => store.runs(page))).filter((run) => run.app === app.name);
 	const toMs = Math.max(0, ...runs.map((run) => run.lastMs));
 	// Processes that were started one by one are several runs.
 	const starts = runs.filter((run) => run.lastMs >= toMs - lastMs).map((run) => run.firstMs);
@@ -43,9 +40,7 @@ export async function measurementOfTelemetry(
 	// The store counts in whole steps, and its own rates include the parts of them in which the app did not run.
 	const { stepMs } = await store.metric({ ...wanted, name: 'process.cpu.time', limit: 1 });
 	const range = { fromMs: Math.max(wanted.fromMs - (wanted.fromMs % stepMs), startMs), toMs };
-	const routes = await paged(Infinity, (page) =>
-		store.operations({ ...range, ...page, service: EDGE }),
-	);
+	const routes = await allRows((page) => store.operations({ ...range, ...page, service: EDGE }));
 	const rate = sum(routes, ({ calls }) => calls * 1_000) / (toMs - range.fromMs);
 	if (!(rate > 0 && toMs > range.fromMs))
 		refuse(`The last telemetry in ${shownPath(folder)} has no requests`);
@@ -57,7 +52,7 @@ async function usagesOf(store: Store, app: string, range: Range): Promise<readon
 	const busy = await meansOf(store, 'nodejs.eventloop.utilization', range);
 	const memory = await meansOf(store, 'process.memory.usage', range);
 	const databases = (await store.map(range)).edges.filter(({ kind }) => kind === 'database');
-	const threads = (await paged(Infinity, (page) => store.processes({ ...range, ...page })))
+	const threads = (await allRows((page) => store.processes({ ...range, ...page })))
 		.filter(({ run, attributes }) => run !== undefined && attributes['service.namespace'] === app)
 		.map((one) => ({
 			...one,
@@ -89,11 +84,19 @@ async function meansOf(
 	name: string,
 	range: Range,
 ): Promise<(instance: string) => number> {
-	const series = await paged(Infinity, (page) => store.metric({ ...range, ...page, name }));
+	const series = await allRows((page) => store.metric({ ...range, ...page, name }));
 	return (instance) => {
 		const points = series.find((one) => one.instance === instance)?.points ?? [];
 		return sum(points, ({ value }) => value / points.length);
 	};
+}
+
+async function allRows<Row>(
+	ask: (page: { readonly cursor?: string }) => Promise<{ rows: Row[]; next?: string | undefined }>,
+	page = {},
+): Promise<readonly Row[]> {
+	const { rows, next } = await ask(page);
+	return next === undefined ? rows : [...rows, ...(await allRows(ask, { cursor: next }))];
 }
 
 function refuse(problem: string): never {

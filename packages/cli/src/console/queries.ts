@@ -129,7 +129,7 @@ export function top(search: Search): Promise<void> {
 }
 
 /** Follows the cursor until there are enough rows, or no more. */
-export async function paged<Row>(
+async function paged<Row>(
 	count: number,
 	ask: (page: {
 		limit: number;

@@ -55,8 +55,6 @@ export class JsonLines implements View {
 		});
 	}
 
-	abandoned(): void {}
-
 	#found(finding: BatchFinding): object {
 		const { simulation, investigated, failure, seed, otherSeeds, regression, remark } = finding;
 		const saved = this.#saved.get(finding);

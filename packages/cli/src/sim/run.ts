@@ -32,7 +32,7 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 		view.ended(result);
 		return interruption.exitCode ?? exitCodeOf(result);
 	} catch (error) {
-		view.abandoned();
+		view.abandoned?.();
 		throw withExample(error);
 	}
 }

@@ -51,8 +51,6 @@ export class TraceView implements View {
 		if (isStopped) console.error('Stopped before the run had ended.');
 	}
 
-	abandoned(): void {}
-
 	#entries(entries: readonly TraceEntry[], events: number): void {
 		if (this.#json) {
 			for (const entry of entries) console.log(JSON.stringify(entry));

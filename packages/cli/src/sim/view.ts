@@ -4,5 +4,5 @@ import type { BatchListener, BatchResult } from '@flotilla/simulator';
 export interface View extends BatchListener {
 	ended(result: BatchResult): void;
 	/** Removes the progress line after the batch failed to run. */
-	abandoned(): void;
+	abandoned?(): void;
 }

@@ -17,7 +17,7 @@ interface TableProps<Row> {
 	readonly columns: readonly Column<NoInfer<Row>>[];
 	readonly keyOf: (row: Row) => string | number;
 	/** The text instead of a table without rows. */
-	readonly empty: ComponentChildren;
+	readonly empty?: ComponentChildren;
 	/** The number of rows before "Show all"; all when absent. */
 	readonly first?: number;
 }

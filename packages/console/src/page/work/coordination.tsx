@@ -47,7 +47,6 @@ export function Locks({ locks }: Work) {
 				rows={locks.toSorted((a, b) => b.waiters.length - a.waiters.length)}
 				first={FIRST_ROWS}
 				keyOf={({ service, kind, name }) => `${service} ${kind} ${name}`}
-				empty=""
 				columns={[
 					[
 						'Name',
@@ -99,7 +98,6 @@ export function Members({ groups }: Pick<Work, 'groups'>) {
 							<Table
 								rows={view.members}
 								keyOf={({ name }) => name}
-								empty=""
 								columns={[
 									['Member', ({ name }) => <b>{name}</b>],
 									['Address', ({ address }) => <code>{address}</code>],

@@ -69,7 +69,6 @@ export function ParkedKeys({ parked }: Work) {
 				rows={parked}
 				first={FIRST_ROWS}
 				keyOf={({ service, reader, key }) => `${service} ${reader} ${key}`}
-				empty=""
 				columns={[
 					['From', ({ service }) => <ServiceName name={service} />],
 					[

@@ -36,7 +36,6 @@ export function SagaList({ sagas }: Work) {
 				rows={sagas}
 				first={FIRST_ROWS}
 				keyOf={({ id }) => id}
-				empty=""
 				columns={[
 					['Command', ({ id, command }) => <a href={linkTo('work', { id })}>{command}</a>],
 					['State', stateOf],

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { FlotillaError } from 'flotilla';
+import { refuseOptions } from './refusals.ts';
 
 /** Where a request comes from, as the headers `X-Forwarded-For`, `-Proto` and `-Host` tell it. */
 export interface ForwardedFrom {
@@ -31,8 +31,7 @@ export class ClientAddresses {
 				if (bits === undefined) this.#proxies.addAddress(address, type);
 				else this.#proxies.addSubnet(address, Number(bits), type);
 			} catch (cause) {
-				const message = `The gateway refuses its options: '${proxy}' in trustedProxies is no address or subnet.`;
-				throw new FlotillaError('FLOTILLA_CONFIGURATION', message, { cause });
+				refuseOptions(`'${proxy}' in trustedProxies is no address or subnet`, cause);
 			}
 		}
 	}

@@ -34,12 +34,12 @@ export class Connections {
 	readonly #underWay = new Set<ServerResponse>();
 	/** The number of pipelined requests that wait on each connection. */
 	readonly #queued = new WeakMap<Socket, { count: number }>();
-	readonly #stallTimeoutMs: number;
-	readonly #headersTimeoutMs: number;
+	readonly #limits: GatewayLimits;
 	/** Responses that were ready at the last check, and not read. */
 	#unread = new Set<ServerResponse>();
 	#look: Timer | undefined;
 	#draining = false;
+	/** The number of connections since the start. */
 	#accepted = 0;
 	#changed: (() => void) | undefined;
 
@@ -49,8 +49,7 @@ export class Connections {
 		this.#clock = fleet.host.clock;
 		this.#addressOf = addressOf;
 		this.#shares = new Shares(limits.connectionsPerAddress);
-		this.#stallTimeoutMs = limits.stallTimeoutMs;
-		this.#headersTimeoutMs = limits.headersTimeoutMs;
+		this.#limits = limits;
 		this.#http2 = new Http2Sessions(server, this.#clock, {
 			...limits,
 			connectionMs: tls?.connectionMs,
@@ -66,9 +65,18 @@ export class Connections {
 		this.#lookLater();
 	}
 
-	/** The number of connections since the start. */
-	get accepted(): number {
-		return this.#accepted;
+	/**
+	 * Waits for connections that clients have opened already: Node.js accepts one in each turn of its event loop.
+	 * Clients that keep connecting cannot delay the end for long.
+	 */
+	async acceptWaiting(): Promise<void> {
+		const { acceptLingerMs, acceptLingerMaxMs, acceptPauseMs } = fixedLimits;
+		let before = -1;
+		for (let waitedMs = 0; waitedMs < acceptLingerMaxMs; waitedMs += acceptPauseMs) {
+			if (waitedMs >= acceptLingerMs && this.#accepted === before) return;
+			before = this.#accepted;
+			await new Promise<void>((resolve) => this.#clock.setTimer(acceptPauseMs, resolve));
+		}
 	}
 
 	/** Registers a connection and hands it to the server, or closes it when its address has too many. */
@@ -94,7 +102,7 @@ export class Connections {
 	#acceptClearText(socket: Socket): void {
 		const ignore = (): void => {};
 		socket.on('error', ignore);
-		const timer = this.#clock.setTimer(this.#headersTimeoutMs, () => {
+		const timer = this.#clock.setTimer(this.#limits.headersTimeoutMs, () => {
 			this.#server.emit('clientError', { code: 'ERR_HTTP_REQUEST_TIMEOUT' }, socket);
 		});
 		const stop = (): void => timer.cancel();
@@ -193,13 +201,13 @@ export class Connections {
 	 * that is read. Calls in progress are not affected.
 	 */
 	#lookLater(): void {
-		this.#look = this.#clock.setTimer(this.#stallTimeoutMs / 2, () => {
+		this.#look = this.#clock.setTimer(this.#limits.stallTimeoutMs / 2, () => {
 			const unread = new Set<ServerResponse>();
 			for (const response of this.#underWay) {
 				if (!response.writableEnded) continue;
 				unread.add(response);
 				if (this.#unread.has(response)) continue;
-				response.setTimeout(this.#stallTimeoutMs);
+				response.setTimeout(this.#limits.stallTimeoutMs);
 			}
 			this.#unread = unread;
 			this.#lookLater();

@@ -1,7 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type Consistency, FlotillaError } from 'flotilla';
+import type { Consistency } from 'flotilla';
 import { isConsistency, Seen } from 'flotilla/edge';
 import { fixedLimits } from './limits.ts';
+import { malformed } from './refusals.ts';
 
 /**
  * Reads the level at which the queries of a request run.
@@ -11,8 +12,7 @@ import { fixedLimits } from './limits.ts';
 export function consistencyOf({ headers }: IncomingMessage): Consistency | undefined {
 	const level = headers['flotilla-consistency'];
 	if (level === undefined || isConsistency(level)) return level;
-	const message = 'The header Flotilla-Consistency must be strong, causal or eventual.';
-	throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', message);
+	malformed('The header Flotilla-Consistency must be strong, causal or eventual.');
 }
 
 /**
@@ -29,8 +29,9 @@ export function sessionOf(
 	if (text === undefined) return undefined;
 	const seen = text.length <= fixedLimits.seenLength ? Seen.parse(text) : undefined;
 	if (seen === undefined) {
-		const message = `The header Flotilla-Seen must be 'v1' or that of an earlier response, with at most ${fixedLimits.seenLength} characters.`;
-		throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', message);
+		malformed(
+			`The header Flotilla-Seen must be 'v1' or that of an earlier response, with at most ${fixedLimits.seenLength} characters.`,
+		);
 	}
 	const tell = (): void => {
 		if (!response.headersSent) response.setHeader('flotilla-seen', seen.text);

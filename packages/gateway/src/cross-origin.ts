@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { FlotillaError } from 'flotilla';
 import { fixedLimits } from './limits.ts';
+import { refuseOptions } from './refusals.ts';
 
 /** The origins whose pages may call the gateway from a browser and read its responses. */
 export interface CorsOptions {
@@ -28,11 +29,15 @@ export class CrossOrigin {
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: an origin is invalid, or there are too many. */
 	constructor({ origins, credentials = false }: CorsOptions) {
 		if (origins.length > fixedLimits.corsOrigins) {
-			refuse(`cors has ${origins.length} origins, but the limit is ${fixedLimits.corsOrigins}`);
+			refuseOptions(
+				`cors has ${origins.length} origins, but the limit is ${fixedLimits.corsOrigins}`,
+			);
 		}
 		for (const origin of origins) {
 			if (!isOrigin(origin)) {
-				refuse(`'${origin}' in cors.origins is not an origin such as https://shop.example.com`);
+				refuseOptions(
+					`'${origin}' in cors.origins is not an origin such as https://shop.example.com`,
+				);
 			}
 		}
 		this.#origins = new Set(origins);
@@ -97,8 +102,4 @@ export function refuseForged(
 function isOrigin(text: string): boolean {
 	const url = URL.canParse(text) ? new URL(text) : undefined;
 	return url !== undefined && /^https?:$/.test(url.protocol) && url.origin === text;
-}
-
-function refuse(reason: string): never {
-	throw new FlotillaError('FLOTILLA_CONFIGURATION', `The gateway refuses its options: ${reason}.`);
 }

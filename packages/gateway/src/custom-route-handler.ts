@@ -1,11 +1,12 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { FlotillaError, isDeclaredError } from 'flotilla';
+import { isDeclaredError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
 import type { CustomRoute } from './custom-route.ts';
 import { drained } from './event-stream.ts';
 import type { GatewayLimits } from './limits.ts';
 import { responseHeaders } from './proxy/forwarded-headers.ts';
+import { malformed } from './refusals.ts';
 import type { RequestContext } from './request-context.ts';
 
 interface HandlerParts {
@@ -52,10 +53,7 @@ export class CustomRouteHandler {
 		const { method = '', url = '', headers: given } = context.request;
 		const { protocol, host } = this.#parts.addresses.clientOf(context.request);
 		const whole = `${protocol}://${host || 'localhost'}${url}`;
-		if (!URL.canParse(whole)) {
-			const message = 'The Host header is not a valid host.';
-			throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', message);
-		}
+		if (!URL.canParse(whole)) malformed('The Host header is not a valid host.');
 		const headers = new Headers();
 		for (const [name, value] of Object.entries(given)) {
 			if (!name.startsWith(':')) headers.set(name, String(value));

@@ -6,7 +6,7 @@ import type { ClientAddresses } from './client-address.ts';
 import { bearerTokenOf } from './credentials/credentials.ts';
 import type { Verifier } from './credentials/verifier.ts';
 import type { CrossOrigin } from './cross-origin.ts';
-import { type EdgeRoute, EdgeRoutes } from './edge-routes.ts';
+import { addEdgeRoutes, type EdgeRoute } from './edge-routes.ts';
 import type { GraphqlHandler } from './graphql/graphql-handler.ts';
 import type { GatewayLimits } from './limits.ts';
 import { OperationHandler } from './operation-handler.ts';
@@ -122,7 +122,7 @@ export class EdgeRouter {
 		});
 		this.#addGraphql();
 		this.#pages.addTo(app);
-		await new EdgeRoutes(this.options.routes, this.options).addTo(app, this.allowed);
+		await addEdgeRoutes(app, this.allowed, this.options);
 		await app.ready();
 	}
 

@@ -1,11 +1,11 @@
 import type { FastifyInstance } from 'fastify';
-import { FlotillaError } from 'flotilla';
 import type { CustomRoute } from './custom-route.ts';
 import { CustomRouteHandler } from './custom-route-handler.ts';
 import { ambiguityOf } from './proxy/ambiguous-path.ts';
 import type { ProxyRoute } from './proxy/proxy.ts';
 import { ProxyHandler, type ProxyParts } from './proxy/proxy-handler.ts';
 import type { Reachable } from './reachable.ts';
+import { malformed, refuseOptions } from './refusals.ts';
 import { contextOf, type RequestContext } from './request-context.ts';
 import { type AllowedMethods, routerPath } from './routes.ts';
 
@@ -15,70 +15,71 @@ export type EdgeRoute = ProxyRoute | CustomRoute;
 /** The methods that a proxy route passes on. The gateway itself answers OPTIONS. */
 const proxiedMethods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
-/** The routes of a gateway beside those of the contracts. They have the same credentials, scopes and rates. */
-export class EdgeRoutes {
-	readonly #routes: readonly EdgeRoute[];
-	readonly #parts: ProxyParts;
-
-	constructor(routes: readonly EdgeRoute[], parts: ProxyParts) {
-		this.#routes = routes;
-		this.#parts = parts;
-	}
-
-	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a route is already in use. */
-	async addTo(app: FastifyInstance, allowed: AllowedMethods): Promise<void> {
-		await app.register((scope, _options, done) => {
-			scope.removeAllContentTypeParsers();
-			// The handler streams the body.
-			scope.addContentTypeParser('*', (_request, _body, parsed) => parsed(null));
-			try {
-				for (const route of this.#routes) {
-					if (route.type === 'proxy') this.#addProxy(route, scope);
-					else this.#addCustom(route, app);
-				}
-				done();
-			} catch (error) {
-				done(error as Error);
+/**
+ * Adds the routes beside those of the contracts. They have the same credentials, scopes and rates.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a route is already in use.
+ */
+export async function addEdgeRoutes(
+	app: FastifyInstance,
+	allowed: AllowedMethods,
+	parts: ProxyParts & { readonly routes: readonly EdgeRoute[] },
+): Promise<void> {
+	await app.register((scope, _options, done) => {
+		scope.removeAllContentTypeParsers();
+		// The handler streams the body.
+		scope.addContentTypeParser('*', (_request, _body, parsed) => parsed(null));
+		try {
+			for (const route of parts.routes) {
+				if (route.type === 'proxy') addProxy(route, scope, parts);
+				else addCustom(route, app, parts);
 			}
-		});
-		for (const route of this.#routes) {
-			if (route.type === 'proxy') allowed.addPaths([route.address], ...proxiedMethods);
-			else allowed.addPaths([route.path], route.method);
+			done();
+		} catch (error) {
+			done(error as Error);
 		}
+	});
+	for (const route of parts.routes) {
+		if (route.type === 'proxy') allowed.addPaths([route.address], ...proxiedMethods);
+		else allowed.addPaths([route.path], route.method);
 	}
+}
 
-	#addProxy(route: ProxyRoute, scope: FastifyInstance): void {
-		const handler = new ProxyHandler(route, this.#parts);
-		addRoute(scope, {
-			method: proxiedMethods,
-			url: route.address,
-			onRequest: (request) => this.#admit(route, contextOf(request.raw)),
-			handler: (request, reply) => handler.serve({ context: contextOf(request.raw), reply }),
-		});
-	}
+function addProxy(route: ProxyRoute, scope: FastifyInstance, parts: ProxyParts): void {
+	const handler = new ProxyHandler(route, parts);
+	addRoute(scope, {
+		method: proxiedMethods,
+		url: route.address,
+		onRequest: (request) => admit(route, contextOf(request.raw), parts),
+		handler: (request, reply) => handler.serve({ context: contextOf(request.raw), reply }),
+	});
+}
 
-	#addCustom(route: CustomRoute, app: FastifyInstance): void {
-		const handler = new CustomRouteHandler(route, this.#parts);
-		const { method, path, bodyBytes } = route;
-		addRoute(app, {
-			method: method === 'GET' ? ['GET', 'HEAD'] : method,
-			url: routerPath(path),
-			onRequest: (request) => {
-				const context = contextOf(request.raw);
-				context.route = path;
-				context.bodyBytes = bodyBytes;
-				return this.#admit(route, context);
-			},
-			handler: (request, reply) => handler.serve(contextOf(request.raw), request, reply),
-		});
-	}
+function addCustom(route: CustomRoute, app: FastifyInstance, parts: ProxyParts): void {
+	const handler = new CustomRouteHandler(route, parts);
+	const { method, path, bodyBytes } = route;
+	addRoute(app, {
+		method: method === 'GET' ? ['GET', 'HEAD'] : method,
+		url: routerPath(path),
+		onRequest: (request) => {
+			const context = contextOf(request.raw);
+			context.route = path;
+			context.bodyBytes = bodyBytes;
+			return admit(route, context, parts);
+		},
+		handler: (request, reply) => handler.serve(contextOf(request.raw), request, reply),
+	});
+}
 
-	async #admit(reachable: Reachable, context: RequestContext): Promise<void> {
-		const ambiguity = ambiguityOf(context.request.url ?? '');
-		if (ambiguity !== undefined) throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', ambiguity);
-		context.reachable = reachable;
-		context.admission = await this.#parts.pipeline.admit(reachable, context.edgeRequest());
-	}
+async function admit(
+	reachable: Reachable,
+	context: RequestContext,
+	parts: ProxyParts,
+): Promise<void> {
+	const ambiguity = ambiguityOf(context.request.url ?? '');
+	if (ambiguity !== undefined) malformed(ambiguity);
+	context.reachable = reachable;
+	context.admission = await parts.pipeline.admit(reachable, context.edgeRequest());
 }
 
 function addRoute(app: FastifyInstance, route: Parameters<FastifyInstance['route']>[0]): void {
@@ -86,7 +87,6 @@ function addRoute(app: FastifyInstance, route: Parameters<FastifyInstance['route
 		app.route(route);
 	} catch (cause) {
 		if ((cause as { code?: unknown }).code !== 'FST_ERR_DUPLICATED_ROUTE') throw cause;
-		const message = `The gateway refuses its options: the route ${route.url} is already in use.`;
-		throw new FlotillaError('FLOTILLA_CONFIGURATION', message, { cause });
+		refuseOptions(`the route ${route.url} is already in use`, cause);
 	}
 }

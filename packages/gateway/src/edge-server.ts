@@ -14,6 +14,7 @@ import type { EdgeTls } from './edge-tls.ts';
 import type { GrpcHandler, GrpcParts } from './grpc/grpc-handler.ts';
 import { withLastResponse } from './last-response.ts';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
+import type { EdgeListener } from './listener.ts';
 import { OperationPipeline } from './pipeline/operation-pipeline.ts';
 import { Upstreams } from './proxy/upstreams.ts';
 import { isHandshake } from './proxy/web-socket.ts';
@@ -37,7 +38,6 @@ export interface EdgeOptions {
  */
 export class EdgeServer {
 	readonly connections: Connections;
-	readonly pipeline: OperationPipeline;
 	readonly #options: EdgeOptions;
 	readonly #parts: LastingParts;
 	readonly #server: Server;
@@ -51,11 +51,10 @@ export class EdgeServer {
 		this.#options = options;
 		const { fleet, limits } = options;
 		this.#duration = new RequestDuration(fleet);
-		this.pipeline = new OperationPipeline({ ...options, ...rules });
 		this.#parts = {
 			fleet,
 			limits,
-			pipeline: this.pipeline,
+			pipeline: new OperationPipeline({ ...options, ...rules }),
 			bodies: new RequestBodies(limits.bodiesBytes),
 			responses: new JsonResponses(),
 			upstreams: new Upstreams(fleet.host.clock),
@@ -82,17 +81,18 @@ export class EdgeServer {
 		const router = new EdgeRouter({ ...rules, ...this.#parts });
 		await router.start();
 		this.#router = router;
-		this.pipeline.replace(rules);
+		this.#parts.pipeline.replace(rules);
 	}
 
-	/** Reports that the gateway is not ready and that connections end, but continues to serve. */
-	beginClosing(): void {
+	/** Reports that the gateway is not ready, serves the connections that it has, and closes. */
+	async close(listener: EdgeListener): Promise<void> {
 		this.#closing = true;
 		this.connections.beginDraining();
 		this.#grpc?.health.beginClosing();
-	}
-
-	async close(): Promise<void> {
+		await this.connections.acceptWaiting();
+		await listener.close();
+		this.#parts.pipeline.endStreams();
+		await this.connections.drain(this.#options.limits.drainTimeoutMs);
 		await this.#parts.upstreams.close();
 		await this.#router.options.rates.close();
 		this.#options.tls?.close();

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { folder } from '@flotilla/api-page';
 import { FlotillaError } from 'flotilla';
 import type { ContractsLock } from 'flotilla/edge';
-import type { Clock, Databases, RateStore } from 'flotilla/engine';
+import type { Databases, RateStore } from 'flotilla/engine';
 import type { Fleet } from 'flotilla/run';
 import { ClientAddresses } from './client-address.ts';
 import type { Verifier } from './credentials/verifier.ts';
@@ -12,13 +12,14 @@ import type { EdgeRoute } from './edge-routes.ts';
 import { type EdgeOptions, EdgeServer } from './edge-server.ts';
 import { EdgeTls, type EdgeTlsOptions, type RenewedTls } from './edge-tls.ts';
 import type { Link } from './graphql/link.ts';
-import { completeLimits, fixedLimits, type GatewayLimits } from './limits.ts';
+import { completeLimits, type GatewayLimits } from './limits.ts';
 import { type EdgeListener, listen } from './listener.ts';
 import { loadPages, type Pages } from './pages/page-folder.ts';
 import { LocalRateCounter } from './rates/rate-counter.ts';
 import { Rates } from './rates/rates.ts';
 import { countedRates, type RequestRate } from './rates/request-rate.ts';
 import { SharedRateCounter } from './rates/shared-rate-counter.ts';
+import { refuseOptions } from './refusals.ts';
 import type { Transform } from './responses/transform.ts';
 
 /** The address, the access and the limits of a gateway. */
@@ -152,12 +153,23 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 	await server.start();
 	listener.attach((socket) => server.connections.accept(socket));
 	opened.move();
-	return new RunningGateway(listener, server, {
-		limits,
-		clock: fleet.host.clock,
-		isSecure: tls !== undefined,
-		load: (rules) => loadRules(rules, fixed),
-	});
+	let lastChange = Promise.resolve();
+	let closed: Promise<void> | undefined;
+	const close = (): Promise<void> => {
+		closed ??= server.close(listener);
+		return closed;
+	};
+	return {
+		address: listener.address,
+		url: tls === undefined ? listener.url : listener.url.replace(/^http:/, 'https:'),
+		reconfigure(rules) {
+			const change = lastChange.then(async () => server.replace(await loadRules(rules, fixed)));
+			lastChange = change.catch(() => {});
+			return change;
+		},
+		close,
+		[Symbol.asyncDispose]: close,
+	};
 }
 
 interface FixedParts {
@@ -199,8 +211,7 @@ async function openTls(
 	const authority = auth?.certificate?.authority;
 	if (tls !== undefined) return EdgeTls.open({ fleet, limits, files: tls, authority });
 	if (authority === undefined) return undefined;
-	const message = 'The gateway refuses its options: clientCertificates() needs the option tls.';
-	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	refuseOptions('clientCertificates() needs the option tls');
 }
 
 async function openRates(
@@ -237,8 +248,7 @@ async function loadGraphql(
 
 function pagesOf(fleet: Fleet, { pages = [], docs }: GatewayOptions): readonly Pages[] {
 	if (docs !== undefined && docs !== 'public' && docs !== false) {
-		const message = `The gateway refuses its options: docs is '${String(docs)}', but must be 'public' or false.`;
-		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+		refuseOptions(`docs is '${String(docs)}', but must be 'public' or false`);
 	}
 	if (docs === false) return pages;
 	// Packages contain the page. In a checkout it may not be built yet; the API is served anyway.
@@ -247,76 +257,4 @@ function pagesOf(fleet: Fleet, { pages = [], docs }: GatewayOptions): readonly P
 		return pages;
 	}
 	return [{ at: '/docs', folder }, ...pages];
-}
-
-interface RunningParts {
-	readonly limits: GatewayLimits;
-	readonly clock: Clock;
-	readonly isSecure: boolean;
-	readonly load: (rules: GatewayRules) => Promise<EdgeRules>;
-}
-
-class RunningGateway implements Gateway {
-	readonly address: { readonly host: string; readonly port: number };
-	readonly url: string;
-	readonly #listener: EdgeListener;
-	readonly #server: EdgeServer;
-	readonly #limits: GatewayLimits;
-	readonly #clock: Clock;
-	readonly #load: RunningParts['load'];
-	#lastChange: Promise<void> = Promise.resolve();
-	#closed: Promise<void> | undefined;
-
-	constructor(
-		listener: EdgeListener,
-		server: EdgeServer,
-		{ limits, clock, isSecure, load }: RunningParts,
-	) {
-		this.address = listener.address;
-		this.url = isSecure ? listener.url.replace(/^http:/, 'https:') : listener.url;
-		this.#listener = listener;
-		this.#server = server;
-		this.#limits = limits;
-		this.#clock = clock;
-		this.#load = load;
-	}
-
-	reconfigure(rules: GatewayRules): Promise<void> {
-		const change = this.#lastChange.then(async () => this.#server.replace(await this.#load(rules)));
-		this.#lastChange = change.catch(() => {});
-		return change;
-	}
-
-	close(): Promise<void> {
-		this.#closed ??= this.#close();
-		return this.#closed;
-	}
-
-	async [Symbol.asyncDispose](): Promise<void> {
-		await this.close();
-	}
-
-	async #close(): Promise<void> {
-		this.#server.beginClosing();
-		await this.#acceptWaiting();
-		await this.#listener.close();
-		this.#server.pipeline.endStreams();
-		await this.#server.connections.drain(this.#limits.drainTimeoutMs);
-		await this.#server.close();
-	}
-
-	/**
-	 * Waits for connections that clients have opened already: Node.js accepts one in each turn of its event loop.
-	 * Clients that keep connecting cannot delay the end for long.
-	 */
-	async #acceptWaiting(): Promise<void> {
-		const { connections } = this.#server;
-		const { acceptLingerMs, acceptLingerMaxMs, acceptPauseMs } = fixedLimits;
-		let before = -1;
-		for (let waitedMs = 0; waitedMs < acceptLingerMaxMs; waitedMs += acceptPauseMs) {
-			if (waitedMs >= acceptLingerMs && connections.accepted === before) return;
-			before = connections.accepted;
-			await new Promise<void>((resolve) => this.#clock.setTimer(acceptPauseMs, resolve));
-		}
-	}
 }

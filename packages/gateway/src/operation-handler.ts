@@ -1,7 +1,6 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { FlotillaError } from 'flotilla';
 import { successStatus } from 'flotilla/edge';
-import type { Clock } from 'flotilla/engine';
 import type { Fleet } from 'flotilla/run';
 import { type BodySize, largestBody } from './body-size.ts';
 import type { CrossOrigin } from './cross-origin.ts';
@@ -41,27 +40,19 @@ interface HandlerParts {
 /** Serves one operation as REST: translates between HTTP and the pipeline. */
 export class OperationHandler {
 	readonly #route: Route;
-	readonly #pipeline: OperationPipeline;
-	readonly #clock: Clock;
-	readonly #limits: GatewayLimits;
+	readonly #parts: HandlerParts;
 	readonly #largestBody: BodySize;
 	/** `undefined` for an operation without a cookie. */
 	readonly #cookie: OperationCookie | undefined;
-	readonly #responses: JsonResponses;
 	readonly #transform: Transform | undefined;
 
-	constructor(
-		route: Route,
-		{ fleet, limits, pipeline, crossOrigin, responses, transforms }: HandlerParts,
-	) {
+	constructor(route: Route, parts: HandlerParts) {
+		const { limits, crossOrigin, transforms } = parts;
 		checkResumption(route);
 		this.#route = route;
-		this.#pipeline = pipeline;
-		this.#clock = fleet.host.clock;
-		this.#limits = limits;
+		this.#parts = parts;
 		this.#largestBody = largestBody(route.operation.input?.json, limits);
 		this.#cookie = OperationCookie.of(route, crossOrigin);
-		this.#responses = responses;
 		this.#transform = transforms.find(({ address }) => address === route.operation.address);
 	}
 
@@ -82,7 +73,7 @@ export class OperationHandler {
 		this.#cookie?.refuseForged(request);
 		context.bodyBytes = this.#largestBody.bytes;
 		const edgeRequest = context.edgeRequest(this.#preferencesOf(context));
-		context.admission = await this.#pipeline.admit(operation, edgeRequest);
+		context.admission = await this.#parts.pipeline.admit(operation, edgeRequest);
 		const unsupported = hasBody(request) ? unsupportedContent(request) : undefined;
 		if (unsupported !== undefined) {
 			throw new FlotillaError('FLOTILLA_CONTENT_TYPE_UNSUPPORTED', unsupported);
@@ -113,7 +104,7 @@ export class OperationHandler {
 			reply.header('cache-control', 'no-store');
 		}
 		if (operation.streaming) return this.#stream(context, input, admission, reply);
-		const answer = await this.#pipeline.invoke(operation, input, admission);
+		const answer = await this.#parts.pipeline.invoke(operation, input, admission);
 		const { waitMs } = admission.request;
 		if (waitMs !== undefined && !admission.hasExpired) {
 			reply.header('preference-applied', `wait=${waitMs / 1_000}`);
@@ -125,7 +116,7 @@ export class OperationHandler {
 	#inputOf(context: RequestContext, request: FastifyRequest): unknown {
 		const { url = '' } = context.request;
 		const mark = url.indexOf('?');
-		const query = parseQuery(mark < 0 ? '' : url.slice(mark + 1), this.#limits.queryLength);
+		const query = parseQuery(mark < 0 ? '' : url.slice(mark + 1), this.#parts.limits.queryLength);
 		const bytes = request.body as Uint8Array | undefined;
 		return this.#route.input.read({
 			path: request.params as Readonly<Record<string, string>>,
@@ -150,7 +141,7 @@ export class OperationHandler {
 		const json = JSON.stringify(body) ?? 'null';
 		if (http.method === 'GET') {
 			const mayDiffer = this.#versionMayDiffer(context);
-			return this.#responses.send(reply, json, { tag: tags.etag, mayDiffer });
+			return this.#parts.responses.send(reply, json, { tag: tags.etag, mayDiffer });
 		}
 		// Commands return secrets beside their input, which the size of a compressed body would reveal (BREACH).
 		reply.headers(tags).type('application/json').send(json);
@@ -190,11 +181,11 @@ export class OperationHandler {
 			reply.type('text/event-stream').send();
 			return;
 		}
-		const stream = await this.#pipeline.stream(operation, input, admission);
+		const stream = await this.#parts.pipeline.stream(operation, input, admission);
 		reply.hijack();
 		await writeEvents(stream, context.response, {
-			clock: this.#clock,
-			limits: this.#limits,
+			clock: this.#parts.fleet.host.clock,
+			limits: this.#parts.limits,
 			headers: context.headers,
 			events: {
 				ofValue: (value) => resumableText(value, this.#route.http.resumeField),

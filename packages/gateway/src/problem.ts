@@ -21,6 +21,8 @@ export interface Problem {
 	readonly data?: unknown;
 }
 
+const TYPE = 'urn:flotilla:error:';
+
 /**
  * Converts an error for outside callers. Declared errors and refusals of the platform are shown in full; a
  * bug is reported only with the request id, by which the logs explain it.
@@ -35,7 +37,7 @@ export function problemOf(
 	if (isDeclaredError(error)) {
 		const { code, data, effect } = error;
 		return {
-			type: `urn:flotilla:error:${error.operation}/${code}`,
+			type: `${TYPE}${error.operation}/${code}`,
 			title: inWords(code),
 			status: operation?.errors.get(code)?.status ?? 409,
 			detail: `The operation failed with '${code}'.`,
@@ -49,22 +51,25 @@ export function problemOf(
 	const isKnown = isFlotillaError(error) && isErrorCode(error.code);
 	if (!isKnown || isBug(errorTable[error.code].status)) {
 		const effect = isFlotillaError(error) ? error.effect : 'unknown';
-		const { when, remedy } = errorTable.FLOTILLA_HANDLER_FAILED;
+		const code = 'FLOTILLA_HANDLER_FAILED';
+		const { when, remedy } = errorTable[code];
 		const detail = `An internal error occurred. ${remedy} The request id is ${requestId}.`;
-		return platformProblem('FLOTILLA_HANDLER_FAILED', 500, when, detail, requestId, effect);
+		return { type: TYPE + code, title: when, status: 500, detail, code, requestId, effect };
 	}
 	const { code, effect, details } = error;
 	const { when, remedy, status } = errorTable[code];
 	// Errors below 499 are about the request and safe to show. Others may reveal internals.
 	const detail = status < 499 ? error.message.slice(code.length + 2) : `${when} ${remedy}`;
-	const problem = platformProblem(
-		code,
-		status === 499 ? 503 : status,
-		when,
+	const shown = status === 499 ? 503 : status;
+	const problem = {
+		type: TYPE + code,
+		title: when,
+		status: shown,
 		detail,
+		code,
 		requestId,
 		effect,
-	);
+	};
 	const issues = details.issues as readonly Issue[] | undefined;
 	if (issues === undefined) return problem;
 	return { ...problem, errors: issues.slice(0, fixedLimits.issuesListed) };
@@ -100,18 +105,6 @@ export function problemHeaders(
 		default:
 			return {};
 	}
-}
-
-function platformProblem(
-	code: string,
-	status: number,
-	title: string,
-	detail: string,
-	requestId: string,
-	effect: string,
-): Problem {
-	const type = `urn:flotilla:error:${code}`;
-	return { type, title, status, detail, code, requestId, effect };
 }
 
 /** A code as words: `Out of stock` for `outOfStock`. */

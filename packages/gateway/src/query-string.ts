@@ -1,4 +1,5 @@
 import { FlotillaError } from 'flotilla';
+import { malformed } from './refusals.ts';
 import { shortened } from './strict-json.ts';
 
 /** The values of each key, in their order in the query. */
@@ -44,8 +45,4 @@ function decode(text: string): string {
 		return malformed('The query has invalid percent-encoding.');
 	}
 	return decoded.includes('\0') ? malformed('The query has U+0000.') : decoded;
-}
-
-function malformed(message: string): never {
-	throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', message);
 }

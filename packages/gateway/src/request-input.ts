@@ -11,7 +11,8 @@ import {
 	unknownFields,
 } from 'flotilla/edge';
 import type { Query } from './query-string.ts';
-import { shortened } from './strict-json.ts';
+import { malformed } from './refusals.ts';
+import { isObject, shortened } from './strict-json.ts';
 
 /** The parts of a request that become the input of an operation. */
 export interface RequestParts {
@@ -93,8 +94,9 @@ export class RequestInput {
 		}
 		const version = /^(?:W\/)?"(\d{1,15})"$/.exec(ifMatch)?.[1];
 		if (version !== undefined) return Number(version);
-		const message = `The header If-Match of ${address} must be the ETag of an earlier response, such as "7".`;
-		throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', message);
+		malformed(
+			`The header If-Match of ${address} must be the ETag of an earlier response, such as "7".`,
+		);
 	}
 
 	#fromQuery(query: Query): Record<string, unknown> {
@@ -108,7 +110,7 @@ export class RequestInput {
 				issues.push({ path, message: 'This field is unknown' });
 			} else input[name] = this.#textsOf(name, values);
 		}
-		if (issues.length > 0) this.#refuse(issues);
+		if (issues.length > 0) refuseInput(this.#operation, issues);
 		return input;
 	}
 
@@ -116,10 +118,7 @@ export class RequestInput {
 		const reader = this.#fields.get(name);
 		if (reader?.many !== undefined) return values.map(reader.many);
 		if (values.length > 1) {
-			throw new FlotillaError(
-				'FLOTILLA_REQUEST_MALFORMED',
-				`The query has the key '${shortened(name)}' twice, but the field is not a list.`,
-			);
+			malformed(`The query has the key '${shortened(name)}' twice, but the field is not a list.`);
 		}
 		const [value = ''] = values;
 		return reader === undefined ? value : reader.one(value);
@@ -131,8 +130,8 @@ export class RequestInput {
 			const message = 'Send this field in the body; only GET has query parameters';
 			issues.push({ path: pointer(name), message });
 		}
-		if (body !== undefined && (typeof body !== 'object' || body === null || Array.isArray(body))) {
-			this.#refuse([{ path: '', message: 'The body must be an object' }]);
+		if (body !== undefined && !isObject(body)) {
+			refuseInput(this.#operation, [{ path: '', message: 'The body must be an object' }]);
 		}
 		const input = (body ?? {}) as Record<string, unknown>;
 		for (const name of Object.keys(input)) {
@@ -146,12 +145,8 @@ export class RequestInput {
 				issues.push({ path: pointer(name), message: 'This field is unknown' });
 			}
 		}
-		if (issues.length > 0) this.#refuse(issues);
+		if (issues.length > 0) refuseInput(this.#operation, issues);
 		return input;
-	}
-
-	#refuse(issues: readonly Issue[]): never {
-		refuseInput(this.#operation, issues);
 	}
 
 	#readerOf(name: string, { schemas }: KnownField): TextReader {

@@ -1,5 +1,6 @@
-import { FlotillaError } from 'flotilla';
 import type { Query } from '../query-string.ts';
+import { malformed } from '../refusals.ts';
+import { isObject } from '../strict-json.ts';
 
 /** A request of GraphQL, as its clients send it: https://graphql.github.io/graphql-over-http/draft/ */
 export interface GraphqlRequest {
@@ -17,14 +18,15 @@ export type ResponseType = 'application/graphql-response+json' | 'application/js
  * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`
  */
 export function requestOfBody(body: unknown): GraphqlRequest {
-	if (!isMap(body)) malformed('The body must be an object with the field `query`.');
+	if (!isObject(body)) malformed('The body must be an object with the field `query`.');
 	const { query, operationName, variables, extensions } = body;
 	if (typeof query !== 'string') malformed('The request has no text as `query`.');
 	if (!isAbsent(operationName) && typeof operationName !== 'string') {
 		malformed('The `operationName` must be a text.');
 	}
-	if (!isAbsent(variables) && !isMap(variables)) malformed('The `variables` must be an object.');
-	if (!isAbsent(extensions) && !isMap(extensions)) malformed('The `extensions` must be an object.');
+	if (!isAbsent(variables) && !isObject(variables)) malformed('The `variables` must be an object.');
+	if (!isAbsent(extensions) && !isObject(extensions))
+		malformed('The `extensions` must be an object.');
 	return {
 		query,
 		operationName: operationName ?? undefined,
@@ -55,12 +57,4 @@ export function responseTypeFor(accept = ''): ResponseType {
 
 function isAbsent(value: unknown): value is null | undefined {
 	return value === undefined || value === null;
-}
-
-function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
-	return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-function malformed(message: string): never {
-	throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', message);
 }

@@ -1,4 +1,3 @@
-import { FlotillaError } from 'flotilla';
 import {
 	allowedTypes,
 	itemSchemas,
@@ -26,6 +25,7 @@ import {
 	GraphQLUnionType,
 	specifiedScalarTypes,
 } from 'graphql';
+import { refuseOptions } from '../refusals.ts';
 import type { RequestCalls } from './request-calls.ts';
 import { Json, SafeInt } from './scalars.ts';
 
@@ -201,9 +201,8 @@ export class SchemaTypes {
 			this.#known.set(json, type);
 			return type;
 		}
-		throw new FlotillaError(
-			'FLOTILLA_CONFIGURATION',
-			`The gateway refuses its options: two different schemas have the name '${name}' in GraphQL. Give one of them another name with .meta({ id }).`,
+		refuseOptions(
+			`two different schemas have the name '${name}' in GraphQL. Give one of them another name with .meta({ id })`,
 		);
 	}
 }

@@ -1,4 +1,4 @@
-import { type Contract, FlotillaError } from 'flotilla';
+import type { Contract } from 'flotilla';
 import type { Operation } from 'flotilla/edge';
 import {
 	GraphQLBoolean,
@@ -13,6 +13,7 @@ import {
 } from 'graphql';
 import { deprecationInWords } from '../deprecation.ts';
 import { reachableOperations } from '../pipeline/operation-pipeline.ts';
+import { refuseOptions } from '../refusals.ts';
 import { inputOf } from './input.ts';
 import type { Link } from './link.ts';
 import type { RequestCalls } from './request-calls.ts';
@@ -53,7 +54,8 @@ export function graphqlSchema(
 	const schema = buildSchema({ query, mutation, subscription });
 	linkFields.refuseUnused();
 	const [problem] = validateSchema(schema);
-	if (problem !== undefined) refuse(`its contracts make no GraphQL schema: ${problem.message}`);
+	if (problem !== undefined)
+		refuseOptions(`its contracts make no GraphQL schema: ${problem.message}`);
 	return schema;
 }
 
@@ -63,7 +65,7 @@ function buildSchema(config: GraphQLSchemaConfig): GraphQLSchema {
 		return new GraphQLSchema(config);
 	} catch (error) {
 		if (!(error instanceof GraphQLError)) throw error;
-		return refuse(`its contracts make no GraphQL schema: ${error.message}`);
+		return refuseOptions(`its contracts make no GraphQL schema: ${error.message}`);
 	}
 }
 
@@ -144,7 +146,7 @@ class LinkFields {
 			const [owner, name = ''] = link.field.split('.');
 			if (owner !== type) continue;
 			this.#unused.delete(link);
-			if (name in own) refuse(`the type of the link ${link.field} has this field already`);
+			if (name in own) refuseOptions(`the type of the link ${link.field} has this field already`);
 			const operation = this.#operationOf(link);
 			fields[name] = {
 				description: operation.description,
@@ -161,7 +163,7 @@ class LinkFields {
 	refuseUnused(): void {
 		const [unused] = this.#unused;
 		if (unused === undefined) return;
-		refuse(`the link ${unused.field} names no object type of the answers`);
+		refuseOptions(`the link ${unused.field} names no object type of the answers`);
 	}
 
 	#operationOf({ field, contract: { name, version }, query }: Link): Operation {
@@ -169,13 +171,9 @@ class LinkFields {
 		const operation = contract && reachableOperations(contract).find((one) => one.name === query);
 		return (
 			operation ??
-			refuse(
+			refuseOptions(
 				`the link ${field} leads to ${name}@${version}/${query}, which callers from outside cannot reach`,
 			)
 		);
 	}
-}
-
-function refuse(reason: string): never {
-	throw new FlotillaError('FLOTILLA_CONFIGURATION', `The gateway refuses its options: ${reason}.`);
 }

@@ -5,8 +5,10 @@ import {
 	absentValue,
 	type Field,
 	type FieldType,
+	listValue,
 	type MessageType,
 	messageType,
+	struct,
 } from './message-type.ts';
 
 /**
@@ -19,7 +21,7 @@ export function decodeMessage(type: MessageType, bytes: Uint8Array, most: BodySi
 	try {
 		return new Decoder(most).message(type, bytes, 1);
 	} catch (error) {
-		if (error instanceof Malformed) throw error.refusal;
+		if (error instanceof FlotillaError) throw error;
 		// The reader throws a RangeError at the end of the bytes, and others for lengths and tags that cannot be.
 		throw refusal(`${type.name} is not encoded as Protocol Buffers`);
 	}
@@ -29,19 +31,7 @@ function refusal(reason: string): FlotillaError {
 	return new FlotillaError('FLOTILLA_REQUEST_MALFORMED', `The message cannot be read: ${reason}.`);
 }
 
-class Malformed extends Error {
-	readonly refusal: FlotillaError;
-
-	constructor(reason: string) {
-		super(reason);
-		this.refusal = refusal(reason);
-	}
-}
-
 const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-
-const struct = messageType('google.protobuf.Struct', { 1: ['fields', 'value', 'map'] });
-const listValue = messageType('google.protobuf.ListValue', { 1: ['values', 'value', 'list'] });
 
 const MAP_ENTRY = 'an entry of a map';
 
@@ -64,13 +54,13 @@ class Decoder {
 	}
 
 	message(type: MessageType, bytes: Uint8Array, depth: number): Record<string, unknown> {
-		if (depth > this.#most.depth) throw new Malformed('it is nested too deeply');
+		if (depth > this.#most.depth) throw refusal('it is nested too deeply');
 		const value: Record<string, unknown> = {};
 		const reader = new BinaryReader(bytes);
 		while (reader.pos < reader.len) {
 			const [number, wire] = reader.tag();
 			const field = type.fields.get(number);
-			if (field === undefined) throw new Malformed(`${type.name} has no field ${number}`);
+			if (field === undefined) throw refusal(`${type.name} has no field ${number}`);
 			// An entry of a map counts once, as in JSON.
 			if (type.name !== MAP_ENTRY) this.#count();
 			this.#field(value, field, reader, wire, depth);
@@ -90,7 +80,7 @@ class Decoder {
 		depth: number,
 	): void {
 		if (shape === 'single') {
-			if (Object.hasOwn(value, name)) throw new Malformed(`it has the field ${name} twice`);
+			if (Object.hasOwn(value, name)) throw refusal(`it has the field ${name} twice`);
 			value[name] = this.#value(type, reader, wire, depth);
 		} else if (shape === 'list') {
 			if (!Object.hasOwn(value, name)) value[name] = [];
@@ -117,20 +107,20 @@ class Decoder {
 		wire: WireType,
 		depth: number,
 	): void {
-		if (wire !== WireType.LengthDelimited) throw new Malformed('a map has the wrong wire type');
+		if (wire !== WireType.LengthDelimited) throw refusal('a map has the wrong wire type');
 		const entry = messageType(MAP_ENTRY, {
 			1: ['key', 'string'],
 			2: ['value', type],
 		});
 		const { key = '', value = defaultOf(type) } = this.message(entry, reader.bytes(), depth);
 		if (key === '__proto__' || Object.hasOwn(map, key as string)) {
-			throw new Malformed('a map has the same key twice, or __proto__');
+			throw refusal('a map has the same key twice, or __proto__');
 		}
 		map[key as string] = value;
 	}
 
 	#value(type: FieldType, reader: BinaryReader, wire: WireType, depth: number): unknown {
-		if (wire !== wireTypeOf(type)) throw new Malformed('a field has the wrong wire type');
+		if (wire !== wireTypeOf(type)) throw refusal('a field has the wrong wire type');
 		switch (type) {
 			case 'string':
 				return text.decode(reader.bytes());
@@ -140,13 +130,13 @@ class Decoder {
 				return reader.bool();
 			case 'double': {
 				const number = reader.double();
-				if (!Number.isFinite(number)) throw new Malformed('a number is not finite');
+				if (!Number.isFinite(number)) throw refusal('a number is not finite');
 				return number;
 			}
 			case 'int32':
 			case 'int64': {
 				const number = Number(reader.int64());
-				if (!Number.isSafeInteger(number)) throw new Malformed('an integer exceeds 53 bits');
+				if (!Number.isSafeInteger(number)) throw refusal('an integer exceeds 53 bits');
 				return number;
 			}
 			case 'value':
@@ -171,14 +161,14 @@ class Decoder {
 		];
 		const value = readers[number - 1]?.();
 		if (value === undefined || reader.pos < reader.len) {
-			throw new Malformed('a google.protobuf.Value has not exactly one known kind');
+			throw refusal('a google.protobuf.Value has not exactly one known kind');
 		}
 		return value;
 	}
 
 	#count(): void {
 		this.#entries++;
-		if (this.#entries > this.#most.entries) throw new Malformed('it has too many fields and items');
+		if (this.#entries > this.#most.entries) throw refusal('it has too many fields and items');
 	}
 }
 

@@ -1,5 +1,5 @@
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
-import type { FieldType, MessageType } from './message-type.ts';
+import { type FieldType, listValue, type MessageType, struct } from './message-type.ts';
 
 /** The writer of the last small message: a new buffer costs more than encoding one. */
 let spare: BinaryWriter | undefined;
@@ -74,18 +74,6 @@ function writeJson(writer: BinaryWriter, value: unknown): void {
 	else if (typeof value === 'number') writeValue(writer, 2, 'double', value);
 	else if (typeof value === 'string') writeValue(writer, 3, 'string', value);
 	else if (typeof value === 'boolean') writeValue(writer, 4, 'bool', value);
-	else if (Array.isArray(value)) {
-		writer.tag(6, WireType.LengthDelimited).fork();
-		for (const item of value) writeValue(writer, 1, 'value', item);
-		writer.join();
-	} else {
-		writer.tag(5, WireType.LengthDelimited).fork();
-		for (const [key, item] of Object.entries(value as object)) {
-			writer.tag(1, WireType.LengthDelimited).fork();
-			writeValue(writer, 1, 'string', key);
-			writeValue(writer, 2, 'value', item);
-			writer.join();
-		}
-		writer.join();
-	}
+	else if (Array.isArray(value)) writeValue(writer, 6, listValue, { values: value });
+	else writeValue(writer, 5, struct, { fields: value });
 }

@@ -1,4 +1,5 @@
 import { FlotillaError } from 'flotilla';
+import { malformed } from '../refusals.ts';
 
 const unitsMs: Readonly<Record<string, number>> = {
 	H: 3_600_000,
@@ -17,9 +18,7 @@ const unitsMs: Readonly<Record<string, number>> = {
 export function grpcTimeoutMs(header: string | undefined): number | undefined {
 	if (header === undefined) return undefined;
 	const [, count, unit = ''] = /^(\d{1,8})([HMSmun])$/.exec(header) ?? [];
-	if (count === undefined) {
-		throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', 'The header grpc-timeout is invalid.');
-	}
+	if (count === undefined) malformed('The header grpc-timeout is invalid.');
 	return unexpired(Math.ceil(Number(count) * (unitsMs[unit] ?? 0)));
 }
 
@@ -27,10 +26,7 @@ export function grpcTimeoutMs(header: string | undefined): number | undefined {
 export function connectTimeoutMs(header: string | undefined): number | undefined {
 	if (header === undefined) return undefined;
 	if (/^\d{1,10}$/.test(header)) return unexpired(Number(header));
-	throw new FlotillaError(
-		'FLOTILLA_REQUEST_MALFORMED',
-		'The header connect-timeout-ms is invalid.',
-	);
+	malformed('The header connect-timeout-ms is invalid.');
 }
 
 function unexpired(timeoutMs: number): number {

@@ -1,5 +1,5 @@
-import { FlotillaError } from 'flotilla';
-import { shortened } from '../strict-json.ts';
+import { malformed } from '../refusals.ts';
+import { isObject, shortened } from '../strict-json.ts';
 import { absentValue, type FieldType, type MessageType } from './message-type.ts';
 
 /**
@@ -13,8 +13,7 @@ export function messageOfJson(type: MessageType, json: unknown): unknown {
 	const fields = [...type.fields.values()];
 	const unknown = Object.keys(json).find((key) => !fields.some(({ name }) => name === key));
 	if (unknown !== undefined) {
-		const message = `The message cannot be read: ${type.name} has no field '${shortened(unknown)}'.`;
-		throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', message);
+		malformed(`The message cannot be read: ${type.name} has no field '${shortened(unknown)}'.`);
 	}
 	const value: Record<string, unknown> = {};
 	for (const field of fields) {
@@ -41,8 +40,4 @@ function valueOfJson(type: FieldType, given: unknown): unknown {
 	return isInteger && typeof given === 'string' && /^-?\d{1,16}$/.test(given)
 		? Number(given)
 		: given;
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-	return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

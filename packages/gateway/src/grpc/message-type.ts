@@ -48,3 +48,10 @@ export function messageType(
 	});
 	return { name, fields: new Map(numbered) };
 }
+
+export const struct: MessageType = messageType('google.protobuf.Struct', {
+	1: ['fields', 'value', 'map'],
+});
+export const listValue: MessageType = messageType('google.protobuf.ListValue', {
+	1: ['values', 'value', 'list'],
+});

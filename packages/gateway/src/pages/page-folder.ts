@@ -1,8 +1,8 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { FlotillaError } from 'flotilla';
 import { fixedLimits } from '../limits.ts';
+import { refuseOptions } from '../refusals.ts';
 import { PageFile } from './page-file.ts';
 
 /** Files for browsers, and their path. */
@@ -37,7 +37,7 @@ export interface LoadedPages {
  */
 export async function loadPages({ at, folder, fallback }: Pages): Promise<LoadedPages> {
 	if (!/^\/(?:[\w~-][\w.~-]*(?:\/|$))*$/.test(at)) {
-		refuse(`'${at}' is not a path for pages, such as /docs`);
+		refuseOptions(`'${at}' is not a path for pages, such as /docs`);
 	}
 	const root = resolve(folder instanceof URL ? fileURLToPath(folder) : folder);
 	const prefix = at.endsWith('/') ? at : `${at}/`;
@@ -45,18 +45,18 @@ export async function loadPages({ at, folder, fallback }: Pages): Promise<Loaded
 	let sizeBytes = 0;
 	for (const path of await list(root, at)) {
 		if (files.length === fixedLimits.pageFiles) {
-			refuse(`the folder ${root} has more than ${fixedLimits.pageFiles} files`);
+			refuseOptions(`the folder ${root} has more than ${fixedLimits.pageFiles} files`);
 		}
 		sizeBytes += (await stat(join(root, path))).size;
 		if (sizeBytes > fixedLimits.pageBytes) {
-			refuse(`the files in ${root} have more than ${fixedLimits.pageBytes} bytes in total`);
+			refuseOptions(`the files in ${root} have more than ${fixedLimits.pageBytes} bytes in total`);
 		}
 		const body = await readFile(join(root, path));
 		files.push(new PageFile(path, path === fallback ? withAbsoluteReferences(body, prefix) : body));
 	}
 	const found = files.find(({ path }) => path === fallback);
 	if (fallback !== undefined && !found?.isHtml) {
-		refuse(`the fallback ${fallback} is not an HTML file in ${root}`);
+		refuseOptions(`the fallback ${fallback} is not an HTML file in ${root}`);
 	}
 	return { at: prefix, files, fallback: found };
 }
@@ -69,17 +69,18 @@ async function list(root: string, at: string): Promise<string[]> {
 			code === 'ENOENT'
 				? `the folder ${root} does not exist; run the build that creates it (in the platform's own repository: npm run pages)`
 				: `the folder ${root} cannot be read (${code})`;
-		throw configurationError(`the pages at ${at} are missing: ${reason}`, cause);
+		return refuseOptions(`the pages at ${at} are missing: ${reason}`, cause);
 	});
 	const paths = entries
 		.filter((entry) => entry.isFile())
 		.map((entry) => relative(root, join(entry.parentPath, entry.name)).split(sep).join('/'))
 		.filter((path) => !/(?:^|\/)\./.test(path))
 		.sort();
-	if (paths.length === 0) refuse(`the pages at ${at} are missing: the folder ${root} is empty`);
+	if (paths.length === 0)
+		refuseOptions(`the pages at ${at} are missing: the folder ${root} is empty`);
 	const odd = paths.find((path) => !/^[\w.~/-]+$/.test(path));
 	if (odd !== undefined) {
-		refuse(`the file name '${odd}' in ${root} may only have letters, digits, . _ ~ and -`);
+		refuseOptions(`the file name '${odd}' in ${root} may only have letters, digits, . _ ~ and -`);
 	}
 	return paths;
 }
@@ -87,13 +88,4 @@ async function list(root: string, at: string): Promise<string[]> {
 /** Makes relative addresses absolute, because a fallback is served at paths of any depth. */
 function withAbsoluteReferences(html: Buffer, prefix: string): Buffer {
 	return Buffer.from(html.toString().replaceAll(/(\s(?:src|href)=["']?)\.\//g, `$1${prefix}`));
-}
-
-function refuse(reason: string): never {
-	throw configurationError(reason);
-}
-
-function configurationError(reason: string, cause?: unknown): FlotillaError {
-	const message = `The gateway refuses its options: ${reason}.`;
-	return new FlotillaError('FLOTILLA_CONFIGURATION', message, { cause });
 }

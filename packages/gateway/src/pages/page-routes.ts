@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { FlotillaError } from 'flotilla';
+import { refuseOptions } from '../refusals.ts';
 import { contextOf, type RequestContext } from '../request-context.ts';
 import type { AllowedMethods } from '../routes.ts';
 import type { PageFile } from './page-file.ts';
@@ -74,12 +74,7 @@ export class PageRoutes {
 
 	#put(path: string, place: Place, taken: AllowedMethods): void {
 		const isTaken = this.#places.has(path) || taken.of(path) !== undefined;
-		if (isTaken) {
-			throw new FlotillaError(
-				'FLOTILLA_CONFIGURATION',
-				`The gateway refuses its options: the path ${path} of the pages is already in use.`,
-			);
-		}
+		if (isTaken) refuseOptions(`the path ${path} of the pages is already in use`);
 		this.#places.set(path, place);
 	}
 }

@@ -1,14 +1,14 @@
 import type { Fleet } from 'flotilla/run';
-import type { Dispatcher } from 'undici';
 import { fixedLimits } from '../limits.ts';
 import type { ForwardedRequest } from './forwarding.ts';
+import type { ProxyRoute } from './proxy.ts';
+import type { Upstreams } from './upstreams.ts';
 
 interface MirrorParts {
 	readonly fleet: Fleet;
-	readonly agent: Dispatcher;
+	readonly upstreams: Upstreams;
 	readonly origin: string;
-	readonly route: string;
-	readonly timeoutMs: number;
+	readonly route: ProxyRoute;
 }
 
 /** Sends copies of requests to another service and drops its responses. Callers never notice how it fares. */
@@ -53,15 +53,20 @@ export class Mirror {
 	}
 
 	async #send(request: ForwardedRequest, body: Buffer | undefined): Promise<void> {
-		const { agent, origin, timeoutMs } = this.#parts;
-		const signal = AbortSignal.timeout(timeoutMs);
-		const response = await agent.request({ ...request, origin, signal, body: body ?? null });
+		const { upstreams, origin, route } = this.#parts;
+		const signal = AbortSignal.timeout(route.timeoutMs);
+		const response = await upstreams.agent.request({
+			...request,
+			origin,
+			signal,
+			body: body ?? null,
+		});
 		await response.body.dump();
 	}
 
 	#count(outcome: 'sent' | 'dropped' | 'failed'): void {
 		const { fleet, route } = this.#parts;
-		const labels = { 'http.route': route, outcome };
+		const labels = { 'http.route': route.address, outcome };
 		const help = 'Copies of requests for a mirror.';
 		fleet.telemetry.metrics.counter('http.mirrored_requests', help, labels).value++;
 	}

@@ -42,20 +42,11 @@ export class ProxyHandler {
 	readonly #ownCookies: ReadonlySet<string>;
 
 	constructor(route: ProxyRoute, parts: ProxyParts) {
-		const { address, mirror: origin, timeoutMs } = route;
+		const { mirror: origin } = route;
 		this.#route = route;
 		this.#parts = parts;
 		this.#turns = new TargetTurns(route.to);
-		this.#mirror =
-			origin === undefined
-				? undefined
-				: new Mirror({
-						fleet: parts.fleet,
-						agent: parts.upstreams.agent,
-						origin,
-						route: address,
-						timeoutMs,
-					});
+		this.#mirror = origin === undefined ? undefined : new Mirror({ ...parts, origin, route });
 		this.#bodyBytes = route.bodyBytes ?? parts.limits.bodyBytes;
 		this.#ownCookies = cookieNames(parts.fleet.contracts);
 	}

@@ -1,6 +1,7 @@
-import { type Contract, FlotillaError } from 'flotilla';
+import type { Contract } from 'flotilla';
 import type { Rate } from 'flotilla/edge';
 import type { Reachable } from '../reachable.ts';
+import { refuseOptions } from '../refusals.ts';
 
 /** How often operations may be called, by whatever protocol. */
 export interface RequestRate {
@@ -43,7 +44,7 @@ export function countedRates(
 	}
 	return rates.map(({ by, requests, perSeconds, operations }, index) => {
 		if (!['address', 'principal', 'apiKey', 'operation'].includes(by))
-			refuse(`a rate counts by '${by}'`);
+			refuseOptions(`a rate counts by '${by}'`);
 		checkRange('requests', requests, 1_000_000);
 		checkRange('perSeconds', perSeconds, 86_400);
 		const earlier = rates.slice(0, index).filter((other) => other.by === by).length;
@@ -66,14 +67,12 @@ function operationsNamed(
 	wanted: string,
 	all: ReadonlyMap<string, readonly Reachable[]>,
 ): readonly Reachable[] {
-	return all.get(wanted) ?? refuse(`a rate names the operation '${wanted}', which does not exist`);
+	return (
+		all.get(wanted) ?? refuseOptions(`a rate names the operation '${wanted}', which does not exist`)
+	);
 }
 
 function checkRange(name: string, value: number, max: number): void {
 	if (Number.isInteger(value) && value >= 1 && value <= max) return;
-	refuse(`${name} of a rate is ${value}, but must be 1 to ${max}`);
-}
-
-function refuse(reason: string): never {
-	throw new FlotillaError('FLOTILLA_CONFIGURATION', `The gateway refuses its options: ${reason}.`);
+	refuseOptions(`${name} of a rate is ${value}, but must be 1 to ${max}`);
 }

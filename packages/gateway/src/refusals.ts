@@ -1,0 +1,12 @@
+import { FlotillaError } from 'flotilla';
+
+/** Refuses a request that cannot be read. */
+export function malformed(message: string): never {
+	throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', message);
+}
+
+/** Refuses the options of a gateway. */
+export function refuseOptions(reason: string, cause?: unknown): never {
+	const message = `The gateway refuses its options: ${reason}.`;
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message, cause === undefined ? {} : { cause });
+}

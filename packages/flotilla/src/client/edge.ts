@@ -1,5 +1,5 @@
 import type { Invoker } from '../call/client.ts';
-import { maxPauseMs, mayRetry } from '../call/retry.ts';
+import { isRetried, maxPauseMs } from '../call/retry.ts';
 import type { CallOptions } from '../contract/client.ts';
 import type { HttpOperation, Operation } from '../contract/compile-operations.ts';
 import type { WireSchema } from '../contract/schema.ts';
@@ -140,27 +140,17 @@ export class Edge implements Invoker<HttpCallOptions> {
 				throw await decodeError(operation, response);
 			} catch (thrown) {
 				const error = callerError(call, thrown);
-				const waitMs = this.#waitMs(tries, retryAfterMs);
-				if (!this.#mayRetry(error, tries, waitMs)) throw isUncertain ? uncertain(error) : error;
+				if (!this.#mayRetry(error, tries)) throw isUncertain ? uncertain(error) : error;
 				isUncertain ||= (error as CodedError).effect !== 'none';
-				await call.pause(waitMs);
+				await call.pause(this.#waitMs(tries, retryAfterMs));
 			}
 		}
 	}
 
-	#mayRetry(error: unknown, tries: number, waitMs: number): boolean {
+	/** The call itself ends at its deadline. */
+	#mayRetry(error: unknown, tries: number): boolean {
 		return (
-			isPlatformError(error) &&
-			mayRetry({
-				code: error.code as ErrorCode,
-				tries,
-				triesMax: this.#attemptsMax,
-				waitMs,
-				// The call itself ends at its deadline.
-				remainingMs: Number.POSITIVE_INFINITY,
-				isAnswered: false,
-				isNested: false,
-			})
+			tries < this.#attemptsMax && isPlatformError(error) && isRetried(error.code as ErrorCode)
 		);
 	}
 

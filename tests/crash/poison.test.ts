@@ -5,10 +5,11 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 
 /** Runs the app until it ends by itself, or stops it when it has printed all of `wanted`. */
 async function runApp(args: readonly string[], ...wanted: readonly string[]) {
-	const program = join(import.meta.dirname, 'poison-process.ts');
+	const program = fileURLToPath(new URL('./poison-process.ts', import.meta.url));
 	const child = spawn(process.execPath, ['--conditions=flotilla-src', program, ...args]);
 	let output = '';
 	const take = (chunk: Buffer): void => {

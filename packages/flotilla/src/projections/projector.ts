@@ -135,8 +135,11 @@ export class Projector {
 	#watch(source: Source): void {
 		if (this.#watched.has(source)) return;
 		this.#watched.add(source);
+		const { log } = source;
+		const { head } = log;
+		// Views share a log, so another one may hear of a new head meanwhile.
 		void this.#hold(source)
-			.then(() => source.log.changed())
+			.then(() => (log.head === head ? log.changed() : undefined))
 			.then(() => {
 				this.#watched.delete(source);
 				this.#work.wake();

@@ -63,7 +63,18 @@ export function wireSchema(schema: Schema): WireSchema {
 		const result = validate(input);
 		return result instanceof Promise ? result.then(toChecked) : toChecked(result);
 	};
-	return { schema, json, transforms: transforms(schema, json), check };
+	// The output form costs as much as all the rest, and few schemas are asked for it. But it calls the
+	// functions of defaults, which may draw randomness: they must not run within a later call.
+	let known = JSON.stringify(json).includes('"default":') ? transforms(schema, json) : undefined;
+	return {
+		schema,
+		json,
+		check,
+		get transforms() {
+			known ??= transforms(schema, json);
+			return known;
+		},
+	};
 }
 
 /** The JSON Schema of the values that a producer may give. */

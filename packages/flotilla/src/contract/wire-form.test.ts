@@ -36,3 +36,11 @@ test('plain schemas answer what validation has copied', () => {
 	assert.equal(wireSchema(schema).transforms, false);
 	assert.deepEqual(wired(schema, { id: 'a', secret: 'x' }), { id: 'a' });
 });
+
+test('an answer does not call the function of a default that it does not need', () => {
+	let calls = 0;
+	const wire = wireSchema(z.object({ id: z.string().default(() => `id-${++calls}`) }));
+	const before = calls;
+	assert.deepEqual(wireForm(wire, { id: 'a' }, { id: 'a' }), { id: 'a' });
+	assert.equal(calls, before);
+});

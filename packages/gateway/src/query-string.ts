@@ -38,6 +38,7 @@ export function parseQuery(text: string, lengthMax: number): Query {
 }
 
 function decode(text: string): string {
+	if (!/[%+\0]/.test(text)) return text;
 	let decoded: string;
 	try {
 		decoded = decodeURIComponent(text.replaceAll('+', ' '));

@@ -103,7 +103,7 @@ export const bench: Bench = {
 	],
 	unit: 'requests/s',
 	concurrencies,
-	plan: { rounds: 5, warmUpMs: 4_000 },
+	plan: { rounds: 7, warmUpMs: 5_000, leadInMs: 300 },
 	engines: ['nginx'],
 	subjects: methods.flatMap((method) => servers.map((listed) => subjectOf(method, listed))),
 	own: methods.map((method) => `flotilla ${method}`),

@@ -69,7 +69,7 @@ export const bench: Bench = {
 	],
 	unit: 'requests/s',
 	concurrencies,
-	plan: { rounds: 5, warmUpMs: 800 },
+	plan: { rounds: 7, warmUpMs: 5_000, leadInMs: 300 },
 	engines: ['graphql-peers'],
 	subjects: servers.map(subjectOf),
 	own: ['flotilla'],

@@ -58,7 +58,7 @@ export const bench: Bench = {
 	],
 	unit: 'requests/s',
 	concurrencies: [concurrency],
-	plan: { rounds: 7, roundMs: 600, warmUpMs: 4_000 },
+	plan: { rounds: 7, roundMs: 600, warmUpMs: 4_000, leadInMs: 300 },
 	engines: ['nginx', 'caddy'],
 	subjects: methods.flatMap(subjectsOf),
 	own: methods.map((method) => `flotilla-${method}`),

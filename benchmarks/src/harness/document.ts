@@ -101,8 +101,9 @@ function observed({ bench, observations }: BenchResult): string[] {
 }
 
 function planText(plan: NonNullable<Bench['plan']>): string {
-	const { rounds, roundMs, warmUpMs } = { ...fullPlan, ...plan };
-	return `${warmUpMs / 1_000} s of warm-up for each number of callers, then ${rounds} rounds of ${roundMs} ms`;
+	const { rounds, roundMs, warmUpMs, leadInMs } = { ...fullPlan, ...plan };
+	const leadIn = leadInMs === undefined ? '' : `, each after ${leadInMs} ms that do not count`;
+	return `${warmUpMs / 1_000} s of warm-up for each number of callers, then ${rounds} rounds of ${roundMs} ms${leadIn}`;
 }
 
 function missing(absent: BenchResult['absent']): string {

@@ -4,6 +4,11 @@ export interface Plan {
 	readonly roundMs: number;
 	/** The warm-up for each number of callers, before the first round. */
 	readonly warmUpMs: number;
+	/**
+	 * The load before each round that does not count; none when absent. Idle HTTP connections close between
+	 * the rounds of a subject, and a round would measure their opening.
+	 */
+	readonly leadInMs?: number;
 	/** How often slow measurements are repeated, such as the start of a system. */
 	readonly trials: number;
 }

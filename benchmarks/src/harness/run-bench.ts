@@ -83,6 +83,7 @@ async function measure(
 		console.error(`${bench.name}: round ${round + 1} of ${plan.rounds}`);
 		// Every other round runs in reverse order, so that the neighbours change.
 		for (const { child, concurrency, rounds } of round % 2 === 0 ? series : series.toReversed()) {
+			if (plan.leadInMs !== undefined) await child.warmUp(concurrency, plan.leadInMs);
 			rounds.push(await child.round(concurrency, plan.roundMs));
 		}
 	}

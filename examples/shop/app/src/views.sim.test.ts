@@ -17,3 +17,27 @@ test('views that share a log answer right after the first start', async () => {
 		assert.deepEqual(failures, [], `seed ${seed}`);
 	}
 });
+
+test('a read does not wait for the lease of an instance that died with the view', async () => {
+	for (let seed = 1; seed <= 2; seed++) {
+		const options = { seed, instances: 2, faults: 'none' } as const;
+		const { failures } = await simulate(app, options, async (world) => {
+			const orders = world.client(Orders, { principal: principalOf('ada', 'user') });
+			await orders.list({});
+			const [lease] = world.rows('orders')`
+				select holder from flotilla_leases where name = 'view by_customer@1'`;
+			const [holder = ''] = /orders-\d/.exec(String(lease?.holder)) ?? [];
+			let crash: Promise<void> | undefined;
+			world.always('the holder dies before it reads the first event', 'orders', (rows) => {
+				if (rows`select id from flotilla_log where position is not null`.length === 0) return;
+				crash ??= world.sleep(0).then(() => world.faults.crash(holder));
+			});
+			const lines = [{ sku: 'COF-002', quantity: 1 }];
+			await world.insist(() => orders.place({ lines }, { idempotencyKey: 'first' }));
+			assert.equal((await orders.list({}, { timeoutMs: 3_000 })).items.length, 1);
+			await crash;
+			world.faults.restart(holder);
+		});
+		assert.deepEqual(failures, [], `seed ${seed}`);
+	}
+});

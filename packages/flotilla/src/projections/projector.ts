@@ -21,6 +21,8 @@ export class Projector {
 	readonly #heldAtMs = new Map<Source, number>();
 	#writers: readonly GenerationWriter[] = [];
 	#loadedAtMs = Number.NEGATIVE_INFINITY;
+	/** Until when it works without the lease, on the monotonic clock. */
+	#standsInUntilMs = Number.NEGATIVE_INFINITY;
 	#running: Promise<void> | undefined;
 	#isClosed = false;
 
@@ -49,6 +51,19 @@ export class Projector {
 		this.#work.wake();
 	}
 
+	/** Works without the lease for as long as a lease lasts, because its holder seems to have stopped. */
+	standIn(): void {
+		if (this.#isInCharge) return;
+		this.#standsInUntilMs = this.#view.host.clock.monotonicMs() + limits.deliveryLeaseMs;
+		this.reload();
+	}
+
+	get #isInCharge(): boolean {
+		return (
+			this.#lease?.held !== false || this.#view.host.clock.monotonicMs() < this.#standsInUntilMs
+		);
+	}
+
 	/** Waits for the batch in progress. */
 	async close(): Promise<void> {
 		this.#isClosed = true;
@@ -61,8 +76,8 @@ export class Projector {
 		const { logger, projection } = this.#view;
 		while (!this.#isClosed) {
 			try {
-				if (this.#lease?.held === false) this.#writers = [];
-				else await this.#round();
+				if (this.#isInCharge) await this.#round();
+				else this.#writers = [];
 				this.#measure();
 				await this.#idle();
 			} catch (error) {

@@ -49,7 +49,8 @@ export class ServiceViews {
 			({ projection: own }) =>
 				!projections.some(({ name, version }) => name === own.name && version > own.version),
 		);
-		const reads = new ViewReads({ views: newest, store, moves, clock: host.clock });
+		const stalled = (view: View): void => this.#projectors[views.indexOf(view)]?.standIn();
+		const reads = new ViewReads({ views: newest, store, moves, stalled, clock: host.clock });
 		unit.snapshot = (work, request) => reads.snapshot(work, request);
 		unit.database.onNotify((message) => {
 			if (message === messages.moved) moves.changed(undefined);

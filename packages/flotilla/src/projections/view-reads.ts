@@ -19,6 +19,8 @@ export interface ViewReadsParts {
 	readonly store: ViewStore;
 	/** Signals that a view has moved on. */
 	readonly moves: ChangeSignal;
+	/** Called when a read has waited for a second, and the view has not moved. */
+	readonly stalled: (view: View) => void;
 	readonly clock: Clock;
 }
 
@@ -27,6 +29,8 @@ interface Attempt {
 	readonly wanted: Cursors;
 	/** Why it must wait, and run again. */
 	obstacle?: string;
+	/** The view that lacks events, if that is the obstacle. */
+	behind?: View;
 	/** A view whose tables were those of another version. */
 	borrowed?: string;
 }
@@ -55,11 +59,12 @@ export class ViewReads {
 		work: (session: SqlSession) => Promise<T>,
 		request: SnapshotRequest,
 	): Promise<T> {
-		const { moves, clock } = this.#parts;
+		const { moves, stalled, clock } = this.#parts;
 		const endMs = clock.monotonicMs() + limits.viewAwaitedMs;
 		const wanted = request.after === undefined ? {} : await this.#positionsOf(request);
 		using moved = moves.watch('');
 		let refusal: FlotillaError | undefined;
+		let last = { obstacle: '', sinceMs: 0 };
 		for (let isFirst = true; refusal === undefined; isFirst = false) {
 			const attempt: Attempt = { wanted };
 			try {
@@ -72,8 +77,13 @@ export class ViewReads {
 				}
 				if (attempt.obstacle === undefined) throw error;
 			}
-			const leftMs = Math.floor(endMs - clock.monotonicMs());
-			if (leftMs <= 0) throw this.#behind(attempt.obstacle);
+			const { obstacle, behind } = attempt;
+			const nowMs = clock.monotonicMs();
+			const leftMs = Math.floor(endMs - nowMs);
+			if (leftMs <= 0) throw this.#behind(obstacle);
+			// The obstacle names the position of the view.
+			if (obstacle !== last.obstacle) last = { obstacle, sinceMs: nowMs };
+			else if (behind !== undefined && nowMs - last.sinceMs >= limits.pollEveryMs) stalled(behind);
 			if (isFirst) {
 				this.#checkTokens(request, (error) => {
 					refusal = error;
@@ -167,7 +177,8 @@ export class ViewReads {
 		};
 	}
 
-	#choose({ projection, sources }: View, all: readonly Generation[], attempt: Attempt): Generation {
+	#choose(view: View, all: readonly Generation[], attempt: Attempt): Generation {
+		const { projection, sources } = view;
 		const refuse = (reason: string): never => {
 			attempt.obstacle = `'${projection.name}' ${reason}`;
 			throw this.#behind(attempt.obstacle);
@@ -175,7 +186,9 @@ export class ViewReads {
 		const generation = readable(all, projection) ?? refuse('is still being built');
 		for (const { name } of sources) {
 			const [has = 0, needs = 0] = [generation.cursors[name], attempt.wanted[name]];
-			if (has < needs) refuse(`has read ${name} up to position ${has}, not ${needs}`);
+			if (has >= needs) continue;
+			attempt.behind = view;
+			refuse(`has read ${name} up to position ${has}, not ${needs}`);
 		}
 		if (generation.version !== projection.version) attempt.borrowed = projection.name;
 		return generation;

@@ -81,7 +81,9 @@ export const promptGuides: Simulation = simulation(
 		});
 		await world.times(10, async (number) => {
 			await world.sleep(number * 500);
-			await client.guide({ id: `${number}`, traveller: `${number}`, amount: 300 });
+			// The saga sleeps for 6 s, and on a slow link its steps take the rest of the usual 10 s.
+			const trip = { id: `${number}`, traveller: `${number}`, amount: 300 };
+			await client.guide(trip, { timeoutMs: 20_000 });
 		});
 		await Promise.all(guides.values());
 	},

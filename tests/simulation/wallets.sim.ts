@@ -27,9 +27,14 @@ export const crowd: Simulation = simulation(
 	app,
 	{ instances: 2, faults: 'none', forMs: 20_000 },
 	async (world) => {
+		let answeredAtMs: number | undefined;
 		await world.times(40, async (number) => {
-			const options = { idempotencyKey: String(number) };
+			// They take turns, each about half a second on a slow link.
+			const options = { idempotencyKey: String(number), timeoutMs: 30_000 };
 			await world.client(Exchange).toDollars({ owner: 'ada', amount: 1 }, options);
+			const turnMs = world.nowMs() - (answeredAtMs ?? world.nowMs());
+			answeredAtMs = world.nowMs();
+			assert.ok(turnMs < 4_000, 'a turn ends only when the wait for a lock runs out');
 		});
 		world.eventually('each of them got a dollar', () => {
 			const [euros, dollars] = ['euros', 'dollars'].map(

@@ -10,7 +10,12 @@ const accounts = {
 		balance: { input: z.object({ owner: z.string() }), output: z.object({ balance: z.int() }) },
 	},
 	commands: {
-		withdraw: { input: Posting, output: z.object({ left: z.int() }), errors: { tooPoor: TooPoor } },
+		withdraw: {
+			input: Posting,
+			output: z.object({ left: z.int() }),
+			errors: { tooPoor: TooPoor },
+			timeoutMs: 30_000,
+		},
 		deposit: { input: Posting },
 	},
 	events: { moved: { data: Posting.extend({ amount: z.int() }), key: 'owner' } },

@@ -7,20 +7,22 @@ import { openTestedShop, registered, type TestedShop, Visit } from './testing-st
 /** The smallest supported window: a desktop at a zoom of 400 %. */
 const NARROWEST = { width: 320, height: 640 };
 
-for (const colourScheme of colourSchemes) {
-	for (const [size, viewport] of Object.entries(viewports)) {
-		const name = `every view is accessible and fits, ${size}, ${colourScheme}`;
-		test(name, { skip: noBrowser }, async () => {
-			await using shop = await openTestedShop();
-			await using browser = await openBrowser();
-			await using tab = await browser.open(shop.url, { viewport, colourScheme });
-			await walk(shop, tab, async (view) => {
-				await tab.picture(`${view}-${size}-${colourScheme}`);
+for (const [size, viewport] of Object.entries(viewports)) {
+	const name = `every view is accessible and fits, ${size}, light and dark`;
+	test(name, { skip: noBrowser }, async () => {
+		await using shop = await openTestedShop();
+		await using browser = await openBrowser();
+		await using tab = await browser.open(shop.url, { viewport });
+		await walk(shop, tab, async (view) => {
+			for (const colorScheme of colourSchemes) {
+				// The page asks for the system's scheme only when it loads. Its button does the same as this.
+				await tab.page.evaluate(`document.documentElement.style.colorScheme = '${colorScheme}'`);
+				await tab.picture(`${view}-${size}-${colorScheme}`);
 				await tab.checkFits();
 				await tab.checkAccessible();
-			});
+			}
 		});
-	}
+	});
 }
 
 test('every view fits into the narrowest window', { skip: noBrowser }, async () => {

@@ -172,7 +172,7 @@ interface AxeViolation {
 }
 
 async function checkAccessible(page: Page): Promise<void> {
-	await page.evaluate(axe.source);
+	if (await page.evaluate('globalThis.axe === undefined')) await page.evaluate(axe.source);
 	const violations: AxeViolation[] = await page.evaluate(`axe.run(document, {
 		runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'],
 	}).then(({ violations }) => violations)`);

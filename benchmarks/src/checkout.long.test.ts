@@ -2,15 +2,18 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { bench } from './checkout.ts';
+import { bench as whole } from './checkout.ts';
+import { withoutPeers } from './harness/bench.ts';
 import type { Row } from './harness/figures.ts';
 import type { Observation } from './harness/subject.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
+// `npm run soak -- benchmarks` runs the peers.
+const bench = withoutPeers(whole);
 const present = bench.subjects.filter(({ missing }) => missing?.() === undefined);
 
-test('a smoke run of the checkout opens every shop, and each keeps the rules', () => {
-	const args = ['--conditions=flotilla-src', main, 'checkout', '--smoke', '--json'];
+test('a smoke run of the checkout opens each form of our shop, and each keeps the rules', () => {
+	const args = ['--conditions=flotilla-src', main, 'checkout', '--alone', '--smoke', '--json'];
 	const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
 	assert.equal(status, 0, stderr);
 	const skipped = stderr.match(/^checkout: SKIPPED .+ PostgreSQL\)/gm) ?? [];
@@ -31,7 +34,6 @@ test('a smoke run of the checkout opens every shop, and each keeps the rules', (
 	assert.equal(crashed.length, present.filter(({ variant }) => /each/.test(variant)).length);
 	for (const observation of crashed) {
 		assert.ok(Number(observation.orders) > 0, JSON.stringify(observation));
-		if (observation.subject !== 'Flotilla') continue;
 		assert.equal(observation['pending for ever'], 0);
 		assert.equal(observation['pieces reserved for nothing'], 0);
 		assert.equal(observation['charged, not confirmed'], 0);

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { bench as append } from './append.ts';
+import { withoutPeers } from './harness/bench.ts';
 import type { Row } from './harness/figures.ts';
 import { bench as projection } from './projection.ts';
 import { bench as queue } from './queue.ts';
@@ -12,9 +13,10 @@ import { bench as twoPhase } from './two-phase.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
 
-for (const bench of [saga, twoPhase, queue, append, projection, subscribe]) {
+// `npm run soak -- benchmarks` runs the peers.
+for (const bench of [saga, twoPhase, queue, append, projection, subscribe].map(withoutPeers)) {
 	test(`a smoke run of ${bench.name} has a row for each subject that is there, and says who is not`, () => {
-		const args = ['--conditions=flotilla-src', main, bench.name, '--smoke', '--json'];
+		const args = ['--conditions=flotilla-src', main, bench.name, '--alone', '--smoke', '--json'];
 		const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
 		assert.equal(status, 0, stderr);
 		const rows: readonly Row[] = stdout

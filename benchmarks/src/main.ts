@@ -1,4 +1,4 @@
-// `npm run bench -- NAME [--json] [--smoke | --write]`; NAME is a bench or `all`.
+// `npm run bench -- NAME [--json] [--alone] [--smoke | --write]`; NAME is a bench or `all`.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -9,7 +9,7 @@ import { bench as consensus } from './consensus.ts';
 import { bench as edge } from './edge.ts';
 import { bench as graphql } from './graphql.ts';
 import { bench as grpc } from './grpc.ts';
-import type { Bench } from './harness/bench.ts';
+import { type Bench, withoutPeers } from './harness/bench.ts';
 import { documentText } from './harness/document.ts';
 import { fullPlan, smokePlan } from './harness/plan.ts';
 import { type BenchResult, runBench } from './harness/run-bench.ts';
@@ -56,11 +56,12 @@ const benches: readonly Bench[] = [
 
 const DOCUMENT = 'docs/reference/benchmarks.md';
 
-const usage = `npm run bench -- NAME [--json] [--smoke | --write]
+const usage = `npm run bench -- NAME [--json] [--alone] [--smoke | --write]
 
 NAME      ${benches.map(({ name }) => name).join(', ')}, or all
 --json    one JSON object a line: a row for each subject and number of callers, what else was
           observed, then the ratios
+--alone   leaves out other systems
 --smoke   a short run that shows that everything works; its figures mean nothing
 --write   replaces the chapter in ${DOCUMENT}
 
@@ -79,7 +80,7 @@ function parse(): Asked | 'help' {
 	const flag = { type: 'boolean', default: false } as const;
 	const { values, positionals } = parseArgs({
 		allowPositionals: true,
-		options: { json: flag, smoke: flag, write: flag, help: flag },
+		options: { json: flag, alone: flag, smoke: flag, write: flag, help: flag },
 	});
 	if (values.help) return 'help';
 	const [name, ...more] = positionals;
@@ -87,7 +88,8 @@ function parse(): Asked | 'help' {
 	const chosen = benches.filter((bench) => name === 'all' || bench.name === name);
 	if (chosen.length === 0) throw new Error(`There is no bench '${name}'.`);
 	if (values.smoke && values.write) throw new Error('A smoke run has no figures to write.');
-	return { ...values, chosen };
+	if (values.alone && values.write) throw new Error('A chapter needs the other systems.');
+	return { ...values, chosen: values.alone ? chosen.map(withoutPeers) : chosen };
 }
 
 function show(result: BenchResult, json: boolean): void {

@@ -50,3 +50,9 @@ export interface Ratio {
 	/** The minimum that the budget requires, if there is one. */
 	readonly atLeast?: number;
 }
+
+/** The same benchmark with only the subjects that are Flotilla's. */
+export function withoutPeers(bench: Bench): Bench {
+	const subjects = bench.subjects.filter(({ subject }) => subject.startsWith('Flotilla'));
+	return { ...bench, subjects };
+}

@@ -56,8 +56,12 @@ async function typeCheck(programs: readonly Program[]): Promise<string[]> {
 	return isGood ? [] : output.split('\n').filter(Boolean);
 }
 
-const pages = globSync(['README.md', 'docs/**/*.md'], { cwd: root }).sort();
-const fences = pages.flatMap((page) => fencesOf(page, readFileSync(join(root, page), 'utf8')));
+const textOf = (page: string): string => readFileSync(join(root, page), 'utf8');
+/** `npm test` has run all fences. Beside engines, only the pages that look for one behave differently. */
+const isWanted = (page: string): boolean =>
+	process.env.ONLY_FENCES_OF_ENGINES === undefined || /process\.env\.FLOTILLA_/.test(textOf(page));
+const pages = globSync(['README.md', 'docs/**/*.md'], { cwd: root }).filter(isWanted).sort();
+const fences = pages.flatMap((page) => fencesOf(page, textOf(page)));
 const programs = programsOf(fences);
 const complaints = programs.length > 0 ? await typeCheck(programs) : [];
 

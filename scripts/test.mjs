@@ -7,6 +7,7 @@
 //
 // The last line is always `N passed, N failed, N skipped`.
 import { globSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { basename, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { runGroup } from './testing/run-group.mjs';
@@ -29,10 +30,12 @@ const paths = globSync('{packages,examples,benchmarks,scripts,tests}/**/*.test.t
 const has = (text) => words.some((word) => text.includes(word));
 const tests = paths.filter((path) => !rest || /\.(?:engine|long)\.test\.ts$/.test(path));
 // The fences run in both cases, because some of them use an engine if there is one.
+if (rest) process.env.ONLY_FENCES_OF_ENGINES = '';
 const wanted = [...tests, 'scripts/doctest.ts'].filter((path) => words.length === 0 || has(path));
 const named = wanted.filter((path) => has(basename(path)));
 
 const isLong = (path) => path.endsWith('.long.test.ts');
+const isEngine = (path) => path.endsWith('.engine.test.ts');
 const isFences = (path) => path === 'scripts/doctest.ts';
 /** Units share a process. Engines and the suites that they pass need one for each file. */
 const isUnit = (path) =>
@@ -40,17 +43,27 @@ const isUnit = (path) =>
 	!/^packages\/(?:conformance|engines)\/|\.(?:engine|long)\.test\.ts$/.test(path) &&
 	!isFences(path);
 
+/** Tests of servers and fleets wait for timeouts and restarts. One more process uses that time. */
+const whileWaiting = availableParallelism() + 1;
+
 const GROUPS = {
 	'unit tests': { holds: isUnit, isolation: 'none', timeoutMs: 60_000 },
 	'tests in a process each': {
-		holds: (path) => !isUnit(path) && !isLong(path) && !isFences(path),
+		holds: (path) => !isUnit(path) && !isEngine(path) && !isLong(path) && !isFences(path),
 		isolation: 'process',
+		timeoutMs: 300_000,
+	},
+	'tests beside engines': {
+		holds: isEngine,
+		isolation: 'process',
+		concurrency: whileWaiting,
 		timeoutMs: 300_000,
 	},
 	'fences of the documents': { holds: isFences, isolation: 'process', timeoutMs: 120_000 },
 	'long tests': {
 		holds: (path) => all && isLong(path),
 		isolation: 'process',
+		concurrency: whileWaiting,
 		timeoutMs: 1_800_000,
 	},
 };

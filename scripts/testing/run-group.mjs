@@ -15,7 +15,7 @@ const fixedSeeds = new URL('fixed-seeds.mjs', import.meta.url).href;
 /**
  * Runs test files and counts their tests; `reasons` says how often a test was skipped for what, and
  * `durations` how many milliseconds the tests of each file took. With `isolation: 'none'` files share
- * a process, of which there is one for each core.
+ * a process, of which there is one for each core. Otherwise `concurrency` files run at once, or one for each core.
  */
 export async function runGroup({ files, isolation, ...options }) {
 	const shared = isolation === 'none' && files.length >= FEWEST_FILES_TO_SHARE;
@@ -38,11 +38,11 @@ export async function runGroup({ files, isolation, ...options }) {
 	};
 }
 
-async function runShare({ files, isolation, timeoutMs, flags = [], show = 'dot', root }) {
+async function runShare({ files, isolation, timeoutMs, root, ...options }) {
+	const { flags = [], show = 'dot', concurrency = availableParallelism() } = options;
 	const args = ['--import', fixedSeeds, '--test'];
 	args.push(`--test-isolation=${isolation}`, `--test-timeout=${timeoutMs}`);
-	// One process for each core.
-	if (isolation === 'process') args.push(`--test-concurrency=${availableParallelism()}`);
+	if (isolation === 'process') args.push(`--test-concurrency=${concurrency}`);
 	const folder = mkdtempSync(join(tmpdir(), 'flotilla-test-'));
 	const events = join(folder, 'events.jsonl');
 	args.push(`--test-reporter=${show}`, '--test-reporter-destination=stdout');

@@ -8,4 +8,10 @@ export const limits = {
 	waitingReads: 65_536,
 	/** One operation of a client of PBFT. A view change carries thousands of them. */
 	operationBytes: 4_096,
+	/** The highest `batchRequests` and `checkpointBatches` of PBFT. A message with longer lists is refused. */
+	pbftTuning: 64,
+	/** A digest in a message of PBFT. A message with a longer one is refused. */
+	digestBytes: 256,
+	/** A signature in a message of PBFT. A message with a longer one is refused. */
+	signatureBytes: 8_192,
 };

@@ -135,6 +135,15 @@ export function list<T>(item: Layout<T>): Layout<readonly T[]> {
 	};
 }
 
+/** Refuses a longer list, text or array of bytes before it reads any of it. */
+export function atMost<T>(length: number, { write, read }: Layout<T>): Layout<T> {
+	return {
+		write,
+		read: (cursor) =>
+			whole.read({ ...cursor }) > length ? malformed(`a length exceeds ${length}`) : read(cursor),
+	};
+}
+
 /** The fields in the order of `fields`, without their names. */
 export function struct<T>(fields: Fields<T>): Layout<T> {
 	const names = Object.keys(fields) as (keyof T)[];

@@ -42,6 +42,9 @@ export class Group {
 		this.self = self;
 		this.members = members.toSorted();
 		this.tuning = tuned(DEFAULTS, tuning);
+		if (Math.max(this.tuning.batchRequests, this.tuning.checkpointBatches) > limits.pbftTuning) {
+			throw new TypeError(`batchRequests and checkpointBatches must be at most ${limits.pbftTuning}.`);
+		}
 		this.signing = signing;
 		this.witnesses = f + 1;
 		this.quorum = 2 * f + 1;
@@ -75,7 +78,9 @@ export class Group {
 		return this.hasSigned(client, { ...request, kind: 'request' });
 	}
 
+	/** One request for each client, or a primary could prepare more than the message of a new view can carry. */
 	isBatch(batch: Batch): boolean {
+		if (new Set(batch.map(({ client }) => client)).size < batch.length) return false;
 		return batch.length <= this.tuning.batchRequests && batch.every((one) => this.isRequest(one));
 	}
 

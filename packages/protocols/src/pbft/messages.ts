@@ -1,4 +1,5 @@
 import {
+	atMost,
 	bytes,
 	type Codec,
 	codecOf,
@@ -10,6 +11,7 @@ import {
 	whole,
 } from '../core/codec.ts';
 import type { Formats, Member } from '../core/core.ts';
+import { limits } from '../limits.ts';
 
 export type Request = Readonly<{
 	client: Member;
@@ -95,17 +97,21 @@ export type Statement = Readonly<
 /** The content of a checkpoint. Without the last replies, a request could run twice. */
 export type State = Readonly<{ machine: Uint8Array; replies: readonly Reply[] }>;
 
-const signature = bytes;
+// A member keeps the votes of a liar too, and an item of four bytes takes hundreds in memory.
+const membersMax = 7;
+const signature = atMost(limits.signatureBytes, bytes);
+const digest = atMost(limits.digestBytes, text);
 const place = { view: whole, sequence: whole };
 const call = { client: text, number: whole, operation: bytes };
 const reply = { client: text, number: whole, result: bytes };
-const batch = list(struct<Request>({ ...call, signature }));
-const signatures = list(struct<Signature>({ member: text, signature }));
+const batch = atMost(limits.pbftTuning, list(struct<Request>({ ...call, signature })));
+const signatures = atMost(membersMax, list(struct<Signature>({ member: text, signature })));
 const prepared = { ...place, batch, signatures };
-const stable = struct<Stable>({ sequence: whole, digest: text, signatures });
-const change = { view: whole, stable, prepared: list(struct<Prepared>(prepared)) };
+const stable = struct<Stable>({ sequence: whole, digest, signatures });
+const proofs = atMost(2 * limits.pbftTuning, list(struct<Prepared>(prepared)));
+const change = { view: whole, stable, prepared: proofs };
 const signedChange = { ...change, member: text, signature };
-const newView = { view: whole, changes: list(struct<ViewChange>(signedChange)) };
+const newView = { view: whole, changes: atMost(membersMax, list(struct<ViewChange>(signedChange))) };
 
 export const batches: Codec<Batch> = codecOf(batch);
 
@@ -116,8 +122,8 @@ export const states: Codec<State> = codecOf(
 export const statements: Codec<Statement> = codecOf(
 	union<Statement>({
 		request: call,
-		prepare: { ...place, digest: text },
-		checkpoint: { sequence: whole, digest: text },
+		prepare: { ...place, digest },
+		checkpoint: { sequence: whole, digest },
 		'view-change': change,
 		'new-view': newView,
 	}),
@@ -128,10 +134,10 @@ export const formats: Formats<PbftMessage, PbftRecord> = {
 		union<PbftMessage>({
 			request: { ...call, signature },
 			'pre-prepare': { ...place, batch, signature },
-			prepare: { ...place, digest: text, signature },
-			commit: { ...place, digest: text },
+			prepare: { ...place, digest, signature },
+			commit: { ...place, digest },
 			reply,
-			checkpoint: { sequence: whole, digest: text, signature },
+			checkpoint: { sequence: whole, digest, signature },
 			'view-change': signedChange,
 			'new-view': { ...newView, signature },
 			status: { view: whole, isActive: flag, stable: whole, committed: whole, executed: whole },

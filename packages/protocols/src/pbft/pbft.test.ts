@@ -153,6 +153,38 @@ test('a primary cannot make up a request', () => {
 	assert.equal(group.texts.b, 'real');
 });
 
+test('a primary cannot fill a batch with the requests of one client', () => {
+	const group = groupOf();
+	group.push(0, 'bcd', [requestOf('x', '1'), requestOf('x', '2')]);
+	assert.equal(group.texts.b, '');
+});
+
+test('a liar cannot make a member build long lists, or keep long digests and signatures', () => {
+	const request = requestOf('x', '1');
+	const prepare = prepareOf('a', 0, []);
+	const proof = proofOf('a', 0, []);
+	const change = changeOf('a', 1);
+	const many = <T>(count: number, item: T): T[] => Array(count).fill(item);
+	const bounds: [number, (count: number) => PbftMessage][] = [
+		[64, (count) => ({ kind: 'executed', sequence: 1, batch: many(count, request) })],
+		[128, (count) => ({ ...change, prepared: many(count, proof) })],
+		[7, (count) => ({ ...change, stable: { ...START, signatures: many(count, prepare) } })],
+		[7, (count) => ({ ...change, kind: 'new-view', changes: many(count, change) })],
+		[8_192, (count) => ({ ...prepare, kind: 'pre-prepare', batch: [], signature: Buffer.alloc(count) })],
+		...(['prepare', 'commit', 'checkpoint'] as const).map((kind): (typeof bounds)[number] => [
+			256,
+			(count) => ({ ...prepare, kind, digest: 'f'.repeat(count) }),
+		]),
+	];
+	for (const [most, messageOf] of bounds) {
+		pbft.messages.decode(pbft.messages.encode(messageOf(most)));
+		assert.throws(() => pbft.messages.decode(pbft.messages.encode(messageOf(most + 1))), RangeError);
+	}
+	for (const tuning of [{ batchRequests: 65 }, { checkpointBatches: 65 }]) {
+		assert.throws(() => pbft.createClient({ ...partyOf('x'), tuning }), /at most 64/);
+	}
+});
+
 test('a new primary cannot replace a committed batch', () => {
 	const group = groupOf();
 	group.call('x', '1', ({ to, message }) => message.kind !== 'commit' || to === 'a');

@@ -12,10 +12,11 @@ export interface PbftProtocol extends Formats<PbftMessage, PbftRecord> {
 
 /** The cryptography of one party, such as Ed25519 and SHA-256. Use its keys for one group only. */
 export interface Signing {
+	/** Returns at most 8 KiB. */
 	sign(data: Uint8Array): Uint8Array;
 	/** Returns `false` for an unknown signer or a malformed signature. */
 	verify(signer: Member, data: Uint8Array, signature: Uint8Array): boolean;
-	/** A hash that resists collisions. */
+	/** A hash that resists collisions, of at most 256 bytes. */
 	digest(data: Uint8Array): string;
 }
 
@@ -34,9 +35,9 @@ export interface PbftTuning {
 	readonly timeoutMs: number;
 	/** The time between repeats of messages that may be lost. Default: 100. */
 	readonly repeatMs: number;
-	/** Batches between checkpoints. Members keep twice as many. Default: 32. */
+	/** Batches between checkpoints, at most 64. Members keep twice as many. Default: 32. */
 	readonly checkpointBatches: number;
-	/** Requests in one batch. Default: 32. */
+	/** Requests in one batch, at most 64. Default: 32. */
 	readonly batchRequests: number;
 }
 

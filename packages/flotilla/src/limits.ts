@@ -225,6 +225,8 @@ export const limits = {
 	undecidedBytes: 3_145_728,
 	/** Bytes that a member has yet to write or apply. Beyond it, the member ignores messages. */
 	memberBacklogBytes: 134_217_728,
+	/** Connections to the port of a member; beyond it, the address with the most loses its oldest. */
+	memberConnections: 16,
 	/** Messages that wait for the connection to a member; beyond it, the oldest is dropped. */
 	memberMessagesWaiting: 16,
 	/** Time for the answer of a member, and for a member that lags to catch up with a read. */

@@ -42,6 +42,8 @@ export class MemberNetwork {
 			network.#server = await FabricServer.listen({
 				...{ host, token, tls, mesh, instance: member, serves: [], handlers: network.#handlers },
 				listen: { host: listenHost ?? own.host, port: own.port },
+				// A party of a machine has the token and may lie. Each of its connections can hold a frame.
+				connectionsKept: limits.memberConnections,
 				refused: ({ message: error }, remote) =>
 					network.log('warn', 'a connection was refused', { remote, error }),
 			});

@@ -102,6 +102,10 @@ export class ServerConnection implements AnswerSink {
 		return this.#peer;
 	}
 
+	get remoteHost(): string {
+		return this.#stream.remote.host;
+	}
+
 	/** Whether the other side reads its answers too slowly. */
 	get isHeld(): boolean {
 		return this.#paused;

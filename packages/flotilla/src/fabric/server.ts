@@ -7,6 +7,8 @@ import { checkTrust } from './trust.ts';
 export interface FabricServerParts extends Omit<ServerParts, 'entered' | 'ended'> {
 	readonly listen: Address;
 	readonly tls: TlsOptions | undefined;
+	/** Beyond so many authenticated connections, the address with the most loses its oldest. */
+	readonly connectionsKept?: number;
 }
 
 /** Accepts connections from other instances. */
@@ -80,7 +82,7 @@ export class FabricServer {
 		if (this.#closed || entered >= limits.connectionsAccepted) return;
 		const parts = {
 			...this.#parts,
-			entered: (connection: ServerConnection) => void this.#entering.delete(connection),
+			entered: (connection: ServerConnection) => this.#entered(connection),
 			ended: (connection: ServerConnection) => {
 				this.#entering.delete(connection);
 				this.#connections.delete(connection);
@@ -94,6 +96,15 @@ export class FabricServer {
 		const [oldest] = this.#entering;
 		if (this.#entering.size > limits.handshakesAtOnce) oldest?.abort();
 		this.#watch();
+	}
+
+	#entered(connection: ServerConnection): void {
+		const { connectionsKept = Infinity } = this.#parts;
+		if (this.#connections.size - this.#entering.size >= connectionsKept) {
+			const crowds = Map.groupBy(this.#connections.difference(this.#entering), (one) => one.remoteHost);
+			[...crowds.values()].sort((one, other) => other.length - one.length)[0]?.[0]?.abort();
+		}
+		this.#entering.delete(connection);
 	}
 
 	/** Starts the timer that all connections share, and stops it when there are none. */

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, type Socket, type TcpNetConnectOpts } from 'node:net';
 import { limits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { type FrameKind, FrameReader, FrameWriter, frameKind, textOf } from './frame.ts';
@@ -77,8 +77,8 @@ export class RawPeer implements Disposable {
 }
 
 /** Connects to an instance without sending anything. */
-export async function connectRaw({ port }: { readonly port: number }): Promise<RawPeer> {
-	const socket = connect(port, '127.0.0.1');
+export async function connectRaw(address: TcpNetConnectOpts): Promise<RawPeer> {
+	const socket = connect({ host: '127.0.0.1', ...address });
 	const peer = new RawPeer(socket);
 	await once(socket, 'connect');
 	return peer;
@@ -86,7 +86,7 @@ export async function connectRaw({ port }: { readonly port: number }): Promise<R
 
 /** Connects to an instance with `rawToken`, and completes the handshake as an instance that runs `serves`. */
 export async function enterRaw(
-	address: { readonly port: number },
+	address: TcpNetConnectOpts,
 	...serves: readonly string[]
 ): Promise<RawPeer> {
 	const peer = await connectRaw(address);

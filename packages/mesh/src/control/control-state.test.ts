@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nodeHost } from 'flotilla/engine';
-import { newAuthority, newPrivateKey, publicKeyOf, signLeaf } from '../identity/certificates.ts';
+import { authorityId, newAuthority, newPrivateKey, publicKeyOf, signLeaf } from '../identity/certificates.ts';
 import { TrustStore } from '../identity/trust-store.ts';
 import { ControlState } from './control-state.ts';
 import { accountIn } from './kubernetes.ts';
@@ -30,6 +30,10 @@ test('a join token gives one key a certificate for its services, within ten minu
 	const [token, late] = [state.newToken(['orders', 'products']), state.newToken(['orders'])];
 	time.nowMs = 599_000;
 	assert.throws(() => state.join(token, 'no key'), { code: 'FLOTILLA_INPUT_INVALID' });
+	// The point at infinity can be read, but not written.
+	const infinity = 'MBkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDAgAA';
+	const pem = `-----BEGIN PUBLIC KEY-----\n${infinity}\n-----END PUBLIC KEY-----`;
+	assert.throws(() => state.join(token, pem), { code: 'FLOTILLA_INPUT_INVALID' });
 	const certificate = state.join(token, publicKey);
 	const { uri, services, issuedAtMs, expiresAtMs } = trust.identify(certificate);
 	assert.match(uri, /^spiffe:\/\/shop\.internal\/orders-[0-9a-f]+$/);
@@ -67,6 +71,35 @@ test('a silent process delays a rotation until it is removed, and is then shut o
 	assert.throws(() => state.renew(leaf.name, publicKey), /was removed/);
 	wait();
 	assert.match(String(leaf.lapse()), /was replaced/);
+});
+
+test('a removed process cannot repeat its join', () => {
+	const { state, trust } = open();
+	const [token, other] = [state.newToken(['orders']), state.newToken(['orders'])];
+	const kept = state.join(other, publicKey);
+	state.remove(trust.identify(state.join(token, publicKey)).name);
+	assert.throws(() => state.join(token, publicKey), { code: 'FLOTILLA_UNAUTHENTICATED' });
+	assert.equal(state.join(other, publicKey), kept);
+});
+
+test('a rotation shuts out a removed process, also one that has held up the last rotation', () => {
+	const { state, time, trust } = open();
+	const wait = (): void => {
+		for (let minute = 0; minute < 20; minute++, time.nowMs += 60_000) state.tick();
+		trust.trustOnly(state.snapshot.authorities);
+	};
+	const { name } = trust.identify(state.admit(['orders'], publicKey));
+	state.rotate();
+	const [joined = assert.fail()] = state.stored.processes;
+	const trusts = state.snapshot.authorities.map(authorityId);
+	state.report(name, { ...joined, trusts, calls: [], meshTimeMs: 0 });
+	wait();
+	const leaf = trust.identify(state.renew(name, publicKey));
+	state.remove(name);
+	state.rotate();
+	wait();
+	assert.match(String(leaf.lapse()), /was replaced/);
+	assert.equal(state.snapshot.authorities.length, 1);
 });
 
 test('a certificate needs a trusted authority, one URI, and only names of the domain', () => {

@@ -221,11 +221,10 @@ export class ControlState {
 		};
 	}
 
-	/** Begins to replace the authority, unless that is under way. */
+	/** Begins to replace the authority that signs now. If that is the new one of a rotation, another rotation follows. */
 	rotate(): void {
-		const { signing, previous, next } = this.#authorities;
-		if ((previous ?? next) !== undefined) return;
-		this.#authorities = { signing, next: newAuthority(this.#policy.domain, this.#wallMs) };
+		const next = this.#authorities.next ?? newAuthority(this.#policy.domain, this.#wallMs);
+		this.#authorities = { ...this.#authorities, next };
 	}
 
 	/** @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: there is no such process. */
@@ -234,6 +233,11 @@ export class ControlState {
 		if (!names.includes(name))
 			invalid(`Nothing was removed: ${unknownName('process', name, names)}`);
 		this.#roster.remove(name);
+		// A repeated join would get the latest snapshot.
+		for (const [digest, { used }] of this.#tokens) {
+			if (used && new X509Certificate(used.certificate).subjectAltName?.includes(`/${name},`))
+				this.#tokens.delete(digest);
+		}
 	}
 
 	/** Call it regularly: forgets expired tokens and processes, and continues a rotation. */

@@ -3,7 +3,8 @@ import type { Report } from './messages.ts';
 
 /**
  * The authorities of a mesh. A rotation has three steps: all processes trust `next`; it signs, and all renew; then they
- * forget `previous`. So every certificate in use is trusted everywhere at all times.
+ * forget `previous`. So every certificate in use is trusted everywhere at all times. A `next` beside a `previous` waits
+ * for the end of that rotation.
  */
 export interface Authorities {
 	readonly previous?: Identity;
@@ -13,7 +14,7 @@ export interface Authorities {
 
 /** The oldest comes first. */
 export function trusted({ previous, signing, next }: Authorities): Identity[] {
-	return [previous, signing, next].filter((one) => one !== undefined);
+	return (previous ? [previous, signing] : [signing, next]).filter((one) => one !== undefined);
 }
 
 /** The authorities after the next step; `undefined` while a process is not ready for it, and without a rotation. */
@@ -21,11 +22,13 @@ export function nextStep(
 	{ previous, signing, next }: Authorities,
 	processes: readonly Pick<Report, 'trusts' | 'authority'>[],
 ): Authorities | undefined {
-	const id = authorityId((next ?? signing).certificate);
-	if (next !== undefined) {
-		const isTrusted = processes.every(({ trusts }) => trusts.includes(id));
-		return isTrusted ? { previous: signing, signing: next } : undefined;
+	if (previous !== undefined) {
+		const id = authorityId(signing.certificate);
+		const isUnused = processes.every(({ authority }) => authority === id);
+		return isUnused ? { signing, ...(next && { next }) } : undefined;
 	}
-	const isUnused = processes.every(({ authority }) => authority === id);
-	return previous !== undefined && isUnused ? { signing } : undefined;
+	if (next === undefined) return undefined;
+	const id = authorityId(next.certificate);
+	const isTrusted = processes.every(({ trusts }) => trusts.includes(id));
+	return isTrusted ? { previous: signing, signing: next } : undefined;
 }

@@ -75,7 +75,7 @@ export function authorityId(certificate: string): string {
 
 function signed(privateKey: string, subject: Subject, usage: readonly x509.Extension[]): string {
 	const { nowMs, lifeMs } = subject;
-	const key = derOf(checkedKey(subject.publicKey));
+	const key = checkedKey(subject.publicKey);
 	const ownId = keyId(key);
 	const issuerId = keyId(derOf(createPublicKey(privateKey)));
 	const signature = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
@@ -119,10 +119,10 @@ function signed(privateKey: string, subject: Subject, usage: readonly x509.Exten
 	return new X509Certificate(Buffer.from(AsnConvert.serialize(whole))).toString();
 }
 
-function checkedKey(pem: string): KeyObject {
+function checkedKey(pem: string): Uint8Array {
 	try {
 		const key = createPublicKey(pem);
-		if (key.asymmetricKeyDetails?.namedCurve === 'prime256v1') return key;
+		if (key.asymmetricKeyDetails?.namedCurve === 'prime256v1') return derOf(key);
 	} catch {
 		// It gets the same answer as a key of another kind.
 	}

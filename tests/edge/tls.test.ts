@@ -82,6 +82,7 @@ async function openEdge(auth?: (authority: string) => GatewayOptions['auth']): P
 		docs: false,
 		grpc: true,
 		tls,
+		cors: { origins: ['https://friend.example'] },
 		...(verifier && { auth: verifier }),
 	} as const;
 	const edge = opened.use(await gateway(fleet, options));
@@ -164,6 +165,34 @@ test('a certificate of a known client is a credential, and no other is', async (
 	const two = await ask(door, '/v1/knock', { client: warehouse, headers });
 	assert.equal(two.status, 401);
 	assert.match(two.body.detail ?? '', /more than one credential/);
+});
+
+const knowsWarehouse = (authority: string) =>
+	clientCertificates({ authority, scopes: { 'spiffe://shop/warehouse': ['stock'] } });
+
+test('a client gets no second handshake, in which it could exchange its certificate', async () => {
+	await using door = await openEdge(knowsWarehouse);
+	const trust = { servername: 'localhost', ca: servers.authority };
+	const socket = connect({ ...door.edge.address, ...trust, maxVersion: 'TLSv1.2' });
+	await once(socket, 'secureConnect');
+	socket.renegotiate({}, () => {
+		socket.write('GET /v1/enter HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
+	});
+	assert.match(await socket.toArray().then(String, String), /no renegotiation/);
+});
+
+test('a page of another origin cannot use the certificate of a browser', async () => {
+	await using door = await openEdge(knowsWarehouse);
+	for (const [headers, status] of [
+		[{ origin: 'https://evil.example', 'sec-fetch-site': 'cross-site' }, 403],
+		[{ origin: 'null' }, 403],
+		[{ origin: 'https://friend.example', 'sec-fetch-site': 'cross-site' }, 200],
+		[{ origin: 'null', 'sec-fetch-site': 'same-origin' }, 200],
+		// A link.
+		[{ 'sec-fetch-site': 'cross-site' }, 200],
+	] as const) {
+		assert.equal((await ask(door, '/v1/enter', { client: warehouse, headers })).status, status);
+	}
 });
 
 test('one port speaks HTTP/1.1, HTTP/2 and gRPC, as each client asks', async () => {

@@ -82,7 +82,7 @@ export class CrossOrigin {
  * @see https://words.filippo.io/csrf/ for the rules, which are those of Go's `http.CrossOriginProtection`.
  */
 export function refuseForged(
-	{ headers }: IncomingMessage,
+	{ headers }: Pick<IncomingMessage, 'headers'>,
 	address: string,
 	allowed: CrossOrigin | undefined,
 ): void {

@@ -4,7 +4,9 @@ import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
 import type { CustomRoute } from './custom-route.ts';
 import { drained } from './event-stream.ts';
+import { holdEvents } from './held-response.ts';
 import type { GatewayLimits } from './limits.ts';
+import type { OperationPipeline } from './pipeline/operation-pipeline.ts';
 import { responseHeaders } from './proxy/forwarded-headers.ts';
 import { malformed } from './refusals.ts';
 import type { RequestContext } from './request-context.ts';
@@ -13,6 +15,7 @@ interface HandlerParts {
 	readonly fleet: Fleet;
 	readonly limits: GatewayLimits;
 	readonly addresses: ClientAddresses;
+	readonly pipeline: OperationPipeline;
 }
 
 /** Serves a route with a function of the user: translates between HTTP and the types of `fetch`. */
@@ -75,6 +78,7 @@ export class CustomRouteHandler {
 			answer.status,
 			responseHeaders(given, context.headers, (location) => location),
 		);
+		holdEvents(answer.headers.get('content-type'), context, this.#parts.pipeline);
 		if (request.method === 'HEAD') await answer.body?.cancel();
 		else if (answer.body !== null) await this.#stream(answer.body, context);
 		response.end();

@@ -1,3 +1,4 @@
+import { constants } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
@@ -137,5 +138,7 @@ function materialOf({ certificate = '', privateKey = '', authority = '' }: TlsOp
 }
 
 function contextOf([cert, key, ca]: readonly string[]) {
-	return { cert, key, ...(ca !== undefined && { ca }) };
+	// The verifiers rely on one certificate for each connection, and a second handshake could exchange it.
+	const secureOptions = constants.SSL_OP_NO_RENEGOTIATION;
+	return { cert, key, secureOptions, ...(ca !== undefined && { ca }) };
 }

@@ -4,6 +4,7 @@ import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
 import { consistencyOf, sessionOf } from './consistency-headers.ts';
 import { Credentials } from './credentials/credentials.ts';
+import type { CrossOrigin } from './cross-origin.ts';
 import { fixedLimits } from './limits.ts';
 import type { Attempt } from './pipeline/attempts.ts';
 import type { Admission, EdgeRequest, RequestRecord } from './pipeline/operation-pipeline.ts';
@@ -22,6 +23,7 @@ export class HttpRequest extends IncomingMessage {
 interface ContextParts {
 	readonly fleet: Fleet;
 	readonly addresses: ClientAddresses;
+	readonly crossOrigin?: CrossOrigin | undefined;
 }
 
 /** The context of one request and its response, from the first header to the last byte. */
@@ -59,18 +61,20 @@ export class RequestContext implements RequestRecord {
 	hiddenCause: unknown = undefined;
 	readonly #startMs: number;
 	readonly #addresses: ClientAddresses;
+	readonly #crossOrigin: CrossOrigin | undefined;
 	#gone: AbortController | undefined = undefined;
 
 	/** @param more Further headers of every response. */
 	constructor(
 		request: HttpRequest,
 		response: ServerResponse,
-		{ fleet: { host }, addresses }: ContextParts,
+		{ fleet: { host }, addresses, crossOrigin }: ContextParts,
 		more: Readonly<Record<string, string>> = {},
 	) {
 		this.request = request;
 		this.response = response;
 		this.#addresses = addresses;
+		this.#crossOrigin = crossOrigin;
 		this.#startMs = host.clock.monotonicMs();
 		const { traceparent: given, tracestate: state } = request.headers;
 		const parent =
@@ -107,7 +111,7 @@ export class RequestContext implements RequestRecord {
 	): EdgeRequest {
 		return {
 			...more,
-			credentials: credentialsOf(this.request),
+			credentials: credentialsOf(this.request, this.#crossOrigin),
 			address: this.#addresses.of(this.request),
 			trace: this.trace,
 			signal: this.gone,
@@ -173,12 +177,13 @@ export class RequestContext implements RequestRecord {
 	}
 }
 
-function credentialsOf({ headers, socket, url = '' }: IncomingMessage): Credentials {
+function credentialsOf({ headers, socket, url = '' }: IncomingMessage, crossOrigin: CrossOrigin | undefined): Credentials {
 	return new Credentials({
 		authorization: headers.authorization,
 		apiKey: headers['x-api-key'] as string | undefined,
 		socket,
 		headers,
+		crossOrigin,
 		hasKeyInUrl: /[?&](?:x-)?api[-_]?key=/i.test(url),
 	});
 }

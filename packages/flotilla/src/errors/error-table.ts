@@ -459,7 +459,7 @@ export const errorTable = {
 		remedy: 'Use one of the methods in the Allow header.',
 	},
 	FLOTILLA_ORIGIN_REFUSED: {
-		when: 'A page of another origin made a browser call an operation with a cookie, or open a WebSocket.',
+		when: 'A page of another origin made a browser call with a cookie of an operation or with a client certificate, or open a WebSocket.',
 		effect: 'none',
 		status: 403,
 		remedy: 'Call it from a page of the edge, or name the origin of the page in `cors`.',

@@ -102,6 +102,13 @@ test('an API key is as good as a token, if it is the only credential and in its 
 	assert.ok(edge.logs.every((record) => !JSON.stringify(record).includes(key)));
 });
 
+test('an API key counts only until the expiry that its place names', async () => {
+	const senderAt = (expiresAtMs: number) =>
+		new Credentials({ apiKey: key }).sender(apiKeys({ find: async () => ({ ...machine, expiresAtMs }) }));
+	assert.deepEqual((await senderAt(Date.now() + 3_600_000))?.principal, machine);
+	await assert.rejects(senderAt(Date.now() - 1), unauthenticated);
+});
+
 test('without a verifier for them, API keys mean nothing', async () => {
 	await using edge = await openTestEdge({ auth: knows });
 	const headers = { 'x-api-key': key };

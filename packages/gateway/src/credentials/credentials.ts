@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
+import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { FlotillaError, isFlotillaError, type Principal } from 'flotilla';
+import { type CrossOrigin, refuseForged } from '../cross-origin.ts';
 import { fixedLimits } from '../limits.ts';
-import type { GuestRequest, Verified, Verifier } from './verifier.ts';
+import type { Verified, Verifier } from './verifier.ts';
 
 /** The credentials of a request, as its protocol transports them. */
 interface Given {
@@ -15,7 +17,9 @@ interface Given {
 	readonly hasKeyInUrl?: boolean;
 	/** The connection, whose handshake may have shown a certificate. */
 	readonly socket?: Socket;
-	readonly headers?: GuestRequest['headers'];
+	readonly headers?: IncomingHttpHeaders;
+	/** The other origins whose pages may use a certificate. */
+	readonly crossOrigin?: CrossOrigin | undefined;
 }
 
 /** The authenticated sender of a request. */
@@ -45,7 +49,7 @@ export class Credentials {
 	 * Credentials that cannot be verified never count as none, not even for a public operation: the sender may
 	 * repeat a command that it sent when they were valid, and as a guest it would take effect again.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_UNAUTHENTICATED`; `FLOTILLA_UNAVAILABLE`: the verifier failed.
+	 * @throws {FlotillaError} `FLOTILLA_UNAUTHENTICATED`, `FLOTILLA_ORIGIN_REFUSED`; `FLOTILLA_UNAVAILABLE`: the verifier failed.
 	 */
 	sender(verify: Verifier | undefined): Promise<Sender | undefined> {
 		this.#sender ??= this.#verified(verify);
@@ -79,6 +83,9 @@ export class Credentials {
 			const { principal } = client;
 			if (principal === undefined)
 				unauthenticated('The certificate of the client is not accepted.');
+			// A browser shows its certificate for the forms and scripts of every page. Links name no origin.
+			if (headers.origin !== undefined)
+				refuseForged({ headers }, 'the edge with a certificate', this.#given.crossOrigin);
 			return senderOf(principal, {});
 		}
 		if (hasToken) return senderOfToken(authorization, verify);
@@ -102,6 +109,7 @@ async function senderOfKey(key: string, verify: Verifier): Promise<Sender> {
 	const isKey = /^[\x21-\x7e]+$/.test(key) && key.length <= fixedLimits.apiKeyLength;
 	const verified = isKey ? await verify.apiKey?.(apiKey).catch(unavailable) : undefined;
 	if (verified === undefined) unauthenticated('The API key is invalid.');
+	if (Number(verified.expiresAtMs) <= Date.now()) unauthenticated('The API key has expired.');
 	return senderOf(verified, { apiKey });
 }
 

@@ -270,6 +270,17 @@ test('a new key of the issuer is found, and a withdrawn one is forgotten after t
 	assert.equal(await verify(old), undefined);
 });
 
+test('an issuer that withdraws all its keys ends their tokens too', async () => {
+	const clock = new TestClock();
+	let current = standardKeys;
+	const verify = jwt({ issuer, clock, keys: () => current() });
+	const signed = await token({ exp: 4e9 });
+	assert.ok(await verify(signed));
+	current = () => keySet([]);
+	clock.passedMs = 660_000;
+	await assert.rejects(verify(signed), { code: 'FLOTILLA_UNAVAILABLE' });
+});
+
 test('a flood of invented keys makes one fetch in five seconds, and a new key is known after that', async () => {
 	const clock = new TestClock();
 	let fetches = 0;

@@ -97,8 +97,11 @@ export class KeySet {
 		);
 		try {
 			const set = await Promise.race([this.#fetch(), late.promise]);
-			// An issuer without keys will have some soon, so do not cache an empty set.
-			if (set.keys?.length === 0) throw new Error('the issuer has no keys');
+			// An issuer without keys has withdrawn the old ones, and will have new ones soon.
+			if (set.keys?.length === 0) {
+				this.#fetchedMs = Number.NEGATIVE_INFINITY;
+				throw new Error('the issuer has no keys');
+			}
 			this.#find = createLocalJWKSet(set);
 			this.#fetchedMs = this.#clock.monotonicMs();
 			this.#failure = undefined;

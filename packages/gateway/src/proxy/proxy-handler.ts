@@ -4,9 +4,10 @@ import { isFlotillaError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from '../client-address.ts';
 import { type CrossOrigin, refuseForged } from '../cross-origin.ts';
+import { holdEvents, holdResponse } from '../held-response.ts';
 import type { GatewayLimits } from '../limits.ts';
 import { cookieNames } from '../operation-cookie.ts';
-import type { Admission, OperationPipeline } from '../pipeline/operation-pipeline.ts';
+import type { OperationPipeline } from '../pipeline/operation-pipeline.ts';
 import { tooLarge } from '../request-bodies.ts';
 import type { RequestContext } from '../request-context.ts';
 import { hasBody } from '../request-head.ts';
@@ -78,13 +79,11 @@ export class ProxyHandler {
 		}
 	}
 
-	async #admitWebSocket({ request, response, admission }: RequestContext): Promise<void> {
+	async #admitWebSocket(context: RequestContext): Promise<void> {
 		const { crossOrigin, pipeline } = this.#parts;
 		// Browsers let every page open WebSockets, with the cookies of the user.
-		refuseForged(request, this.#route.address, crossOrigin);
-		const place = await pipeline.hold(admission as Admission, () => response.destroy());
-		if (response.destroyed) await place.return();
-		else response.once('close', () => void place.return());
+		refuseForged(context.request, this.#route.address, crossOrigin);
+		await holdResponse(context, pipeline);
 	}
 
 	#requestOf({ request, admission, id, trace }: RequestContext): ForwardedRequest {
@@ -123,6 +122,7 @@ export class ProxyHandler {
 				context.response.writeHead(status, responseHeaders(headers, context.headers, locationOf));
 				// If a header is invalid, the reply still has to tell it.
 				reply.hijack();
+				holdEvents(headers['content-type'], context, this.#parts.pipeline);
 			},
 		});
 		const body = hasBody(context.request) ? this.#bodyOf(context, forwarding, forwarded) : null;

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { app, contract, type Saga, service } from 'flotilla';
 import { z } from 'zod';
@@ -50,6 +52,26 @@ for (const [name, make] of Object.entries(oddErrors)) {
 		assert.deepEqual(replay.logged('a saga could not be recorded'), []);
 	});
 }
+
+test('a saga whose journal cannot be written tries once a second, and goes on after the repair', async () => {
+	await using replay = new Replay();
+	const { ended } = await begin(replay, async (s) => {
+		await s.sleep(5_000);
+		return [await s.step('charge', () => 'charged')];
+	});
+	using file = new DatabaseSync(join(replay.folder, 'data/flows.sqlite'), { timeout: 10_000 });
+	await replay.until(() => file.prepare('select 1 from flotilla_saga_steps').all().length > 0);
+	file.exec(`create trigger broken before insert on flotilla_saga_steps
+		begin select raise(abort, 'broken'); end`);
+	const failures = () => replay.logged('a saga could not be recorded');
+	await replay.until(() => failures().length >= 4, 10);
+	const times = failures().map(({ timeMs }) => timeMs);
+	for (const [index, timeMs] of times.slice(1).entries())
+		assert.ok(timeMs - (times[index] ?? 0) >= 1_000, `${times}`);
+	file.exec('drop trigger broken');
+	await replay.until(() => ended.length > 0, 100);
+	assert.deepEqual(ended, [['charged']]);
+});
 
 test('the name of a step may end in half an emoji', async () => {
 	await using replay = new Replay();

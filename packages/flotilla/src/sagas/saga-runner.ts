@@ -1,5 +1,6 @@
 import type { CallContext } from '../call/call-context.ts';
 import type { Logger } from '../call/logger.ts';
+import { pause } from '../call/pause.ts';
 import { originOf } from '../context/origin.ts';
 import type { Membership } from '../database/membership.ts';
 import type { Sql } from '../database/sql.ts';
@@ -125,8 +126,10 @@ export class SagaRunner {
 		this.#taken.set(depth, taken + 1);
 		this.#running.add(id);
 		void this.#drive(saga, new Journal(entries), command)
-			.catch((error: unknown) => {
+			.catch(async (error: unknown) => {
 				this.#log('a saga could not be recorded', saga, error);
+				// The database has no pause for it either, so the keeper would take it again at once.
+				if (!this.#isClosed) await pause(this.#parts.host.clock, limits.pollEveryMs, undefined);
 				return false;
 			})
 			.then((hasEnded) => {

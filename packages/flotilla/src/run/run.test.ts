@@ -481,6 +481,37 @@ test('a transaction that fails after the answer of its command is logged', async
 	assert.match(String(fields.error), /FLOTILLA_TX_SECOND/);
 });
 
+test('the first try of a retried command logs no error when its transaction comes late', async () => {
+	await using data = await folder();
+	const Slow = contract('slow', { version: 1, commands: { act: {} } });
+	const [retried, caller] = [Promise.withResolvers<void>(), new AbortController()];
+	let first: Promise<void> | undefined;
+	const slow = service(Slow, { migrations: [] }, ({ tx }) => ({
+		commands: {
+			act: () => {
+				if (first !== undefined) return tx(() => {});
+				first = retried.promise.then(() => tx(() => {}));
+				caller.abort();
+				return first;
+			},
+		},
+	}));
+	const errors: LogRecord[] = [];
+	const logs: LogSink = { write: (record) => void errors.push(record), flush: async () => {} };
+	const host = { ...nodeHost(), logs };
+	await using fleet = await run(app('slow', [slow]), {
+		dataDir: data.path,
+		host,
+		logLevel: 'error',
+	});
+	const { act } = fleet.client(Slow);
+	await assert.rejects(act(undefined, { idempotencyKey: 'k', signal: caller.signal }));
+	await act(undefined, { idempotencyKey: 'k' });
+	retried.resolve();
+	await assert.rejects(async () => first, { code: 'FLOTILLA_CANCELLED' });
+	assert.deepEqual(errors, []);
+});
+
 test('an invalid share of transactions is refused', async () => {
 	await using data = await folder();
 	for (const rerunTransactions of [-0.1, 1.1, Number.NaN]) {

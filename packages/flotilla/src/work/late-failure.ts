@@ -4,12 +4,14 @@ import { stringOf } from '../errors/error-text.ts';
 
 /**
  * Lets a handler forget to await a member of its environment, such as `tx`: its failure does not end the process.
- * It is logged if the command had been answered before.
+ * It is logged if the command had been answered before. A cancelled command is answered while its handler still runs
+ * and awaits the failure.
  */
 export function logLateFailure<T>(result: Promise<T>): Promise<T> {
 	const context = currentContext();
 	result.catch((error: unknown) => {
 		if (!(context instanceof CallContext) || context.command?.isAnswered !== true) return;
+		if (context.cancellation.reason !== undefined) return;
 		context.log.error('a transaction failed after its command had been answered', {
 			operation: context.operation.address,
 			error: stringOf(error),

@@ -215,6 +215,10 @@ export class CallPipeline {
 			const message = `${operation.address} was called inside a transaction and did not run.`;
 			return new FlotillaError('FLOTILLA_CALL_IN_TX', message);
 		}
+		if (parent instanceof CallContext && parent.command?.isBetweenSteps) {
+			const message = `${operation.address} did not run: the saga of ${parent.operation.address} called it outside of a step.`;
+			return new FlotillaError('FLOTILLA_CALL_OUTSIDE_STEP', message);
+		}
 		if (
 			parent instanceof CallContext &&
 			parent.branch !== undefined &&
@@ -342,7 +346,8 @@ export class CallPipeline {
 		const bug = bugs.has(code);
 		const fields: Record<string, unknown> = { effect, error: message };
 		if (bug && cause !== undefined) fields.stack = describe(cause);
-		const level = isDeclaredError(error) ? 'info' : bug ? 'error' : 'warn';
+		const isOrdinary = isDeclaredError(error) || code === 'FLOTILLA_CANCELLED';
+		const level = isOrdinary ? 'info' : bug ? 'error' : 'warn';
 		activity.ended(call.trace, startMs, code, fields, level);
 	}
 

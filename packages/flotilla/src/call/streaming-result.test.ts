@@ -318,3 +318,25 @@ test('closing ends the streams of readers outside at once: they may never end by
 	assert.throws(() => open('count', input), /FLOTILLA_UNAVAILABLE/);
 	assert.equal(clock.timers, 0);
 });
+
+test('a reader that goes away causes no warning, also in the calls below; a deadline does', async () => {
+	for (const ending of ['abort', 'return', 'deadline'] as const) {
+		const { open, clock, records } = world(async function* ({ id }: { id: string }) {
+			yield id === 'below' ? await never() : (await open('count', { id: 'below' }).next()).value;
+		});
+		const reader = new AbortController();
+		const values = open('brief', input, { signal: reader.signal });
+		const next = values.next().catch(() => {});
+		await quiet();
+		if (ending === 'abort') reader.abort();
+		else if (ending === 'return') await values.return?.();
+		else clock.advance(116);
+		await next;
+		const level = ending === 'deadline' ? 'warn' : 'info';
+		assert.deepEqual(
+			records.map((record) => record.level),
+			[level, level],
+			ending,
+		);
+	}
+});

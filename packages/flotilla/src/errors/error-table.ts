@@ -85,6 +85,12 @@ export const errorTable = {
 		status: 500,
 		remedy: 'Make the call before the transaction, or emit an event in it.',
 	},
+	FLOTILLA_CALL_OUTSIDE_STEP: {
+		when: 'A saga called a service between its steps. That code runs again after each wait, failure and crash.',
+		effect: 'none',
+		status: 500,
+		remedy: 'Make the call inside `s.step`.',
+	},
 	// Locks.
 	FLOTILLA_LOCK_BUSY: {
 		when: 'Others held a lock for the whole of `waitMs`.',

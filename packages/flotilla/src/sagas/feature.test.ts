@@ -26,6 +26,7 @@ import { sagaOperations } from './administration.ts';
 const Trip = z.object({ id: z.string() });
 const Seats = contract('seats', {
 	version: 1,
+	queries: { look: {} },
 	commands: {
 		hold: { input: Trip, output: z.object({ seat: z.int() }), errors: { full: Trip } },
 		release: { input: z.object({ seat: z.int() }) },
@@ -89,12 +90,17 @@ async function until(isSo: () => boolean): Promise<void> {
 	while (!isSo()) await setImmediate();
 }
 
-async function openWorld(book: Book): Promise<World> {
+/** @param before Runs in the handler before `saga`. */
+async function openWorld(
+	book: Book,
+	before?: (environment: Environment<typeof Trips, typeof needs>) => Promise<unknown>,
+): Promise<World> {
 	const folder = await mkdtemp(join(tmpdir(), 'sagas-'));
 	const clock = new ManualClock();
 	const seen: string[] = [];
 	const world = { failures: 0 };
 	const seats = service(Seats, { migrations: [] }, ({ tx }) => ({
+		queries: { look: () => {} },
 		commands: {
 			hold: ({ id }, { errors }) => {
 				if (world.failures-- > 0) throw new Error('the seats are in disorder');
@@ -113,7 +119,10 @@ async function openWorld(book: Book): Promise<World> {
 	}));
 	const trips = service(Trips, { needs, migrations: [] }, (environment) => ({
 		commands: {
-			book: (trip, call) => environment.saga((s) => book(s, trip, { ...environment, of: call })),
+			book: async (trip, call) => {
+				if (before) await before(environment);
+				return environment.saga((s) => book(s, trip, { ...environment, of: call }));
+			},
 			bookLater: (trip) => environment.tx((t) => t.send.trips.book(trip)),
 			tell: ({ id, names, data }) =>
 				environment.tx((t) => {
@@ -213,6 +222,33 @@ test('an error of a called service that nobody catches undoes the saga, too', as
 		message: /seats@1\/hold answered full/,
 	});
 	assert.deepEqual(world.seats, ['hold 0', 'release 0']);
+});
+
+test('a saga calls services only in its steps, but its handler may ask a query before', async () => {
+	await using world = await openWorld(
+		async (s, trip, parts) => {
+			const { seats } = parts.call;
+			const refused = { code: 'FLOTILLA_CALL_OUTSIDE_STEP', effect: 'none' };
+			const failures = await Promise.allSettled([
+				assert.rejects(seats.look(), refused),
+				hold(s, parts, 'ada').then(() => assert.rejects(seats.hold(trip), refused)),
+			]);
+			return { text: failures.map(({ status }) => status).join() };
+		},
+		({ call }) => call.seats.look(),
+	);
+	const { text } = await world.during(world.trips().book({ id: 'ada' }));
+	assert.deepEqual([text, world.seats], ['fulfilled,fulfilled', ['hold 0']]);
+});
+
+test('a handler that has called a command begins no saga, which would call it again', async () => {
+	await using world = await openWorld(
+		async () => ({ text: 'never' }),
+		({ call }) => call.seats.hold({ id: 'ada' }),
+	);
+	const error = await world.during(world.trips().book({ id: 'ada' })).catch((thrown) => thrown);
+	assert.deepEqual(world.seats, ['hold 0']);
+	assert.match(String(error.cause), /cannot begin a saga after/);
 });
 
 test('a step that fails runs again until it succeeds; other steps do not', async () => {

@@ -74,7 +74,9 @@ export class SagasFeature implements Feature {
 			requireDatabase(sagas?.unit, name);
 			const call = callingCommand(name);
 			const attempt = sagas?.runner.attemptOf(call);
-			return attempt === undefined ? sagas?.runner.begin(call) : work(handleOf(attempt));
+			if (attempt === undefined) return sagas?.runner.begin(call);
+			if (call.command !== undefined) call.command.isBetweenSteps = true;
+			return work(handleOf(attempt));
 		};
 		return {
 			saga: (work: (s: unknown) => unknown) => {

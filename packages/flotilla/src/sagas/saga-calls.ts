@@ -53,7 +53,6 @@ export class SagaCalls {
 		this.#logger = log;
 		this.#spans = spans;
 		this.call = this.#callWith(saga.input === '' ? undefined : JSON.parse(saga.input));
-		if (this.call.command !== undefined) this.call.command.isBetweenSteps = true;
 	}
 
 	/** Calls the handler. */

@@ -133,6 +133,11 @@ export class CommandRunner {
 				`${call.operation.address} cannot begin a saga after 'lock': a saga outlives its locks. Take the lock in a command that a step calls.`,
 			);
 		}
+		if (call.command.effectsElsewhere > 0) {
+			throw new TypeError(
+				`${call.operation.address} cannot begin a saga after it has called a command or changed a shared value: the saga would repeat that. Move it into a step.`,
+			);
+		}
 		run.isAnsweredLater = true;
 		await this.transaction(call, work);
 		const { inputDigest } = run;

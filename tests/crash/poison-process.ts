@@ -1,4 +1,5 @@
 // An app whose job or subscriber ends its process: `node poison-process.ts FOLDER [job|event|healthy]`.
+// With `ENDING=kill` it dies as when the memory is used up, and with `ENDING=none` it survives.
 import { app, contract, service } from 'flotilla';
 import { main, run } from 'flotilla/run';
 import { z } from 'zod';
@@ -21,17 +22,24 @@ const sender = service(Sender, { needs: { victim: Victim }, migrations: [] }, ({
 	},
 }));
 
+function end(usually: () => void): void {
+	const { ENDING } = process.env;
+	if (ENDING === 'kill') process.kill(process.pid, 'SIGKILL');
+	else if (ENDING === 'none') console.log('the suspect ran');
+	else usually();
+}
+
 const victim = service(Victim, { needs: { sender: Sender }, migrations: [] }, () => ({
 	commands: {
 		swallow: ({ kind }) => {
 			if (kind === 'healthy') return console.log('a healthy job ran');
-			void Promise.reject(new Error('nobody awaits this'));
+			end(() => void Promise.reject(new Error('nobody awaits this')));
 		},
 	},
 	on: {
 		sender: {
 			sent: ({ kind }) =>
-				kind === 'healthy' ? console.log('a healthy event came') : process.exit(1),
+				kind === 'healthy' ? console.log('a healthy event came') : end(() => process.exit(1)),
 		},
 	},
 }));

@@ -132,6 +132,7 @@ test('no handler opens a service to the certificate of another', async () => {
 		events: ['products@1/changed'],
 		after: 0,
 		count: 1,
+		event: 'products@1/changed',
 		beforeMs: 0,
 		view: 'v',
 	};
@@ -148,7 +149,10 @@ test('no handler opens a service to the certificate of another', async () => {
 		},
 		subscribe: { ...log, subscriber: name, version: 1 },
 		...Object.fromEntries(
-			['page', 'head', 'position', 'hold'].map((one) => [`log-${one}`, { ...log, reader: name }]),
+			['page', 'head', 'position', 'delivered', 'hold'].map((one) => [
+				`log-${one}`,
+				{ ...log, reader: name },
+			]),
 		),
 		'transaction-outcome': { transaction, participant: 'products', outcome: 'abort' },
 		'transaction-question': { transaction },

@@ -72,3 +72,20 @@ test('a run that an operator has asked for survives a restart, and so does its s
 	await replay.until(() => minutes.length === 2, 1_000);
 	assert.deepEqual(minutes, [13, 15]);
 });
+
+test('a jump of the clock by more than a day is an error in the log, in both directions', async () => {
+	await using replay = new Replay();
+	let runs = 0;
+	await replay.start(books(1, () => runs++));
+	await replay.until(() => runs > 0, 1_000);
+	const jumps = () => replay.logged('the clock of jobs has jumped');
+	const wallMs = replay.clock.wallMs.bind(replay.clock);
+	for (const [index, days] of [2, 0].entries()) {
+		replay.clock.wallMs = () => wallMs() + days * 86_400_000;
+		await replay.until(() => jumps().length > index, 100);
+	}
+	assert.deepEqual(
+		jumps().map(({ level, fields }) => `${level} ${fields.days}`),
+		['error 2', 'error -2'],
+	);
+});

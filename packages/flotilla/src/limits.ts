@@ -43,6 +43,10 @@ export const limits = {
 	clockJumpMs: 86_400_000,
 	/** Crashes in a row whose job or event a data folder remembers; earlier ones are forgotten. */
 	crashesKept: 200,
+	/** Jobs and events whose beginning and end a process notes after a kill; of later ones only the suspects. */
+	crashWorkWatched: 1_000,
+	/** The longest pause of a job or an event that was running at several kills of its process: an hour. */
+	crashPauseMaxMs: 3_600_000,
 	/** How far in the future the timestamp of a generated idempotency key may lie. */
 	idempotencyKeyAheadMs: 86_400_000,
 	/** How much longer a record is kept each time that the saga which may need it has not ended: a day. */

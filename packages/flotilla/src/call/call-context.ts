@@ -74,12 +74,13 @@ export class CallContext implements Context {
 	readonly inner: InnerCommand | undefined;
 	/** Set for a command that takes part in a transaction of another service. */
 	readonly branch: Branch | undefined;
+	/** The saga whose code this is, as `trips/ID`. */
+	readonly saga: string | undefined;
 	/** The progress of a command; `undefined` for queries. */
 	readonly command: CommandProgress | undefined;
 	/** The progress of the calling command, whose effects include those of the commands that it calls. */
 	readonly #above: CommandProgress | undefined;
 	readonly #host: Host;
-	readonly #saga: string | undefined;
 	#idempotencyKey: string | undefined;
 	#commandId: string | undefined;
 	#innerCommands: InnerCommands | undefined;
@@ -110,7 +111,7 @@ export class CallContext implements Context {
 			if (this.#above !== undefined) this.#above.effectsElsewhere++;
 		}
 		this.#host = parts.host;
-		this.#saga = parts.saga;
+		this.saga = parts.saga;
 		this.#logger = parts.logger;
 	}
 
@@ -148,7 +149,7 @@ export class CallContext implements Context {
 
 	get cause(): Cause {
 		// All steps of a saga have the id of its command.
-		const id = this.#saga?.slice(this.service.length + 1) ?? this.commandId;
+		const id = this.saga?.slice(this.service.length + 1) ?? this.commandId;
 		return { address: this.operation.address, id };
 	}
 
@@ -158,7 +159,7 @@ export class CallContext implements Context {
 		this.#innerCommands ??= new InnerCommands(
 			{
 				...{ address: operation.address, idempotencyKey, input, takesGuests },
-				saga: this.#saga ?? sagaOf(idempotencyKey),
+				saga: this.saga ?? sagaOf(idempotencyKey),
 			},
 			this.#host.crypto,
 		);

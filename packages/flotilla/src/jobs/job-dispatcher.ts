@@ -46,6 +46,8 @@ export class JobDispatcher {
 	 * checked.
 	 */
 	#readAtMs = Infinity;
+	/** The difference between that clock and the monotonic one at the last reading. */
+	#offsetMs: number | undefined;
 	#isOpen = false;
 	#isClosed = false;
 
@@ -134,6 +136,7 @@ export class JobDispatcher {
 				'read-committed',
 			);
 			if (!this.#isOpen) return 0;
+			this.#tellJump(nowMs - this.#clock.monotonicMs());
 			if (nowMs < this.#readAtMs) {
 				await this.#begin(nowMs);
 				this.#readAtMs = nowMs;
@@ -153,6 +156,19 @@ export class JobDispatcher {
 			const pollMs = database.shared ? limits.pollEveryMs : limits.jobsCountedEveryMs;
 			if (jobs.length < count) return Math.min(pollMs, nextMs);
 		}
+	}
+
+	/** Jobs follow the clock, because it may be right now: after a correction, or a sleep of the machine. */
+	#tellJump(offsetMs: number): void {
+		const { database, telemetry } = this.#parts;
+		const jumpMs = offsetMs - (this.#offsetMs ?? offsetMs);
+		this.#offsetMs = offsetMs;
+		if (Math.abs(jumpMs) <= limits.clockJumpMs) return;
+		telemetry.log('error', 'the clock of jobs has jumped', {
+			...{ service: database.name, days: Math.round(jumpMs / 86_400_000) },
+			remedy:
+				'Delayed jobs and sleeping sagas go on early or late by that much. Correct a wrong clock, and check their times with `flotilla jobs list`.',
+		});
 	}
 
 	async #begin(nowMs: number): Promise<void> {

@@ -82,6 +82,22 @@ export async function listReaders(session: SqlSession): Promise<readonly Reader[
 	return rows.map(toReader);
 }
 
+/** Finds the id of the last event with an address among the `limits.eventsReadAhead` before the cursor of a reader. */
+export async function lastDelivered(
+	session: SqlSession,
+	{ reader, event, sinceMs }: { reader: string; event: string; sinceMs: number },
+): Promise<string | undefined> {
+	const cursor = sql`(select position from flotilla_readers where reader = ${reader})`;
+	const { rows } = await session.query(sql`
+		select id from flotilla_log
+		where position <= ${cursor} and position > ${cursor} - ${limits.eventsReadAhead}
+			and event = ${event} and emitted_at_ms > ${sinceMs} and not exists (
+				select 1 from flotilla_parked
+				where reader = ${reader} and ordering_key = flotilla_log.ordering_key)
+		order by position desc limit 1`);
+	return rows[0] && String(rows[0].id);
+}
+
 /** Advances the cursor of a reader. */
 export async function moveReader(
 	session: SqlSession,

@@ -45,8 +45,17 @@ export function endAtOnce(signal: 'SIGTERM' | 'SIGINT'): void {
 	endBySignal(signal);
 }
 
-/** Gets a function that writes a file at once. Returns a last line for standard error, if it has one. */
-type ExitListener = (writeFile: (path: string, text: string) => void) => string | undefined;
+/** Writes or appends a note that outlives this process, but no power loss. Ignores a failing disk. */
+export function writeNote(path: string, text: string, flag: 'w' | 'a'): void {
+	try {
+		writeFileSync(path, text, { mode: 0o600, flag });
+	} catch {
+		// A note must neither fail work nor hide the reason of an exit.
+	}
+}
+
+/** Returns a last line for standard error, if it has one. */
+type ExitListener = () => string | undefined;
 
 const exitListeners = new Set<ExitListener>();
 
@@ -63,12 +72,8 @@ export function onFailedExit(listener: ExitListener): () => void {
 
 function tellExit(code: number): void {
 	for (const listener of code === 0 ? [] : exitListeners) {
-		try {
-			const line = listener((path, text) => writeFileSync(path, text, { mode: 0o600 }));
-			if (line !== undefined) process.stderr.write(`${line}\n`);
-		} catch {
-			// A failing disk must not hide the reason of the exit.
-		}
+		const line = listener();
+		if (line !== undefined) process.stderr.write(`${line}\n`);
 	}
 }
 

@@ -1,45 +1,52 @@
 import type { CallContext } from '../call/call-context.ts';
 import { madeKeys } from '../call/made-keys.ts';
 import { currentContext } from '../context/current.ts';
-import type { Disk } from '../host/disk.ts';
+import type { Host } from '../host/host.ts';
 import { readWhole } from '../host/whole-file.ts';
 import { limits } from '../limits.ts';
-import { onFailedExit } from '../node/end-process.ts';
+import { onFailedExit, writeNote } from '../node/end-process.ts';
 import type { Feature } from '../service/feature.ts';
 import type { AnyHandler, Service } from '../service/service.ts';
+import { Suspects } from './suspects.ts';
 
 const fileName = 'crashes.txt';
 
 /**
  * Keeps a job or an event from ending its process again and again. A process that crashes in a handler notes the work
  * in its data folder. After two such crashes the next process lets that work fail without running it. A restart without a
- * crash forgets the notes, so a mended handler gets its turn.
+ * crash forgets the notes, so a mended handler gets its turn. `Suspects` covers processes that are killed.
  */
 export async function avoidPoison(
 	services: readonly Service[],
-	disk: Disk,
+	host: Host,
 	folder: string,
 ): Promise<{ readonly services: readonly Service[]; readonly feature: Feature }> {
+	const { disk } = host;
+	const suspects = await Suspects.read(host, folder);
 	const crashes = (await readWhole(disk, folder, fileName))?.split('\n') ?? [];
 	const poisoned = new Set(crashes.filter((work, index) => crashes.indexOf(work) < index));
-	let stop = (): void => {};
+	let stop: (() => void) | undefined;
 	const feature: Feature = {
 		start: async () => {
 			if (crashes.length > 0) await disk.remove(`${folder}/${fileName}`);
-			stop = onFailedExit((writeFile) => {
+			suspects.start();
+			stop = onFailedExit(() => {
 				const work = runningWork();
 				if (work === undefined) return undefined;
-				writeFile(
-					`${folder}/${fileName}`,
-					[...crashes, work].slice(-limits.crashesKept).join('\n'),
-				);
+				const text = [...crashes, work].slice(-limits.crashesKept).join('\n');
+				writeNote(`${folder}/${fileName}`, text, 'w');
 				return `The process ended in the handler of ${work}.`;
 			});
 		},
-		close: async () => stop(),
+		close: async () => {
+			if (stop === undefined) return;
+			stop();
+			await suspects.close();
+		},
 	};
+	const isGuarded = poisoned.size > 0 || suspects.isWatching;
 	return {
-		services: poisoned.size === 0 ? services : services.map((one) => refusing(one, poisoned)),
+		services: isGuarded ? services.map((one) => refusing(one, poisoned, suspects)) : services,
 		feature,
 	};
 }
@@ -54,15 +61,19 @@ function runningWork(): string | undefined {
 	return `the job ${key.slice(madeKeys.job.length)} (${cause.address})`;
 }
 
-function refusing(service: Service, poisoned: ReadonlySet<string>): Service {
+function refusing(service: Service, poisoned: ReadonlySet<string>, suspects: Suspects): Service {
 	const guarded =
 		(handler: AnyHandler): AnyHandler =>
 		(input, call) => {
 			const work = runningWork();
-			if (work === undefined || !poisoned.has(work)) return handler(input, call);
-			throw new Error(
-				`The handler of ${work} has ended this process twice, so it did not run. Mend it, and restart the process.`,
-			);
+			if (work !== undefined && poisoned.has(work)) {
+				throw new Error(
+					`The handler of ${work} has ended this process twice, so it did not run. Mend it, and restart the process.`,
+				);
+			}
+			// The handler of a saga that waits never ends.
+			if (work === undefined || (call as Partial<CallContext>).saga) return handler(input, call);
+			return suspects.run(`${work} in ${service.contract.name}`, () => handler(input, call));
 		};
 	const implement: Service['implement'] = (environment) => {
 		const { commands = {}, on = {}, ...rest } = service.implement(environment);

@@ -27,6 +27,7 @@ import { checkRegistry, openRegistry } from './open-registry.ts';
 import { avoidPoison } from './poison.ts';
 import { RunningFleet } from './running-fleet.ts';
 import { readSettings } from './service-settings.ts';
+import { startChecks } from './start-checks.ts';
 
 /** Options for an app in this process. */
 export interface RunOptions {
@@ -131,7 +132,7 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 			await closeDatabases(databases, { folder, member });
 		};
 		// A simulated process never exits by itself.
-		const poison = options.host ? undefined : await avoidPoison(services, host.disk, folder.path);
+		const poison = options.host ? undefined : await avoidPoison(services, host, folder.path);
 		const fleet = new RunningFleet({
 			broker: options.broker,
 			observers: [...observersOf(options), () => poison?.feature ?? {}],
@@ -205,7 +206,8 @@ function observersOf({ host, telemetry }: RunOptions): readonly FeatureFactory[]
 			close: async () => stop?.(),
 		};
 	};
-	return [...(host === undefined ? [gauges] : []), ...(telemetry ? [telemetry] : [])];
+	const [first, last] = host === undefined ? [[gauges], [startChecks]] : [[], []];
+	return [...first, ...(telemetry ? [telemetry] : []), ...last];
 }
 
 function checkedShare({ rerunTransactions = 0 }: Pick<RunOptions, 'rerunTransactions'>): number {

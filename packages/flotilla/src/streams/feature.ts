@@ -31,6 +31,9 @@ export class Streams implements Feature {
 				? log.positionBefore(number(fields, 'beforeMs'))
 				: log.positionOf(text(fields, 'place'))),
 		})),
+		'log-delivered': this.#handler(async (log, fields) => ({
+			id: await log.lastDelivered(text(fields, 'reader'), text(fields, 'event')),
+		})),
 		'log-hold': this.#handler(async (log, fields) => {
 			await log.hold(`${fields.reader}/${text(fields, 'view')}`);
 			return {};

@@ -2,7 +2,15 @@ import type { Contract } from '../contract/contract.ts';
 import type { Peers } from '../discovery/peers.ts';
 import { errorTable } from '../errors/error-table.ts';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
-import { type Fields, fieldsOf, isObject, number, text, whole } from '../fabric/fields.ts';
+import {
+	type Fields,
+	fieldsOf,
+	isObject,
+	number,
+	optional,
+	text,
+	whole,
+} from '../fabric/fields.ts';
 import { malformed } from '../fabric/frame.ts';
 import type { Clock } from '../host/clock.ts';
 import { limits } from '../limits.ts';
@@ -62,6 +70,11 @@ export class FollowedLog {
 	/** Finds a position that includes the place of a token, or the last one before a time. */
 	async position(of: { readonly place: string } | { readonly beforeMs: number }): Promise<number> {
 		return whole(await this.#ask('log-position', of), 'position');
+	}
+
+	/** Finds the id of the last event with an address that the subscribers of this service have got. */
+	async lastDelivered(event: string): Promise<string | undefined> {
+		return optional(await this.#ask('log-delivered', { event }), 'id', text);
 	}
 
 	/** Makes the log keep all its events for a view, for `limits.readerKeptMs`. */

@@ -5,7 +5,7 @@ import type { Database, SqlSession } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import { ChangeSignal } from '../messaging/change-signal.ts';
-import { holdLog } from '../messaging/readers.ts';
+import { holdLog, lastDelivered } from '../messaging/readers.ts';
 import { latest } from '../messaging/token.ts';
 import type { Service } from '../service/service.ts';
 import type { UnitOfWork } from '../work/unit-of-work.ts';
@@ -67,6 +67,12 @@ export class ServedLog {
 
 	positionBefore(atMs: number): Promise<number> {
 		return this.#database.snapshot((session) => positionBeforeTime(session, atMs));
+	}
+
+	/** Leaves out events so old that their records may have expired. */
+	lastDelivered(reader: string, event: string): Promise<string | undefined> {
+		const sinceMs = this.#host.clock.wallMs() - limits.recordsKeptMs + limits.clockJumpMs;
+		return this.#look((session) => lastDelivered(session, { reader, event, sinceMs }));
 	}
 
 	hold(reader: string): Promise<void> {

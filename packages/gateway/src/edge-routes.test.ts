@@ -10,7 +10,9 @@ const event = Buffer.from('data: 1\n\n');
 const ada = { subject: 'ada', issuer: 'test', scopes: ['user'] };
 
 for (const path of ['/own', '/foreign/a']) {
-	test(`the event stream of ${path} ends with its token, and counts as a stream`, { timeout: 60_000 }, async (t) => {
+	test(`the event stream of ${path} ends with its token, and counts as a stream`, {
+		timeout: 60_000,
+	}, async (t) => {
 		await using service = await Upstream.open((_, response) => {
 			response.writeHead(200, headers).write(event);
 		});
@@ -24,8 +26,12 @@ for (const path of ['/own', '/foreign/a']) {
 				proxy('/foreign/*', { to: service.origin, auth: 'user' }),
 			],
 		});
-		const open = () => edge.fetch(path, { headers: { authorization: 'Bearer a' }, signal: t.signal });
-		await assert.rejects(open().then((response) => response.text()), TypeError);
+		const open = () =>
+			edge.fetch(path, { headers: { authorization: 'Bearer a' }, signal: t.signal });
+		await assert.rejects(
+			open().then((response) => response.text()),
+			TypeError,
+		);
 		validMs = 3_600_000;
 		const { body } = await open();
 		assert.equal((await edge.fetch('/v1/count?to=1')).status, 503);

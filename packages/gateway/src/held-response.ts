@@ -12,7 +12,11 @@ export async function holdResponse(
 }
 
 /** Holds a response of server-sent events. Beyond the limit it breaks off, because its request has had its effect. */
-export function holdEvents(type: unknown, context: RequestContext, pipeline: OperationPipeline): void {
+export function holdEvents(
+	type: unknown,
+	context: RequestContext,
+	pipeline: OperationPipeline,
+): void {
 	if (!/^text\/event-stream\b/i.test(String(type))) return;
 	holdResponse(context, pipeline).catch(() => context.response.destroy());
 }

@@ -177,7 +177,10 @@ export class RequestContext implements RequestRecord {
 	}
 }
 
-function credentialsOf({ headers, socket, url = '' }: IncomingMessage, crossOrigin: CrossOrigin | undefined): Credentials {
+function credentialsOf(
+	{ headers, socket, url = '' }: IncomingMessage,
+	crossOrigin: CrossOrigin | undefined,
+): Credentials {
 	return new Credentials({
 		authorization: headers.authorization,
 		apiKey: headers['x-api-key'] as string | undefined,

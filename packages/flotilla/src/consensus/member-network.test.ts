@@ -4,9 +4,9 @@ import { frameKind } from '../fabric/frame.ts';
 import { connectRaw, enterRaw, type RawPeer, rawToken } from '../fabric/testing-raw-peer.ts';
 import { limits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
+import { parseAddress } from './member-list.ts';
 import { MemberNetwork } from './member-network.ts';
 import { freeAddresses } from './testing-group.ts';
-import { parseAddress } from './member-list.ts';
 
 /** The port of one member, which answers `report`. */
 async function open(opened: AsyncDisposableStack) {

@@ -101,7 +101,10 @@ export class FabricServer {
 	#entered(connection: ServerConnection): void {
 		const { connectionsKept = Infinity } = this.#parts;
 		if (this.#connections.size - this.#entering.size >= connectionsKept) {
-			const crowds = Map.groupBy(this.#connections.difference(this.#entering), (one) => one.remoteHost);
+			const crowds = Map.groupBy(
+				this.#connections.difference(this.#entering),
+				(one) => one.remoteHost,
+			);
 			[...crowds.values()].sort((one, other) => other.length - one.length)[0]?.[0]?.abort();
 		}
 		this.#entering.delete(connection);

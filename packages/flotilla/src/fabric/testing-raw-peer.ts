@@ -1,5 +1,11 @@
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Socket, type TcpNetConnectOpts } from 'node:net';
+import {
+	type AddressInfo,
+	connect,
+	createServer,
+	type Socket,
+	type TcpNetConnectOpts,
+} from 'node:net';
 import { limits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { type FrameKind, FrameReader, FrameWriter, frameKind, textOf } from './frame.ts';

@@ -104,7 +104,9 @@ test('an API key is as good as a token, if it is the only credential and in its 
 
 test('an API key counts only until the expiry that its place names', async () => {
 	const senderAt = (expiresAtMs: number) =>
-		new Credentials({ apiKey: key }).sender(apiKeys({ find: async () => ({ ...machine, expiresAtMs }) }));
+		new Credentials({ apiKey: key }).sender(
+			apiKeys({ find: async () => ({ ...machine, expiresAtMs }) }),
+		);
 	assert.deepEqual((await senderAt(Date.now() + 3_600_000))?.principal, machine);
 	await assert.rejects(senderAt(Date.now() - 1), unauthenticated);
 });

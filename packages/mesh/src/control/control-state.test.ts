@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nodeHost } from 'flotilla/engine';
-import { authorityId, newAuthority, newPrivateKey, publicKeyOf, signLeaf } from '../identity/certificates.ts';
+import {
+	authorityId,
+	newAuthority,
+	newPrivateKey,
+	publicKeyOf,
+	signLeaf,
+} from '../identity/certificates.ts';
 import { TrustStore } from '../identity/trust-store.ts';
 import { ControlState } from './control-state.ts';
 import { accountIn } from './kubernetes.ts';

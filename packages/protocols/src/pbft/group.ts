@@ -43,7 +43,9 @@ export class Group {
 		this.members = members.toSorted();
 		this.tuning = tuned(DEFAULTS, tuning);
 		if (Math.max(this.tuning.batchRequests, this.tuning.checkpointBatches) > limits.pbftTuning) {
-			throw new TypeError(`batchRequests and checkpointBatches must be at most ${limits.pbftTuning}.`);
+			throw new TypeError(
+				`batchRequests and checkpointBatches must be at most ${limits.pbftTuning}.`,
+			);
 		}
 		this.signing = signing;
 		this.witnesses = f + 1;

@@ -111,7 +111,10 @@ const stable = struct<Stable>({ sequence: whole, digest, signatures });
 const proofs = atMost(2 * limits.pbftTuning, list(struct<Prepared>(prepared)));
 const change = { view: whole, stable, prepared: proofs };
 const signedChange = { ...change, member: text, signature };
-const newView = { view: whole, changes: atMost(membersMax, list(struct<ViewChange>(signedChange))) };
+const newView = {
+	view: whole,
+	changes: atMost(membersMax, list(struct<ViewChange>(signedChange))),
+};
 
 export const batches: Codec<Batch> = codecOf(batch);
 

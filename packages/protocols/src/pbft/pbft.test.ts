@@ -170,7 +170,10 @@ test('a liar cannot make a member build long lists, or keep long digests and sig
 		[128, (count) => ({ ...change, prepared: many(count, proof) })],
 		[7, (count) => ({ ...change, stable: { ...START, signatures: many(count, prepare) } })],
 		[7, (count) => ({ ...change, kind: 'new-view', changes: many(count, change) })],
-		[8_192, (count) => ({ ...prepare, kind: 'pre-prepare', batch: [], signature: Buffer.alloc(count) })],
+		[
+			8_192,
+			(count) => ({ ...prepare, kind: 'pre-prepare', batch: [], signature: Buffer.alloc(count) }),
+		],
 		...(['prepare', 'commit', 'checkpoint'] as const).map((kind): (typeof bounds)[number] => [
 			256,
 			(count) => ({ ...prepare, kind, digest: 'f'.repeat(count) }),
@@ -178,7 +181,10 @@ test('a liar cannot make a member build long lists, or keep long digests and sig
 	];
 	for (const [most, messageOf] of bounds) {
 		pbft.messages.decode(pbft.messages.encode(messageOf(most)));
-		assert.throws(() => pbft.messages.decode(pbft.messages.encode(messageOf(most + 1))), RangeError);
+		assert.throws(
+			() => pbft.messages.decode(pbft.messages.encode(messageOf(most + 1))),
+			RangeError,
+		);
 	}
 	for (const tuning of [{ batchRequests: 65 }, { checkpointBatches: 65 }]) {
 		assert.throws(() => pbft.createClient({ ...partyOf('x'), tuning }), /at most 64/);

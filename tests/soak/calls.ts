@@ -7,9 +7,9 @@ import type { Edge, Fleet } from './fleet.ts';
 const PATIENCE_MS = 90_000;
 const AGAIN_MS = 1_000;
 
-/** The errors of a call whose database is away. In a long outage the breakers of all instances open. */
+/** The errors of a call whose database is away. */
 const OF_DATABASE =
-	/FLOTILLA_((DATABASE_)?UNAVAILABLE|COMMIT_UNKNOWN|ATOMIC_ABORTED|VIEW_BEHIND|DEADLINE_EXCEEDED)/;
+	/FLOTILLA_(DATABASE_UNAVAILABLE|COMMIT_UNKNOWN|ATOMIC_ABORTED|VIEW_BEHIND|DEADLINE_EXCEEDED)/;
 /** The errors of a client whose edge is gone. */
 const OF_EDGE = /FLOTILLA_CONNECTION_LOST|fetch failed|terminated|^1[34] (UNAVAILABLE|INTERNAL)/;
 /** The errors of a stream whose edge or instance is gone. */

@@ -1,6 +1,7 @@
-import { DatabaseSync } from 'node:sqlite';
+import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { threadId } from 'node:worker_threads';
 import type { ChangesetConnection, RandomSource, SqliteValue, SqlRow } from 'flotilla/engine';
+import { getOrAdd } from '../kernel/collections.ts';
 import { runOutside } from '../kernel/kernel.ts';
 import { type Entry, LoggedConnection, onlyReads } from './logged-connection.ts';
 import { replaceImpureFunctions, type Surroundings } from './virtual-functions.ts';
@@ -35,6 +36,8 @@ export class SimulatedSqlite {
 	#disk: Disk | undefined;
 	#connection: LoggedConnection | undefined;
 	#replayed: { readonly entry: Entry; next: number } | undefined;
+	/** The statements of `rows`, which invariants repeat after every commit. */
+	readonly #prepared = new Map<string, StatementSync>();
 	readonly #listeners: (() => void)[] = [];
 
 	constructor(surroundings: Surroundings) {
@@ -77,6 +80,7 @@ export class SimulatedSqlite {
 		for (const entries of commits.slice(0, kept)) this.#replay(image, entries);
 		this.#database.close();
 		this.#database = image;
+		this.#prepared.clear();
 		this.#disk = undefined;
 		return commits.length - kept;
 	}
@@ -86,7 +90,8 @@ export class SimulatedSqlite {
 	 * 2^53.
 	 */
 	rows(sql: string, values: readonly SqliteValue[] = []): readonly SqlRow[] {
-		const select = (): SqlRow[] => this.#database.prepare(sql).all(...values) as SqlRow[];
+		const prepare = () => getOrAdd(this.#prepared, sql, () => this.#database.prepare(sql));
+		const select = (): SqlRow[] => prepare().all(...values) as SqlRow[];
 		const read = (): SqlRow[] => (onlyReads(sql) ? select() : this.#withoutWriting(select));
 		return this.#connection === undefined ? read() : this.#connection.withoutOpenWrites(read);
 	}

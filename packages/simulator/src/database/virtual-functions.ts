@@ -1,4 +1,10 @@
-import { DatabaseSync, type SQLInputValue, type SQLOutputValue } from 'node:sqlite';
+import {
+	DatabaseSync,
+	type SQLInputValue,
+	type SQLOutputValue,
+	type StatementSync,
+} from 'node:sqlite';
+import { getOrAdd } from '../kernel/collections.ts';
 
 /** The time and randomness for SQL functions. */
 export interface Surroundings {
@@ -63,13 +69,15 @@ const functionsOfTime = {
 /** Returns SQLite's original functions, on a separate connection that is opened on first use. */
 function originalFunctions(): (name: string, values: SQLInputValue[]) => SQLOutputValue {
 	let database: DatabaseSync | undefined;
+	const prepared = new Map<string, StatementSync>();
 	return (name, values) => {
 		if (database === undefined) {
 			database = new DatabaseSync(':memory:');
 			virtual.add(database);
 		}
-		const parameters = values.map(() => '?').join(', ');
-		const statement = database.prepare(`select ${name}(${parameters}) as value`);
+		const opened = database;
+		const sql = `select ${name}(${values.map(() => '?').join(', ')}) as value`;
+		const statement = getOrAdd(prepared, sql, () => opened.prepare(sql));
 		statement.setReadBigInts(true);
 		return statement.get(...values)?.value ?? null;
 	};

@@ -161,8 +161,10 @@ suite('the storefront', { skip: noBrowser }, () => {
 		await page.reload();
 		await visit.heading('Did your order arrive?');
 		await isLost;
+		// Otherwise the old page may get the answer while the new one loads, and empty the basket.
+		await page.goto('about:blank');
 		await page.unroute('**/v1/orders');
-		await page.reload();
+		await page.goto(`${shop.url}/basket`);
 		await visit.heading(/^Order /);
 		await visit.sees('Your order is confirmed');
 		assert.equal(keys.size, 1);

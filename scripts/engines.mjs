@@ -47,9 +47,10 @@ const ENGINES = {
 	chromium: {
 		find() {
 			const given = process.env.FLOTILLA_CHROMIUM;
-			return given ? [given].find(existsSync) : findIn([], 'chromium');
+			return given ? [given].find(existsSync) : findIn([], 'chromium-headless-shell');
 		},
-		install: () => apt('chromium'),
+		// The same engine without the browser's own interface, which costs a third of the CPU time.
+		install: () => apt('chromium-headless-shell'),
 		start: (path) => ({ environment: { FLOTILLA_CHROMIUM: path } }),
 	},
 	// Each test starts a server of its own, which it may kill.

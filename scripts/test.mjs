@@ -54,7 +54,8 @@ const GROUPS = {
 		timeoutMs: 300_000,
 	},
 	'tests beside engines': {
-		holds: isEngine,
+		// Without engines, loading these files takes a minute and runs almost nothing.
+		holds: (path) => (all || words.length > 0) && isEngine(path),
 		isolation: 'process',
 		concurrency: whileWaiting,
 		timeoutMs: 300_000,
@@ -96,6 +97,12 @@ if (durations.length > SLOWEST) {
 	for (const [file, ms] of durations.sort(([, one], [, two]) => two - one).slice(0, SLOWEST)) {
 		console.log(`  ${(ms / 1000).toFixed(1).padStart(6)} s  ${relative(root, file)}`);
 	}
+}
+if (!all && words.length === 0) {
+	const left = tests.filter((path) => isEngine(path) || isLong(path)).length;
+	console.log(
+		`\nLEFT OUT: ${left} files that need engines or minutes. npm run test:all runs them.`,
+	);
 }
 if (reasons.length > 0) console.log('\nSKIPPED:');
 for (const [reason, own] of Object.entries(Object.groupBy(reasons, String))) {

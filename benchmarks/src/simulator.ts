@@ -3,8 +3,8 @@ import type { SubjectModule } from './harness/subject.ts';
 
 async function shopWith(faults: 'none' | 'all'): Promise<SubjectModule> {
 	const { simulatedShop } = await import('./simulator/simulated-shop.ts');
-	// In ten virtual minutes the start of the fleet hardly matters. A smoke run takes one.
-	return { start: async ({ trials }) => simulatedShop(trials > 1 ? 600 : 60, { faults }) };
+	// In ten virtual minutes the start of the fleet hardly matters. A smoke run takes ten seconds.
+	return { start: async ({ trials }) => simulatedShop(trials > 1 ? 600 : 10, { faults }) };
 }
 
 /** The speed of virtual time in a simulation of the whole shop. */

@@ -1,7 +1,8 @@
 // `npm run mutants`: proves that the simulator finds bugs. Each mutant must be found in each of
 // five ranges of seeds, and the unchanged code must be clean in all of them. With --ranges 1 only
 // the first range runs. --only-bugs leaves out the unchanged code, which other tests simulate. With
-// --write the command updates the table in docs/reference/bug-bank.md.
+// --write the command updates the table in docs/reference/bug-bank.md. --known-first begins the
+// first range with the seed that found the bug for that table, which saves time until the code changes.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -43,9 +44,13 @@ const { values, positionals } = parseArgs({
 		ranges: { type: 'string', default: String(RANGES) },
 		seeds: { type: 'string', default: String(SEEDS_IN_RANGE) },
 		'only-bugs': { type: 'boolean', default: false },
+		'known-first': { type: 'boolean', default: false },
 		write: { type: 'boolean', default: false },
 	},
 });
+if (values.write && values['known-first']) throw new Error('--known-first falsifies the table.');
+const pageUrl = new URL('../../docs/reference/bug-bank.md', import.meta.url);
+const oldPage = readFileSync(pageUrl, 'utf8');
 const seedsInRange = Number(values.seeds);
 const ranges = Array.from({ length: Number(values.ranges) }, (_, index) =>
 	Array.from({ length: seedsInRange }, (__, seed) => index * SEEDS_IN_RANGE + seed + 1),
@@ -76,7 +81,7 @@ await Promise.all(Array.from({ length: availableParallelism() }, huntNext));
 async function huntNext(): Promise<void> {
 	for (const [index, mutant] of waiting) {
 		const found: Found[] = [];
-		for (const seeds of ranges) found.push(await hunt(mutant, seeds));
+		for (const seeds of ranges) found.push(await hunt(mutant, inOrder(mutant, seeds)));
 		missed += found.filter(({ runs }) => runs === undefined).length;
 		rows[index] = rowOf(mutant, found);
 		console.log(rows[index]);
@@ -86,12 +91,18 @@ const isWhole = positionals.length === 0 && !values['only-bugs'];
 const clean = isWhole ? await checkClean() : { findings: 0, runs: 0 };
 missed += clean.findings;
 if (values.write) {
-	const url = new URL('../../docs/reference/bug-bank.md', import.meta.url);
 	// The sections below the table are written by hand.
-	const [sections = ''] = /\n## .*/s.exec(readFileSync(url, 'utf8')) ?? [];
-	writeFileSync(url, page() + sections);
+	const [sections = ''] = /\n## .*/s.exec(oldPage) ?? [];
+	writeFileSync(pageUrl, page() + sections);
 }
 process.exitCode = missed > 0 ? 1 : 0;
+
+/** In the first range, the number of runs is the seed. The other seeds follow if it finds nothing. */
+function inOrder({ name }: Mutant, seeds: readonly number[]): readonly number[] {
+	const row = oldPage.split('\n').find((line) => line.startsWith(`| ${name} |`));
+	const known = values['known-first'] ? Number(row?.split('|')[4]) : undefined;
+	return seeds.toSorted((one, two) => Number(two === known) - Number(one === known));
+}
 
 async function hunt(mutant: Mutant, seeds: readonly number[]): Promise<Found> {
 	if (mutant.schedule || /^packages\/protocols\/(?!src\/crdt)/.test(mutant.file))
@@ -111,7 +122,7 @@ async function hunt(mutant: Mutant, seeds: readonly number[]): Promise<Found> {
 	if (finding?.failure.kind === 'stuck') {
 		// A busy machine makes any run look stuck, so this one proves nothing.
 		console.error(`${mutant.name}: seed ${finding.seed} is stuck and does not count`);
-		const later = seeds.filter((seed) => seed > finding.seed);
+		const later = seeds.slice(seeds.indexOf(finding.seed) + 1);
 		const found = later.length === 0 ? { runs: undefined, by: '' } : await hunt(mutant, later);
 		return { ...found, runs: found.runs && runs + found.runs };
 	}

@@ -14,15 +14,8 @@ export interface JepsenEvent {
 	readonly value: JsonValue;
 }
 
-const EVENT_TYPES: ReadonlySet<string> = new Set([
-	'invoke',
-	'ok',
-	'fail',
-	'info',
-] satisfies JepsenEvent['type'][]);
-
 export function isEventType(value: unknown): value is JepsenEvent['type'] {
-	return typeof value === 'string' && EVENT_TYPES.has(value);
+	return value === 'invoke' || value === 'ok' || value === 'fail' || value === 'info';
 }
 
 /** A call and its completion, not yet interpreted by a model. */

@@ -1,7 +1,7 @@
 import { HistoryError } from '../history/history-error.ts';
 import type { Operation, Outcome } from '../history/operation.ts';
 import { itemError, type JsonItem } from './json-items.ts';
-import { fields, isNumber, isText, optional, type Shape } from './json-shape.ts';
+import { fields, isNumber, isText, optional, type Shape, spaced } from './json-shape.ts';
 
 /** The first object of a history in JSON. */
 export interface JsonHeader {
@@ -107,7 +107,7 @@ export function checkOptions(
 
 /** Turns the problem `.value is missing` of a call into `call.value is missing`. */
 function asSentence(problem: string | undefined, what: string): string | undefined {
-	return problem && `${what}${problem.replace(/^([^.[])/, ' $1')}`;
+	return problem && `${what}${spaced(problem)}`;
 }
 
 function need(problem: string | undefined, what: string, item: JsonItem): void {

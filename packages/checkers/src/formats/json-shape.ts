@@ -51,7 +51,8 @@ export function listOf(item: Shape): Shape {
 }
 
 /** Adds a space unless the problem begins with a path: `.value[0] is missing`. */
-const spaced = (problem: string): string => (/^[.[]/.test(problem) ? problem : ` ${problem}`);
+export const spaced = (problem: string): string =>
+	/^[.[]/.test(problem) ? problem : ` ${problem}`;
 
 /** Accepts an object with exactly these fields. */
 export function fields(expected: Readonly<Record<string, Shape>>): Shape {

@@ -1,11 +1,11 @@
 import type { Operation } from '../history/operation.ts';
 import { checkWellFormed } from '../history/well-formed.ts';
 import { limits } from '../limits.ts';
-import type { Model } from '../models/model.ts';
+import type { AnyModel, Model } from '../models/model.ts';
 import type { Verdict } from '../verdict.ts';
 import { explain, type LinearizabilityExplanation, type PartitionReport } from './explain.ts';
 
-import { type Memory, Search } from './search.ts';
+import { type Memory, Search, type SearchResult } from './search.ts';
 
 /** The budget of a check. If it is exceeded, the verdict is `unknown`. */
 export interface Budget {
@@ -37,7 +37,7 @@ export function checkLinearizable<State, Input, Output>(
 	const searches = [...partition(model, history)].map(([name, operations]) => ({
 		name,
 		search: new Search(model, operations, memory),
-		result: 'under way' as ReturnType<Search<State, Input, Output>['run']>,
+		result: 'under way' as SearchResult,
 	}));
 	let stepsLeft = steps;
 	let open = searches;
@@ -53,9 +53,11 @@ export function checkLinearizable<State, Input, Output>(
 					reportOf(name, search, result === 'linearizable'),
 				);
 				const allowance = { steps, memory: { usedBytes: 0, limitBytes: memoryBytes } };
+				const found = explain(model, one.name, one.search, reports, allowance);
+				// Its operations are those of the history.
 				return {
 					verdict: 'violation',
-					explanation: explain(model, one.name, one.search, reports, allowance),
+					explanation: found as LinearizabilityExplanation<Input, Output>,
 				};
 			}
 		}
@@ -67,21 +69,14 @@ export function checkLinearizable<State, Input, Output>(
 }
 
 /** Groups the operations by object, in the order of the history, without failed ones. */
-function partition<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	history: readonly Operation<Input, Output>[],
-): Map<string, Operation<Input, Output>[]> {
+function partition(model: AnyModel, history: readonly Operation[]): Map<string, Operation[]> {
 	const effective = history.filter(({ outcome }) => outcome !== 'failed');
 	return Map.groupBy(effective, ({ input }) => model.partitionOf?.(input) ?? '');
 }
 
-function reportOf<State, Input, Output>(
-	name: string,
-	search: Search<State, Input, Output>,
-	isLinearizable: boolean,
-): PartitionReport<Input, Output> {
+function reportOf(name: string, search: Search, isLinearizable: boolean): PartitionReport {
 	const indexes = isLinearizable ? search.order : (search.deadEnds[0]?.order ?? search.order);
-	const longest = indexes.map((index) => search.operations[index] as Operation<Input, Output>);
+	const longest = indexes.map((index) => search.operations[index] as Operation);
 	return { partition: name, isLinearizable, operations: search.operations.length, longest };
 }
 

@@ -53,11 +53,11 @@ export function predecessorsOf(operations: readonly Operation[]): Int32Array {
  * Cuts the history after the event at `end - 1`: keeps the operations called until then. Those that
  * had not returned get an unknown outcome.
  */
-export function cutAfter<Input, Output>(
-	operations: readonly Operation<Input, Output>[],
+export function cutAfter(
+	operations: readonly Operation[],
 	events: readonly Event[],
 	end: number,
-): Operation<Input, Output>[] {
+): Operation[] {
 	const called = new Set<number>();
 	const returned = new Set<number>();
 	for (const { operation, isCall } of events.slice(0, end)) {
@@ -68,10 +68,6 @@ export function cutAfter<Input, Output>(
 		.filter((_, index) => called.has(index));
 }
 
-function withoutAnswer<Input, Output>({
-	process,
-	input,
-	calledAt,
-}: Operation<Input, Output>): Operation<Input, Output> {
+function withoutAnswer({ process, input, calledAt }: Operation): Operation {
 	return { process, input, calledAt, returnedAt: Infinity, outcome: 'unknown' };
 }

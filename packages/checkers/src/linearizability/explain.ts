@@ -1,7 +1,7 @@
-import { type Bar, barOf } from '../explanation/timeline.ts';
+import { type Timeline, timelineOf } from '../explanation/timeline.ts';
 import type { Operation } from '../history/operation.ts';
 import { limits } from '../limits.ts';
-import { type Model, refused } from '../models/model.ts';
+import { type AnyModel, refused } from '../models/model.ts';
 import type { Explanation } from '../verdict.ts';
 import type { DeadEnd, Search } from './search.ts';
 import { type Allowance, findShortestPrefix, type RefutedPrefix } from './shortest-prefix.ts';
@@ -50,13 +50,13 @@ export interface LinearizabilityExplanation<Input = unknown, Output = unknown> e
 }
 
 /** Explains a failed search. */
-export function explain<State, Input, Output>(
-	model: Model<State, Input, Output>,
+export function explain(
+	model: AnyModel,
 	partition: string,
-	whole: Search<State, Input, Output>,
-	partitions: readonly PartitionReport<Input, Output>[],
+	whole: Search,
+	partitions: readonly PartitionReport[],
 	allowance: Allowance,
-): LinearizabilityExplanation<Input, Output> {
+): LinearizabilityExplanation {
 	const prefix = findShortestPrefix(model, whole, allowance);
 	const { search, before, culprit, isShortest } = prefix;
 	const beforeSteps = before && stepsOf(model, before.operations, before.order);
@@ -67,7 +67,7 @@ export function explain<State, Input, Output>(
 		anomaly: 'not-linearizable',
 		summary,
 		lines: linesOf(model, prefix, beforeSteps, stuck),
-		timeline: timelineOf(model, prefix),
+		timeline: pictureOf(model, prefix),
 		model: model.name,
 		partition,
 		prefix: search.operations,
@@ -79,38 +79,34 @@ export function explain<State, Input, Output>(
 	};
 }
 
-function stepsOf<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	operations: readonly Operation<Input, Output>[],
+function stepsOf(
+	model: AnyModel,
+	operations: readonly Operation[],
 	order: readonly number[],
-): Step<Input, Output>[] {
+): Step[] {
 	const states = statesOf(model, operations, order);
 	return order.map((index, at) => ({
-		operation: operations[index] as Operation<Input, Output>,
-		state: model.describeState(states[at + 1] as State),
+		operation: operations[index] as Operation,
+		state: model.describeState(states[at + 1]),
 	}));
 }
 
 /** Returns the states along a valid order, including the first. */
-function statesOf<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	operations: readonly Operation<Input, Output>[],
+function statesOf(
+	model: AnyModel,
+	operations: readonly Operation[],
 	order: readonly number[],
-): State[] {
+): unknown[] {
 	const states = [model.init];
 	for (const [at, index] of order.entries()) {
-		const { input, output } = operations[index] as Operation<Input, Output>;
-		const after = model.step(states[at] as State, input, output);
+		const { input, output } = operations[index] as Operation;
+		const after = model.step(states[at], input, output);
 		if (after !== refused) states.push(after);
 	}
 	return states;
 }
 
-function stuckOrder<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	search: Search<State, Input, Output>,
-	{ order, state }: DeadEnd<State>,
-): StuckOrder<Input, Output> {
+function stuckOrder(model: AnyModel, search: Search, { order, state }: DeadEnd): StuckOrder {
 	const done = new Set(order);
 	const blocking = search.events[search.furthestEvent]?.operation;
 	const limit = search.operations[blocking ?? 0]?.returnedAt ?? Infinity;
@@ -128,18 +124,15 @@ function stuckOrder<State, Input, Output>(
 	};
 }
 
-function name<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	operation: Operation<Input, Output>,
-): string {
+function name(model: AnyModel, operation: Operation): string {
 	return `\`${model.describe(operation)}\` of process ${operation.process}`;
 }
 
-function linesOf<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	{ search, culprit, isShortest }: RefutedPrefix<State, Input, Output>,
-	before: readonly Step<Input, Output>[] | undefined,
-	stuck: readonly StuckOrder<Input, Output>[],
+function linesOf(
+	model: AnyModel,
+	{ search, culprit, isShortest }: RefutedPrefix,
+	before: readonly Step[] | undefined,
+	stuck: readonly StuckOrder[],
 ): string[] {
 	const lines: string[] = [];
 	if (before) {
@@ -177,11 +170,7 @@ function sharedBeginning(a: readonly Step[], b: readonly Step[]): number {
 }
 
 /** Lists the steps from `from` on. Cuts a long list and counts the rest. */
-function listed<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	steps: readonly Step<Input, Output>[],
-	from = 0,
-): string[] {
+function listed(model: AnyModel, steps: readonly Step[], from = 0): string[] {
 	const begin = Math.max(from, steps.length - limits.operationsListed);
 	const left = begin === from ? [] : [`   … ${begin - from} before these`];
 	const shown = steps.slice(begin).map(({ operation, state }, index) => {
@@ -194,11 +183,11 @@ function listed<State, Input, Output>(
  * Looks for a state in which the response would have been right, and an operation that had returned
  * by then: the usual stale read.
  */
-function tooLate<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	{ operations }: Search<State, Input, Output>,
-	{ order }: DeadEnd<State>,
-	culprit: Operation<Input, Output>,
+function tooLate(
+	model: AnyModel,
+	{ operations }: Search,
+	{ order }: DeadEnd,
+	culprit: Operation,
 ): string[] {
 	if (order.some((index) => operations[index] === culprit)) return [];
 	const states = statesOf(model, operations, order);
@@ -207,38 +196,27 @@ function tooLate<State, Input, Output>(
 	if (fits === -1) return ['In 1) it fits none of the states on the way.'];
 	const passed = order
 		.slice(fits)
-		.map((index) => operations[index] as Operation<Input, Output>)
+		.map((index) => operations[index] as Operation)
 		.find(({ returnedAt }) => returnedAt < calledAt);
 	if (passed === undefined) return [];
-	const state = model.describeState(states[fits] as State);
+	const state = model.describeState(states[fits]);
 	return [
 		`In 1) it would fit ${state}, but ${name(model, passed)} had returned (at ${passed.returnedAt}) before it was called (at ${calledAt}).`,
 	];
 }
 
 /** Shows the operations around the culprit, and an order that gets stuck. */
-function timelineOf<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	{ search, culprit }: RefutedPrefix<State, Input, Output>,
-): { bars: Bar[]; order: number[] } {
-	const indexes = search.operations
-		.map((_, index) => index)
-		.sort((a, b) => ends(search, a) - ends(search, b) || a - b)
-		.slice(-limits.operationsDrawn);
-	const bars = indexes.map((index): Bar => {
-		const operation = search.operations[index] as Operation<Input, Output>;
-		return barOf(operation, model.describe(operation), operation === culprit);
-	});
-	const places = new Map(indexes.map((index, place) => [index, place]));
-	const order = search.deadEnds[0]?.order ?? [];
-	return { bars, order: order.flatMap((index) => places.get(index) ?? []) };
+function pictureOf(model: AnyModel, { search, culprit }: RefutedPrefix): Timeline {
+	const { operations, deadEnds } = search;
+	const last = operations.toSorted((a, b) => endOf(a) - endOf(b)).slice(-limits.operationsDrawn);
+	const order = (deadEnds[0]?.order ?? []).flatMap((index) => operations[index] ?? []);
+	return timelineOf(last, (one) => model.describe(one), new Set([culprit]), { order });
 }
 
 /**
  * Returns the end of an operation. One of unknown outcome ends at its call, because it may be old
  * and irrelevant.
  */
-function ends<State, Input, Output>(search: Search<State, Input, Output>, index: number): number {
-	const { calledAt, returnedAt, outcome } = search.operations[index] as Operation;
+function endOf({ calledAt, returnedAt, outcome }: Operation): number {
 	return outcome === 'ok' ? returnedAt : calledAt;
 }

@@ -1,5 +1,5 @@
 import type { Operation } from '../history/operation.ts';
-import type { Model } from '../models/model.ts';
+import type { AnyModel } from '../models/model.ts';
 import { type Event, predecessorsOf } from './events.ts';
 
 /**
@@ -30,9 +30,9 @@ export interface Plan {
 }
 
 /** Assigns slots, and finds orders that the search can skip. */
-export function planOf<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	operations: readonly Operation<Input, Output>[],
+export function planOf(
+	model: AnyModel,
+	operations: readonly Operation[],
 	events: readonly Event[],
 ): Plan {
 	const noneYet = (): Int32Array => new Int32Array(operations.length).fill(-1);
@@ -61,7 +61,7 @@ export function planOf<State, Input, Output>(
 		predecessors: predecessorsOf(operations),
 		changesNothing: operations.map(
 			({ input, output, outcome }) =>
-				outcome === 'ok' && model.changesNothing?.(input, output as Output) === true,
+				outcome === 'ok' && model.changesNothing?.(input, output) === true,
 		),
 	};
 }

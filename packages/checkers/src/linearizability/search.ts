@@ -1,5 +1,5 @@
 import type { Operation } from '../history/operation.ts';
-import { type Model, refused } from '../models/model.ts';
+import { type AnyModel, refused } from '../models/model.ts';
 import { Configurations } from './configurations.ts';
 import { type Event, eventsOf } from './events.ts';
 import { type Plan, planOf } from './plan.ts';
@@ -21,10 +21,10 @@ export interface Memory {
  * A point at which the search got stuck: the operations that had taken effect, in order, and the
  * state.
  */
-export interface DeadEnd<State> {
+export interface DeadEnd {
 	/** The indexes of the operations. */
 	readonly order: readonly number[];
-	readonly state: State;
+	readonly state: unknown;
 }
 
 export type SearchResult = 'under way' | 'linearizable' | 'refuted' | 'out of memory';
@@ -52,14 +52,14 @@ interface Choice {
  * Each open operation is a bit. Operations of unknown outcome have their own bit, because they stay
  * open for ever; the others share slots. The search can run in slices, so that several take turns.
  */
-export class Search<State, Input, Output> {
-	readonly operations: readonly Operation<Input, Output>[];
+export class Search {
+	readonly operations: readonly Operation[];
 	readonly events: readonly Event[];
-	readonly #model: Model<State, Input, Output>;
+	readonly #model: AnyModel;
 	readonly #memory: Memory;
 	readonly #plan: Plan;
 
-	readonly #states: States<State>;
+	readonly #states: States;
 	#visited: Configurations;
 	#countedBytes = 0;
 
@@ -79,11 +79,7 @@ export class Search<State, Input, Output> {
 	#result: SearchResult = 'under way';
 
 	/** @param operations The operations, without failed ones. */
-	constructor(
-		model: Model<State, Input, Output>,
-		operations: readonly Operation<Input, Output>[],
-		memory: Memory,
-	) {
+	constructor(model: AnyModel, operations: readonly Operation[], memory: Memory) {
 		this.#model = model;
 		this.operations = operations;
 		this.#memory = memory;
@@ -109,7 +105,7 @@ export class Search<State, Input, Output> {
 	}
 
 	/** The furthest dead ends, in different states. */
-	get deadEnds(): readonly DeadEnd<State>[] {
+	get deadEnds(): readonly DeadEnd[] {
 		return this.#deadEnds.map(({ state, order }) => ({ order, state: this.#states.at(state) }));
 	}
 
@@ -218,7 +214,7 @@ export class Search<State, Input, Output> {
 
 	/** Lets an operation take effect. @returns Whether the model allows it. */
 	#take(operation: number): boolean {
-		const { input, output, outcome } = this.operations[operation] as Operation<Input, Output>;
+		const { input, output, outcome } = this.operations[operation] as Operation;
 		const isUnknown = outcome === 'unknown';
 		const before = this.#states.at(this.#state);
 		const after = this.#model.step(before, input, isUnknown ? undefined : output);

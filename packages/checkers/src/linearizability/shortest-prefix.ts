@@ -1,5 +1,5 @@
 import type { Operation } from '../history/operation.ts';
-import type { Model } from '../models/model.ts';
+import type { AnyModel } from '../models/model.ts';
 import { cutAfter, type Event } from './events.ts';
 
 import { type Memory, Search } from './search.ts';
@@ -11,13 +11,13 @@ export interface Allowance {
 }
 
 /** The refuted prefix of a history. */
-export interface RefutedPrefix<State, Input, Output> {
+export interface RefutedPrefix {
 	/** The search that refuted it. */
-	readonly search: Search<State, Input, Output>;
+	readonly search: Search;
 	/** The search of the next shorter prefix; `undefined` if the budget ended. */
-	readonly before: Search<State, Input, Output> | undefined;
+	readonly before: Search | undefined;
 	/** The operation whose return refutes the prefix. */
-	readonly culprit: Operation<Input, Output>;
+	readonly culprit: Operation;
 	/** `false` if the budget ended before shorter prefixes were excluded. */
 	readonly isShortest: boolean;
 }
@@ -27,14 +27,14 @@ export interface RefutedPrefix<State, Input, Output> {
  * of unknown outcome. Uses a binary search, because every prefix of a linearizable history is
  * linearizable. Skips the returns that the full search has passed.
  */
-export function findShortestPrefix<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	whole: Search<State, Input, Output>,
+export function findShortestPrefix(
+	model: AnyModel,
+	whole: Search,
 	allowance: Allowance,
-): RefutedPrefix<State, Input, Output> {
+): RefutedPrefix {
 	const { operations, events } = whole;
 	const returns = events.flatMap(({ isCall }, index) => (isCall ? [] : [index]));
-	const searchUntil = (rank: number): Search<State, Input, Output> => {
+	const searchUntil = (rank: number): Search => {
 		const end = (returns[rank] as number) + 1;
 		const search = new Search(model, cutAfter(operations, events, end), allowance.memory);
 		while (allowance.steps > 0 && search.run(1_024) === 'under way') allowance.steps -= 1_024;
@@ -44,7 +44,7 @@ export function findShortestPrefix<State, Input, Output>(
 	// The prefix at `low` is linearizable, the one at `high` is refuted.
 	let low = returns.indexOf(whole.furthestEvent);
 	let high = returns.length - 1;
-	let found: Search<State, Input, Output> = whole;
+	let found: Search = whole;
 	let isShortest = true;
 	// The first guess is nearly always right.
 	let middle = low;
@@ -66,7 +66,7 @@ export function findShortestPrefix<State, Input, Output>(
 	return {
 		search: found,
 		before: before?.run(0) === 'linearizable' ? before : undefined,
-		culprit: operations[operation] as Operation<Input, Output>,
+		culprit: operations[operation] as Operation,
 		isShortest,
 	};
 }

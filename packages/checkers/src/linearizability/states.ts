@@ -1,24 +1,24 @@
-import type { Model } from '../models/model.ts';
+import type { AnyModel } from '../models/model.ts';
 
 /** Numbers the states, so that configurations compare numbers instead of states. */
-export class States<State> {
-	readonly #model: Model<State, never, never>;
-	readonly #states: State[] = [];
+export class States {
+	readonly #model: AnyModel;
+	readonly #states: unknown[] = [];
 	readonly #byHash = new Map<number, number[]>();
 
-	constructor(model: Pick<Model<State, never, never>, 'equals' | 'hash'>) {
-		this.#model = model as Model<State, never, never>;
+	constructor(model: AnyModel) {
+		this.#model = model;
 	}
 
 	get count(): number {
 		return this.#states.length;
 	}
 
-	at(number: number): State {
-		return this.#states[number] as State;
+	at(number: number): unknown {
+		return this.#states[number];
 	}
 
-	numberOf(state: State): number {
+	numberOf(state: unknown): number {
 		const hash = this.#model.hash(state);
 		const alike = this.#byHash.get(hash);
 		const known = alike?.find((number) => this.#model.equals(this.at(number), state));

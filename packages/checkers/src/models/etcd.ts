@@ -85,7 +85,7 @@ export function etcd({
 			(a.revision === b.revision &&
 				a.digest === b.digest &&
 				a.keys.size === b.keys.size &&
-				[...a.keys].every(([key, stored]) => isSame(stored, b.keys.get(key)))),
+				[...a.keys].every(([key, stored]) => foundAgrees(stored, b.keys.get(key)))),
 		hash: ({ revision, digest }) => mix(digest, revision),
 		describe,
 		describeState: ({ revision, keys }) => {
@@ -165,10 +165,6 @@ function digestOf(key: string, stored: StoredKey | undefined): number {
 	return mix(hashText(key), revisions);
 }
 
-function isSame(a: StoredKey, b: StoredKey | undefined): boolean {
-	return b !== undefined && keyAgrees(a, b);
-}
-
 const agrees = <T>(said: T | undefined, real: T): boolean => said === undefined || said === real;
 
 function answersAgree(said: readonly EtcdAnswer[], real: readonly EtcdAnswer[]): boolean {
@@ -182,12 +178,7 @@ function answersAgree(said: readonly EtcdAnswer[], real: readonly EtcdAnswer[]):
 }
 
 function foundAgrees(said: EtcdAnswer['found'], real: EtcdAnswer['found']): boolean {
-	if (said === undefined || said === null || !real)
-		return said === undefined || said === (real ?? null);
-	return keyAgrees(said, real);
-}
-
-function keyAgrees(said: EtcdKeyValue, real: EtcdKeyValue): boolean {
+	if (!said || !real) return said === undefined || said === (real ?? null);
 	return (
 		said.value === real.value &&
 		agrees(said.modRevision, real.modRevision) &&

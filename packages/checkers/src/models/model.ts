@@ -37,3 +37,6 @@ export interface Model<State, Input, Output> {
 
 /** The value of a register or key. */
 export type Value = string | number | boolean | null;
+
+/** A model for code that only passes its states, inputs and outputs on. */
+export type AnyModel = Model<unknown, unknown, unknown>;

@@ -2,8 +2,9 @@ import { timelineOf } from '../explanation/timeline.ts';
 import type { Operation } from '../history/operation.ts';
 import { checkWellFormed, compareSpans } from '../history/well-formed.ts';
 import { limits } from '../limits.ts';
+import { States } from '../linearizability/states.ts';
 import { allObjects } from '../models/all-objects.ts';
-import { type Model, refused } from '../models/model.ts';
+import { type AnyModel, type Model, refused } from '../models/model.ts';
 import type { Explanation, Verdict } from '../verdict.ts';
 import { type Lane, lanesOf } from './lanes.ts';
 
@@ -28,70 +29,69 @@ export function checkSequential<State, Input, Output>(
 	{ budget = limits.statesSearched }: { readonly budget?: number } = {},
 ): Verdict<SequentialExplanation<Input, Output>> {
 	checkWellFormed(history);
-	return searchOrder(allObjects(model), history, budget);
+	// The operations of its explanation are those of the history.
+	return searchOrder(allObjects(model), history, budget) as Verdict<
+		SequentialExplanation<Input, Output>
+	>;
 }
 
-function searchOrder<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	history: readonly Operation<Input, Output>[],
+function searchOrder(
+	model: AnyModel,
+	history: readonly Operation[],
 	budget: number,
-): Verdict<SequentialExplanation<Input, Output>> {
+): Verdict<SequentialExplanation> {
 	const lanes = lanesOf(history);
-	const memory = new Visited(model);
-	let deepest: Place<State> = {
+	const states = new States(model);
+	const visited = new Set<string>();
+	const isNew = ({ progress, state }: Place): boolean =>
+		visited.size < visited.add(`${progress}/${states.numberOf(state)}`).size;
+	let deepest: Place = {
 		progress: lanes.map(() => 0),
 		state: model.init,
 		previous: undefined,
 		depth: 0,
 	};
 	const open = [deepest];
-	memory.add(deepest);
+	isNew(deepest);
 	for (let place = open.pop(); place; place = open.pop()) {
 		if (place.depth > deepest.depth) deepest = place;
 		if (isComplete(lanes, place)) return { verdict: 'ok' };
-		if (memory.size > budget) {
+		if (visited.size > budget) {
 			return { verdict: 'unknown', reason: `no order was found within ${budget} states` };
 		}
-		for (const next of successors(model, lanes, place)) if (memory.add(next)) open.push(next);
+		for (const next of successors(model, lanes, place)) if (isNew(next)) open.push(next);
 	}
 	return { verdict: 'violation', explanation: explain(model, lanes, deepest) };
 }
 
 /** The progress of each lane, and the resulting state. */
-interface Place<State> {
+interface Place {
 	readonly progress: readonly number[];
-	readonly state: State;
-	readonly previous: Place<State> | undefined;
+	readonly state: unknown;
+	readonly previous: Place | undefined;
 	/** The number of operations so far. */
 	readonly depth: number;
 }
 
-function isComplete<Input, Output>(
-	lanes: readonly Lane<Input, Output>[],
-	{ progress }: Place<unknown>,
-): boolean {
+function isComplete(lanes: readonly Lane[], { progress }: Place): boolean {
 	return lanes.every(
 		({ isOptional, operations }, lane) => isOptional || progress[lane] === operations.length,
 	);
 }
 
-function nextOf<Input, Output>(
-	lanes: readonly Lane<Input, Output>[],
+function nextOf(
+	lanes: readonly Lane[],
 	index: number,
 	progress: readonly number[],
-): Operation<Input, Output> | undefined {
+): Operation | undefined {
 	const lane = lanes[index];
 	if (!lane) return undefined;
 	if (lane.after && (progress[lane.after.lane] as number) < lane.after.count) return undefined;
 	return lane.operations[progress[index] as number];
 }
 
-function successors<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	lanes: readonly Lane<Input, Output>[],
-	place: Place<State>,
-): Place<State>[] {
-	const found: Place<State>[] = [];
+function successors(model: AnyModel, lanes: readonly Lane[], place: Place): Place[] {
+	const found: Place[] = [];
 	for (const lane of lanes.keys()) {
 		const operation = nextOf(lanes, lane, place.progress);
 		if (!operation) continue;
@@ -102,51 +102,21 @@ function successors<State, Input, Output>(
 		// An operation that never changes the state goes first as soon as its output is right. Delaying
 		// it cannot help.
 		const { input, output, outcome } = operation;
-		if (outcome === 'ok' && model.changesNothing?.(input, output as Output)) return [next];
+		if (outcome === 'ok' && model.changesNothing?.(input, output)) return [next];
 		if (outcome === 'ok' || !model.equals(state, place.state)) found.push(next);
 	}
 	return found;
 }
 
-/** The visited places, compared exactly. */
-class Visited<State, Input, Output> {
-	readonly #model: Model<State, Input, Output>;
-	readonly #states = new Map<string, State[]>();
-	#size = 0;
-
-	constructor(model: Model<State, Input, Output>) {
-		this.#model = model;
-	}
-
-	get size(): number {
-		return this.#size;
-	}
-
-	/** Adds a place. @returns Whether it is new. */
-	add({ progress, state }: Place<State>): boolean {
-		const name = `${progress.join()}/${this.#model.hash(state)}`;
-		const known = this.#states.get(name) ?? [];
-		if (known.some((one) => this.#model.equals(one, state))) return false;
-		known.push(state);
-		this.#states.set(name, known);
-		this.#size++;
-		return true;
-	}
-}
-
-function explain<State, Input, Output>(
-	model: Model<State, Input, Output>,
-	lanes: readonly Lane<Input, Output>[],
-	deepest: Place<State>,
-): SequentialExplanation<Input, Output> {
-	const longest: Operation<Input, Output>[] = [];
+function explain(model: AnyModel, lanes: readonly Lane[], deepest: Place): SequentialExplanation {
+	const longest: Operation[] = [];
 	for (let place = deepest; place.previous; place = place.previous) {
 		const { progress } = place.previous;
 		const lane = place.progress.findIndex((count, index) => count !== progress[index]);
 		const operation = lanes[lane]?.operations[progress[lane] as number];
 		if (operation) longest.unshift(operation);
 	}
-	const tell = (operation: Operation<Input, Output>): string =>
+	const tell = (operation: Operation): string =>
 		`process ${operation.process}: ${model.describe(operation)}`;
 	const hidden = Math.max(0, longest.length - limits.operationsListed);
 	const lines = ['the furthest that any order gets:'];

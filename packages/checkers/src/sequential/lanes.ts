@@ -5,8 +5,8 @@ import { compareSpans } from '../history/well-formed.ts';
  * Operations that take effect in this order: those of one process, or a single one of unknown
  * outcome.
  */
-export interface Lane<Input, Output> {
-	readonly operations: readonly Operation<Input, Output>[];
+export interface Lane {
+	readonly operations: readonly Operation[];
 	/** Whether the order may omit it. */
 	readonly isOptional: boolean;
 	/** The operations of another lane that must come first. */
@@ -18,12 +18,9 @@ export interface Lane<Input, Output> {
  * takes effect after the earlier ones of its process, at any later time, or never. Drops failed
  * operations.
  */
-export function lanesOf<Input, Output>(
-	history: readonly Operation<Input, Output>[],
-): Lane<Input, Output>[] {
-	const lanes: { operations: Operation<Input, Output>[]; isOptional: false; after: undefined }[] =
-		[];
-	const open: Lane<Input, Output>[] = [];
+export function lanesOf(history: readonly Operation[]): Lane[] {
+	const lanes: { operations: Operation[]; isOptional: false; after: undefined }[] = [];
+	const open: Lane[] = [];
 	const laneOfProcess = new Map<number | string, number>();
 	for (const operation of [...history].sort(compareSpans)) {
 		if (operation.outcome === 'failed') continue;

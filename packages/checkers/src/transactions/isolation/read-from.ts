@@ -33,8 +33,6 @@ export interface ExternalRead {
 export interface ReadFrom {
 	readonly transactions: readonly SessionTransaction[];
 	readonly sessions: readonly (readonly SessionTransaction[])[];
-	/** Whether the transaction writes the key; the initial one writes every key. */
-	writes(transaction: SessionTransaction, key: Key): boolean;
 }
 
 /** The result of matching reads with writes, before the search for an order. */
@@ -123,13 +121,7 @@ function readsOf(
 		transactions.push({ ...draft, index, name, reads, writes: lastWrites(draft.steps) });
 	}
 	const sessions = Map.groupBy(transactions.slice(1), ({ session }) => session);
-	return {
-		readFrom: {
-			transactions,
-			sessions: [...sessions.values()],
-			writes: (transaction, key) => transaction.index === 0 || transaction.writes.has(key),
-		},
-	};
+	return { readFrom: { transactions, sessions: [...sessions.values()] } };
 }
 
 function externalReads(

@@ -7,10 +7,7 @@ const concurrencies = [4, 16];
 function subjectOf(id: string, variant: string, options: BalancingOptions): BenchSubject {
 	return {
 		...{ id, subject: 'Flotilla', variant },
-		load: async () => {
-			const { startInstances } = await import('./balancing/instances.ts');
-			return { start: () => startInstances(options) };
-		},
+		start: async () => (await import('./balancing/instances.ts')).startInstances(options),
 	};
 }
 
@@ -18,8 +15,7 @@ function subjectOf(id: string, variant: string, options: BalancingOptions): Benc
 const sooner = (against: string, words: string, atLeast?: number): Ratio[] =>
 	concurrencies.map((concurrency) => ({
 		name: `one of four instances ten times slower, ${concurrency} in flight: p99 ${words} over ours`,
-		...{ of: 'one slow', against, concurrency, figure: 'p99Ms' },
-		...(atLeast !== undefined && { atLeast }),
+		...{ of: 'one slow', against, concurrency, figure: 'p99Ms', atLeast },
 	}));
 
 /** One of several instances is slow: how many callers notice? */

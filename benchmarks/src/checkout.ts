@@ -1,4 +1,3 @@
-import type { ShopKind } from './checkout/shop-kind.ts';
 import type { Bench, Ratio } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
 import { noPostgres, serverVersions } from './load/missing.ts';
@@ -6,7 +5,7 @@ import { compileNestjs } from './peers/compile-nestjs.ts';
 
 type Kinds = typeof import('./checkout/shop-kinds.ts');
 
-type Listed = Omit<BenchSubject, 'load'> & { readonly id: keyof Kinds };
+type Listed = Omit<BenchSubject, 'start'> & { readonly id: keyof Kinds };
 
 const listed: readonly Listed[] = [
 	{ id: 'flotillaOneProcess', subject: 'Flotilla', variant: 'one process, SQLite' },
@@ -26,11 +25,10 @@ function subjectOf(listed: Listed): BenchSubject {
 	return {
 		...listed,
 		group: onPostgres ? 'PostgreSQL' : 'SQLite',
-		load: async () => {
+		start: async (plan) => {
 			const { checkoutSubject } = await import('./checkout/checkout-subject.ts');
 			const kinds = await import('./checkout/shop-kinds.ts');
-			const kind: ShopKind = kinds[listed.id];
-			return { start: (plan) => checkoutSubject(kind, plan) };
+			return checkoutSubject(kinds[listed.id], plan);
 		},
 		...(onPostgres && { missing: noPostgres }),
 	};

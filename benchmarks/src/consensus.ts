@@ -1,15 +1,14 @@
-import { execFileSync } from 'node:child_process';
 import type { Way } from './consensus/flotilla.ts';
 import type { Bench, Ratio } from './harness/bench.ts';
 import type { BenchSubject, Subject } from './harness/subject.ts';
-import { noPostgres, serverVersions } from './load/missing.ts';
+import { noPostgres, serverVersions, versionOf } from './load/missing.ts';
 import { startWithScratch } from './load/scratch.ts';
 
 const concurrencies = [1, 64];
 const etcd = process.env.FLOTILLA_ETCD;
 
-function loading(open: (folder: string) => Promise<Subject>): BenchSubject['load'] {
-	return async () => ({ start: () => startWithScratch(false, ({ folder }) => open(folder)) });
+function inFolder(open: (folder: string) => Promise<Subject>): BenchSubject['start'] {
+	return () => startWithScratch(false, ({ folder }) => open(folder));
 }
 
 function flotilla(words: string, way: Way): BenchSubject {
@@ -17,7 +16,7 @@ function flotilla(words: string, way: Way): BenchSubject {
 	const variant = `${group}, ${words}`;
 	return {
 		...{ id: variant, group, subject: 'Flotilla', variant },
-		load: loading(async (folder) => (await import('./consensus/flotilla.ts')).open(folder, way)),
+		start: inFolder(async (folder) => (await import('./consensus/flotilla.ts')).open(folder, way)),
 		...(way.databases === 'postgres' && { missing: noPostgres }),
 	};
 }
@@ -49,7 +48,7 @@ export const bench: Bench = {
 		flotilla('Raft', { command: 'put', databases: 'raft' }),
 		{
 			...{ id: 'put, etcd', group: 'put', subject: 'etcd', variant: 'put' },
-			load: loading(async (folder) => (await import('./consensus/etcd.ts')).open(folder)),
+			start: inFolder(async (folder) => (await import('./consensus/etcd.ts')).open(folder)),
 			missing: () => (etcd ? undefined : 'there is no etcd (as root: npm run engines -- etcd)'),
 		},
 		flotilla('Raft', { command: 'writeThree', databases: 'raft' }),
@@ -73,6 +72,6 @@ export const bench: Bench = {
 	packages: ['flotilla'],
 	otherVersions: async () => ({
 		...(await serverVersions()),
-		etcd: etcd && /\d+\.\d+\.\d+/.exec(`${execFileSync(etcd, ['--version'])}`)?.[0],
+		etcd: etcd && versionOf(etcd, '--version'),
 	}),
 };

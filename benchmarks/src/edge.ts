@@ -1,13 +1,12 @@
 import type { EdgeSubjectOptions } from './edge/edge-subject.ts';
-import { nginxVersion } from './edge/nginx.ts';
 import type { Bench, Ratio } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
-import { findProgram } from './load/missing.ts';
+import { noProgram, versionOf } from './load/missing.ts';
 import { compiledNestjs, compileNestjs } from './peers/compile-nestjs.ts';
 
 const concurrencies = [1, 64];
 
-type Listed = Omit<BenchSubject, 'load'> & Omit<EdgeSubjectOptions, 'method'>;
+type Listed = Omit<BenchSubject, 'start'> & Omit<EdgeSubjectOptions, 'method'>;
 
 const servers: readonly Listed[] = [
 	{
@@ -29,10 +28,7 @@ const servers: readonly Listed[] = [
 		server: import.meta.resolve('./edge/fastify.ts'),
 		behindNginx: true,
 		namesRequests: true,
-		missing: () =>
-			findProgram('nginx') === undefined
-				? 'nginx is not installed (as root: npm run engines -- nginx)'
-				: undefined,
+		missing: () => noProgram('nginx'),
 	},
 	{
 		id: 'flotilla',
@@ -65,10 +61,7 @@ function subjectOf(method: 'GET' | 'POST', listed: Listed): BenchSubject {
 		id: `${listed.id} ${method}`,
 		group: method,
 		variant: `${method}; ${listed.variant}`,
-		load: async () => {
-			const { edgeSubject } = await import('./edge/edge-subject.ts');
-			return { start: () => edgeSubject({ ...listed, method }) };
-		},
+		start: async () => (await import('./edge/edge-subject.ts')).edgeSubject({ ...listed, method }),
 	};
 }
 
@@ -81,7 +74,7 @@ function cheaper(id: string, words: string, atLeast?: number): Ratio[] {
 			against: `${id} ${method}`,
 			concurrency,
 			figure: 'cpuUsPerOp' as const,
-			...(atLeast !== undefined && { atLeast }),
+			atLeast,
 		})),
 	);
 }
@@ -124,5 +117,5 @@ export const bench: Bench = {
 		'moleculer-web',
 		'zod',
 	],
-	otherVersions: async () => ({ nginx: nginxVersion() }),
+	otherVersions: async () => ({ nginx: versionOf('nginx', '-v') }),
 };

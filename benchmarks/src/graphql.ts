@@ -5,7 +5,7 @@ import { noPeers, peerVersions } from './load/missing.ts';
 
 const concurrencies = [1, 64];
 
-type Listed = Omit<BenchSubject, 'load'> & GraphqlSubjectOptions;
+type Listed = Omit<BenchSubject, 'start'> & GraphqlSubjectOptions;
 
 const servers: readonly Listed[] = [
 	{
@@ -34,13 +34,8 @@ const servers: readonly Listed[] = [
 ];
 
 function subjectOf(listed: Listed): BenchSubject {
-	return {
-		...listed,
-		load: async () => {
-			const { graphqlSubject } = await import('./graphql/graphql-subject.ts');
-			return { start: () => graphqlSubject(listed) };
-		},
-	};
+	const start = async () => (await import('./graphql/graphql-subject.ts')).graphqlSubject(listed);
+	return { ...listed, start };
 }
 
 /** Compares the CPU time per request of another subject with ours. */
@@ -51,7 +46,7 @@ function cheaper(id: string, words: string, atLeast?: number): Ratio[] {
 		against: id,
 		concurrency,
 		figure: 'cpuUsPerOp' as const,
-		...(atLeast !== undefined && { atLeast }),
+		atLeast,
 	}));
 }
 

@@ -5,12 +5,9 @@ import { noPeers, peerVersions } from './load/missing.ts';
 const concurrencies = [1, 64];
 const peer = import.meta.resolve('./peers/grpc/quotes.mjs');
 
-function servedBy(module: string): Pick<BenchSubject, 'load' | 'missing'> {
+function servedBy(module: string): Pick<BenchSubject, 'start' | 'missing'> {
 	return {
-		load: async () => {
-			const { grpcSubject } = await import(peer);
-			return { start: ({ trials }) => grpcSubject(module, trials > 1 ? 20_000 : 0) };
-		},
+		start: async ({ trials }) => (await import(peer)).grpcSubject(module, trials > 1 ? 20_000 : 0),
 		missing: () => noPeers('grpc'),
 	};
 }

@@ -1,4 +1,5 @@
 import type { Bench } from './harness/bench.ts';
+import { startWithScratch } from './load/scratch.ts';
 
 /** The cost of each consistency level. */
 export const bench: Bench = {
@@ -14,7 +15,10 @@ export const bench: Bench = {
 		id: level,
 		subject: 'Flotilla',
 		variant: level,
-		load: async () => (await import('./levels/members.ts')).readsAt(level),
+		start: async ({ trials }) => {
+			const { readsAt } = await import('./levels/members.ts');
+			return startWithScratch(false, ({ folder }) => readsAt(folder, level, trials));
+		},
 	})),
 	own: ['strong'],
 	ratios: [

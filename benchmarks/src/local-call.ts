@@ -1,9 +1,7 @@
 import type { Bench, Ratio } from './harness/bench.ts';
+import { callers } from './harness/table.ts';
 
 const concurrencies = [1, 64];
-
-const callers = (concurrency: number): string =>
-	concurrency === 1 ? '1 caller' : `${concurrency} callers`;
 
 const against = (id: string, words: string, atLeast?: number): Ratio[] =>
 	concurrencies.map((concurrency) => ({
@@ -11,7 +9,7 @@ const against = (id: string, words: string, atLeast?: number): Ratio[] =>
 		of: 'flotilla',
 		against: id,
 		concurrency,
-		...(atLeast === undefined ? {} : { atLeast }),
+		atLeast,
 	}));
 
 /** A call to a service in the same process: the cost of the platform itself. */
@@ -30,31 +28,31 @@ export const bench: Bench = {
 			id: 'plain',
 			subject: 'plain async function',
 			variant: 'nothing else',
-			load: () => import('./local-call/plain-function.ts'),
+			start: async () => (await import('./local-call/plain-function.ts')).start(),
 		},
 		{
 			id: 'plain-zod',
 			subject: 'plain async function',
 			variant: 'Zod validation both ways',
-			load: () => import('./local-call/plain-function-zod.ts'),
+			start: async () => (await import('./local-call/plain-function-zod.ts')).start(),
 		},
 		{
 			id: 'flotilla',
 			subject: 'Flotilla',
 			variant: 'validation both ways, deadline, tracing, metrics',
-			load: () => import('./local-call/flotilla.ts'),
+			start: async () => (await import('./local-call/flotilla.ts')).start(),
 		},
 		{
 			id: 'moleculer-default',
 			subject: 'Moleculer',
 			variant: 'default, logger off',
-			load: () => import('./local-call/moleculer-default.ts'),
+			start: async () => (await import('./local-call/moleculer-default.ts')).start(),
 		},
 		{
 			id: 'moleculer-everything',
 			subject: 'Moleculer',
 			variant: 'parameter validation, timeout, retry, breaker, bulkhead, tracing, metrics',
-			load: () => import('./local-call/moleculer-everything.ts'),
+			start: async () => (await import('./local-call/moleculer-everything.ts')).start(),
 		},
 	],
 	own: ['flotilla'],

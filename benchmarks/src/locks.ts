@@ -1,13 +1,7 @@
 import type { Bench } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
-import {
-	findProgram,
-	noPeers,
-	noPostgres,
-	noRedis,
-	peerVersions,
-	serverVersions,
-} from './load/missing.ts';
+import { noPeers, noPostgres, noProgram, peerVersions, serverVersions } from './load/missing.ts';
+import { startWithScratch } from './load/scratch.ts';
 import type { LockModule, Store } from './locks/lock-subject.ts';
 
 const concurrencies = [1, 16];
@@ -16,9 +10,8 @@ const flotilla = './locks/flotilla.ts';
 const missingServers: Readonly<Record<Store, () => string | undefined>> = {
 	SQLite: () => undefined,
 	PostgreSQL: noPostgres,
-	Redis: noRedis,
-	etcd: () =>
-		findProgram('etcd') ? undefined : 'etcd is not installed (as root: npm run engines -- etcd)',
+	Redis: () => noProgram('redis-server', 'redis'),
+	etcd: () => noProgram('etcd'),
 };
 
 const peers = [
@@ -32,16 +25,12 @@ function subjectOf(subject: string, store: Store, system: string): BenchSubject 
 		...{ id: system === flotilla ? store : subject, group: store, subject, variant: store },
 		missing: () =>
 			missingServers[store]() ?? (system.includes('peers') ? noPeers('lock') : undefined),
-		load: async () => {
-			const { startWithScratch } = await import('./load/scratch.ts');
+		start: async () => {
 			const { lockSubject } = await import('./locks/lock-subject.ts');
 			const module = (await import(system)) as LockModule;
-			return {
-				start: () =>
-					startWithScratch(store === 'PostgreSQL', (scratch) =>
-						lockSubject(module, store, scratch),
-					),
-			};
+			return startWithScratch(store === 'PostgreSQL', (scratch) =>
+				lockSubject(module, store, scratch),
+			);
 		},
 	};
 }

@@ -4,11 +4,11 @@ import { noPeers, peerVersions } from './load/missing.ts';
 
 const concurrencies = [1, 64];
 
-function load(path: string, hasMesh: boolean): BenchSubject['load'] {
+function echoing(path: string, hasMesh: boolean): BenchSubject['start'] {
 	return async () => {
 		const { echoSubject } = await import('./remote-call/echo.ts');
 		const start = hasMesh ? (await import('./mesh/flotilla.ts')).withControlPlane : echoSubject;
-		return { start: () => start({ module: import.meta.resolve(path), textBytes: 100 }) };
+		return start({ module: import.meta.resolve(path), textBytes: 100 });
 	};
 }
 
@@ -28,19 +28,19 @@ export const bench: Bench = {
 			id: 'plain',
 			subject: 'Flotilla',
 			variant: 'fleet token, clear text',
-			load: load('./remote-call/flotilla.ts', false),
+			start: echoing('./remote-call/flotilla.ts', false),
 		},
 		{
 			id: 'mesh',
 			subject: 'Flotilla',
 			variant: 'mutual TLS, 1,000 rules',
-			load: load('./mesh/flotilla.ts', true),
+			start: echoing('./mesh/flotilla.ts', true),
 		},
 		{
 			id: 'grpc',
 			subject: 'grpc-js',
 			variant: 'mutual TLS',
-			load: load('./peers/grpc/echo-tls.mjs', true),
+			start: echoing('./peers/grpc/echo-tls.mjs', true),
 			missing: () => noPeers('grpc'),
 		},
 	],

@@ -14,11 +14,11 @@ export const bench: Bench = {
 	subjects: [
 		{
 			...{ id: 'plain', subject: 'plain async function', variant: 'no policies' },
-			load: () => import('./policies/next.ts'),
+			start: async () => (await import('./policies/next.ts')).start(),
 		},
 		{
 			...{ id: 'guard', subject: 'Flotilla', variant: 'guard with all policies' },
-			load: () => import('./policies/guard.ts'),
+			start: async () => (await import('./policies/guard.ts')).start(),
 		},
 	],
 	own: ['guard'],

@@ -1,9 +1,9 @@
-import { nginxVersion, startNginx } from './edge/nginx.ts';
+import { startNginx } from './edge/nginx.ts';
 import type { Bench, Ratio } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
-import { findProgram } from './load/missing.ts';
-import { ServerChild } from './load/server-child.ts';
-import { caddyVersion, startCaddy } from './proxy/caddy.ts';
+import { noProgram, versionOf } from './load/missing.ts';
+import { forkServer } from './load/server-child.ts';
+import { startCaddy } from './proxy/caddy.ts';
 
 const methods = ['GET', 'POST'] as const;
 const concurrency = 64;
@@ -13,8 +13,7 @@ const proxies = [
 		id: 'flotilla',
 		subject: 'Flotilla',
 		variant: 'request ids, tracing, metrics, checks of path and headers',
-		start: (port: number) =>
-			ServerChild.start(import.meta.resolve('./proxy/flotilla.ts'), String(port)),
+		start: (port: number) => forkServer(import.meta.resolve('./proxy/flotilla.ts'), String(port)),
 	},
 	{ id: 'nginx', subject: 'nginx', variant: 'request ids', start: startNginx },
 	{ id: 'caddy', subject: 'Caddy', variant: 'request ids', start: startCaddy },
@@ -26,14 +25,8 @@ function subjectsOf(method: 'GET' | 'POST'): BenchSubject[] {
 		group: method,
 		subject,
 		variant: `${method}: ${variant}`,
-		load: async () => {
-			const { proxySubject } = await import('./proxy/proxy-subject.ts');
-			return { start: () => proxySubject(method, start) };
-		},
-		missing: () =>
-			id === 'flotilla' || findProgram(id) !== undefined
-				? undefined
-				: `${subject} is not installed (as root: npm run engines -- ${id})`,
+		start: async () => (await import('./proxy/proxy-subject.ts')).proxySubject(method, start),
+		missing: () => (id === 'flotilla' ? undefined : noProgram(id)),
 	}));
 }
 
@@ -64,5 +57,8 @@ export const bench: Bench = {
 	own: methods.map((method) => `flotilla-${method}`),
 	ratios: [...ratiosWith('Caddy', 1), ...ratiosWith('nginx', 0.334)],
 	packages: ['@flotilla/gateway', 'undici'],
-	otherVersions: async () => ({ nginx: nginxVersion(), caddy: caddyVersion() }),
+	otherVersions: async () => ({
+		nginx: versionOf('nginx', '-v'),
+		caddy: versionOf('caddy', 'version'),
+	}),
 };

@@ -1,21 +1,18 @@
 import type { Bench } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
-import { noPeers, noPostgres, noRedis, peerVersions, serverVersions } from './load/missing.ts';
+import { noPeers, noPostgres, noProgram, peerVersions, serverVersions } from './load/missing.ts';
+import { startWithScratch } from './load/scratch.ts';
 import type { QueueModule } from './queue/messages.ts';
 
 const concurrencies = [1, 16, 64];
 
-function subjectOf(listed: Omit<BenchSubject, 'load'>, system: string): BenchSubject {
+function subjectOf(listed: Omit<BenchSubject, 'start'>, system: string): BenchSubject {
 	return {
 		...listed,
-		load: async () => {
-			const { startWithScratch } = await import('./load/scratch.ts');
+		start: async () => {
 			const { queueSubject } = await import('./queue/messages.ts');
 			const module = (await import(system)) as QueueModule;
-			return {
-				start: () =>
-					startWithScratch(listed.id === 'postgres', (scratch) => queueSubject(module, scratch)),
-			};
+			return startWithScratch(listed.id === 'postgres', (scratch) => queueSubject(module, scratch));
 		},
 	};
 }
@@ -46,7 +43,7 @@ export const bench: Bench = {
 		subjectOf(
 			{
 				...{ id: 'bullmq', subject: 'BullMQ', variant: 'Redis, appendfsync always' },
-				missing: () => noPeers('durable') ?? noRedis(),
+				missing: () => noPeers('durable') ?? noProgram('redis-server', 'redis'),
 			},
 			import.meta.resolve('./peers/durable/bullmq.mjs'),
 		),

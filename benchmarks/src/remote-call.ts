@@ -8,7 +8,7 @@ const concurrencies = [1, 16, 64, 256];
 const sizes = { '100 B': 100, '10 KB': 10_000 } as const;
 type Size = keyof typeof sizes;
 
-type Listed = Omit<BenchSubject, 'load'> & Omit<EchoOptions, 'textBytes'>;
+type Listed = Omit<BenchSubject, 'start'> & Omit<EchoOptions, 'textBytes'>;
 
 const systems: readonly Listed[] = [
 	{
@@ -53,10 +53,8 @@ function subjectOf(size: Size, listed: Listed): BenchSubject {
 		id: `${listed.id}, ${size}`,
 		group: size,
 		variant: `${size}; ${listed.variant}`,
-		load: async () => {
-			const { echoSubject } = await import('./remote-call/echo.ts');
-			return { start: () => echoSubject({ ...listed, textBytes: sizes[size] }) };
-		},
+		start: async () =>
+			(await import('./remote-call/echo.ts')).echoSubject({ ...listed, textBytes: sizes[size] }),
 	};
 }
 
@@ -69,7 +67,7 @@ function cheaper(id: string, words: string, atLeast?: number): Ratio[] {
 			against: `${id}, ${size}`,
 			concurrency,
 			figure: 'cpuUsPerOp' as const,
-			...(atLeast !== undefined && { atLeast }),
+			atLeast,
 		})),
 	);
 }

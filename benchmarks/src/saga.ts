@@ -1,6 +1,7 @@
 import type { Bench, Ratio } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
 import { noPeers, noPostgres, peerVersions, serverVersions } from './load/missing.ts';
+import { startWithScratch } from './load/scratch.ts';
 import type { TripsModule } from './saga/trips.ts';
 
 const concurrencies = [1, 16, 64];
@@ -47,39 +48,27 @@ function subjectOf(variant: Variant, listed: Listed): BenchSubject {
 		group: variant,
 		subject,
 		variant: `${variant}, ${database}`,
-		load: async () => {
-			const { startWithScratch } = await import('./load/scratch.ts');
+		start: async () => {
 			const { tripsSubject } = await import('./saga/trips.ts');
 			const module = (await import(system)) as TripsModule;
-			return {
-				start: () =>
-					startWithScratch(onPostgres, (scratch) =>
-						tripsSubject(module, { ...scratch, callsServices }),
-					),
-			};
+			return startWithScratch(onPostgres, (scratch) =>
+				tripsSubject(module, { ...scratch, callsServices }),
+			);
 		},
 		...(missing !== undefined && { missing }),
 	};
 }
 
 /** @param budget Returns the ratio that is required with so many sagas in flight, if there is one. */
-function against(
-	of: string,
-	words: string,
-	id: string,
-	budget: (variant: Variant, concurrency: number) => number | undefined = () => undefined,
-): Ratio[] {
+function against(of: string, words: string, id: string, budgetOf?: typeof budget): Ratio[] {
 	return variants.flatMap((variant) =>
-		concurrencies.map((concurrency) => {
-			const atLeast = budget(variant, concurrency);
-			return {
-				name: `sagas a second, ${variant}, ${words}, ${concurrency} in flight`,
-				of: `${of}, ${variant}`,
-				against: `${id}, ${variant}`,
-				concurrency,
-				...(atLeast !== undefined && { atLeast }),
-			};
-		}),
+		concurrencies.map((concurrency) => ({
+			name: `sagas a second, ${variant}, ${words}, ${concurrency} in flight`,
+			of: `${of}, ${variant}`,
+			against: `${id}, ${variant}`,
+			concurrency,
+			atLeast: budgetOf?.(variant, concurrency),
+		})),
 	);
 }
 

@@ -1,10 +1,11 @@
 import type { Bench } from './harness/bench.ts';
-import type { SubjectModule } from './harness/subject.ts';
+import type { Plan } from './harness/plan.ts';
+import type { Subject } from './harness/subject.ts';
 
-async function shopWith(faults: 'none' | 'all'): Promise<SubjectModule> {
+async function shopWith(faults: 'none' | 'all', { trials }: Plan): Promise<Subject> {
 	const { simulatedShop } = await import('./simulator/simulated-shop.ts');
 	// In ten virtual minutes the start of the fleet hardly matters. A smoke run takes one.
-	return { start: async ({ trials }) => simulatedShop(trials > 1 ? 600 : 60, { faults }) };
+	return simulatedShop(trials > 1 ? 600 : 60, { faults });
 }
 
 /** The speed of virtual time in a simulation of the whole shop. */
@@ -25,13 +26,13 @@ export const bench: Bench = {
 			id: 'quiet',
 			subject: 'Flotilla simulator',
 			variant: 'whole shop, 3 instances each, no fault',
-			load: () => shopWith('none'),
+			start: (plan) => shopWith('none', plan),
 		},
 		{
 			id: 'hostile',
 			subject: 'Flotilla simulator',
 			variant: 'whole shop, 3 instances each, faults',
-			load: () => shopWith('all'),
+			start: (plan) => shopWith('all', plan),
 		},
 	],
 	own: ['quiet'],

@@ -8,12 +8,9 @@ function served(option: string, variant: string): BenchSubject {
 	const server = import.meta.resolve('./edge/flotilla.ts');
 	return {
 		...{ id: option, group: 'a request', subject: 'Flotilla', variant },
-		load: async () => {
+		start: async ({ trials }) => {
 			const { edgeSubject } = await import('./edge/edge-subject.ts');
-			return {
-				start: async ({ trials }) =>
-					warmed(await edgeSubject({ server, option, method: 'GET' }), trials > 1 ? 500 : 0),
-			};
+			return warmed(await edgeSubject({ server, option, method: 'GET' }), trials > 1 ? 500 : 0);
 		},
 	};
 }
@@ -47,11 +44,11 @@ export const bench: Bench = {
 		served('off', 'telemetry off'),
 		{
 			...{ id: 'span', group: 'a span', subject: 'Flotilla', variant: 'into the ring' },
-			load: async () => ({ start: (await import('./telemetry/spans.ts')).ownSpans }),
+			start: async () => (await import('./telemetry/spans.ts')).ownSpans(),
 		},
 		{
 			...{ id: 'sdk', group: 'a span', subject: 'OpenTelemetry SDK', variant: 'only counted' },
-			load: async () => ({ start: (await import('./telemetry/spans.ts')).sdkSpans }),
+			start: async () => (await import('./telemetry/spans.ts')).sdkSpans(),
 			missing: () => noPeers('opentelemetry'),
 		},
 	],

@@ -2,6 +2,7 @@ import type { Bench, Ratio } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
 import { noPostgres, serverVersions } from './load/missing.ts';
 import type { Scratch } from './load/scratch.ts';
+import { startWithScratch } from './load/scratch.ts';
 import type { Transfers } from './two-phase/transfers.ts';
 
 const concurrencies = [1, 16, 64];
@@ -38,13 +39,10 @@ function subjectOf(database: Database, { id, subject, words, load }: Way): Bench
 		group: database,
 		subject,
 		variant: `${words}, ${database}`,
-		load: async () => {
-			const { startWithScratch } = await import('./load/scratch.ts');
+		start: async () => {
 			const { transfersSubject } = await import('./two-phase/transfers.ts');
 			const open = await load();
-			return {
-				start: () => startWithScratch(onPostgres, (scratch) => transfersSubject(open, scratch)),
-			};
+			return startWithScratch(onPostgres, (scratch) => transfersSubject(open, scratch));
 		},
 		...(onPostgres && { missing: noPostgres }),
 	};

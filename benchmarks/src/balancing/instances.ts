@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Subject } from '../harness/subject.ts';
-import { ServerChild } from '../load/server-child.ts';
+import { forkServer, type ServerChild } from '../load/server-child.ts';
 import type { EchoClient, Message } from '../remote-call/echo.ts';
 import { connect } from '../remote-call/flotilla.ts';
 
@@ -25,7 +25,7 @@ export async function startInstances(options: BalancingOptions): Promise<Subject
 	const servers: ServerChild[] = [];
 	for (let index = 0; index < INSTANCES; index++) {
 		const delayMs = isOneSlow && index === 0 ? SLOW_MS : USUAL_MS;
-		servers.push(await ServerChild.start(server, String(delayMs)));
+		servers.push(await forkServer(server, String(delayMs)));
 	}
 	opened.defer(() => {
 		for (const one of servers) one.stop();

@@ -15,41 +15,34 @@ export async function checkoutSubject(
 	kind: ShopKind,
 	{ trials }: Plan,
 ): Promise<Subject<HttpAnswer>> {
-	const server = await kind.server?.();
+	await using opened = new AsyncDisposableStack();
 	const coldStartsMs: number[] = [];
-	let shop = await startShop(kind, server);
+	let shop = await startShop(kind);
 	while (coldStartsMs.push(shop.coldStartMs) < trials) {
 		await shop.stop();
-		shop = await startShop(kind, server);
+		shop = await startShop(kind);
 	}
-	const close = async (): Promise<void> => {
-		await shop.stop();
-		await server?.close();
+	opened.defer(() => shop.stop());
+	const customers = await Customers.of(shop);
+	const constant = { linesOfCode: linesOfCode(kind.sources), coldStartMs: median(coldStartsMs) };
+	const running = opened.move();
+	return {
+		get footprint(): Footprint {
+			return { processes: treeSize(shop.processes()), ...constant };
+		},
+		operate: (n) => customers.order(n),
+		isRight: (n, answer) => {
+			if (answer.status !== 201) return false;
+			const { status, lines, total } = JSON.parse(answer.body) as Order;
+			const { totalMinor } = basketOf(n);
+			return status === 'confirmed' && lines.length === 2 && total.amountMinor === totalMinor;
+		},
+		handlerRuns: () => customers.paidOrders(),
+		processes: () => shop.processes(),
+		prove: () => customers.prove(),
+		...(kind.processes.length > 1 && {
+			observe: () => observeCrashes(shop, customers, { ...kind, trials }),
+		}),
+		close: () => running.disposeAsync(),
 	};
-	try {
-		const customers = await Customers.of(shop);
-		const constant = { linesOfCode: linesOfCode(kind.sources), coldStartMs: median(coldStartsMs) };
-		return {
-			get footprint(): Footprint {
-				return { processes: treeSize(shop.processes()), ...constant };
-			},
-			operate: (n) => customers.order(n),
-			isRight: (n, answer) => {
-				if (answer.status !== 201) return false;
-				const { status, lines, total } = JSON.parse(answer.body) as Order;
-				const { totalMinor } = basketOf(n);
-				return status === 'confirmed' && lines.length === 2 && total.amountMinor === totalMinor;
-			},
-			handlerRuns: () => customers.paidOrders(),
-			processes: () => shop.processes(),
-			prove: () => customers.prove(),
-			...(kind.processes.length > 1 && {
-				observe: () => observeCrashes(shop, customers, { ...kind, trials }),
-			}),
-			close,
-		};
-	} catch (error) {
-		await close();
-		throw error;
-	}
 }

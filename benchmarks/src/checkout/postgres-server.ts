@@ -1,6 +1,6 @@
+import { randomBytes } from 'node:crypto';
 import connect from 'postgres';
-import { childrenOf, parentOf, titleOf } from '../harness/process-tree.ts';
-import type { DatabasePlace, ShopServer } from './shop-kind.ts';
+import { childrenOf, type ProcessTree, parentOf, titleOf } from '../harness/process-tree.ts';
 
 /** The title of a process that serves a connection: `postgres: USER DATABASE HOST(PORT) STATE`. */
 const CLIENT_TITLE = /^postgres: \S+ (?<database>\S+) \S+\(\d+\)/;
@@ -10,7 +10,7 @@ const CLIENT_TITLE = /^postgres: \S+ (?<database>\S+) \S+\(\d+\)/;
  *
  * @throws {Error} The server does not run on this machine, so it cannot be measured.
  */
-export async function postgresServer(url: string): Promise<ShopServer> {
+export async function postgresServer(url: string) {
 	const sql = connect(url, { max: 1 });
 	const [row] = await sql`select pg_backend_pid() as id`;
 	// The server starts a child for each connection.
@@ -19,45 +19,38 @@ export async function postgresServer(url: string): Promise<ShopServer> {
 		await sql.end();
 		throw new Error('PostgreSQL does not run on this machine');
 	}
-	const servesOthers = (id: number, { database }: DatabasePlace): boolean => {
-		const served = CLIENT_TITLE.exec(titleOf(id))?.groups?.database;
-		return served !== undefined && served !== database;
-	};
+	const databaseOf = (id: number) => CLIENT_TITLE.exec(titleOf(id))?.groups?.database;
 	return {
-		prepare: async ({ database }) => {
-			await sql.unsafe(`create database ${database}`);
-		},
-		processes: (place) => ({
+		sql,
+		/** Returns the processes of the server, except those that serve other databases. */
+		processes: ({ database }: { readonly database: string }): ProcessTree => ({
 			roots: [server],
-			without: childrenOf(server).filter((id) => servesOthers(id, place)),
+			without: childrenOf(server).filter((id) => (databaseOf(id) ?? database) !== database),
 		}),
-		rows: async (place, service, text) => {
-			const options = { max: 1, connection: { search_path: service } };
-			const reader = connect(urlOf(url, place), options);
-			try {
-				return await reader.unsafe(text);
-			} finally {
-				await reader.end();
-			}
-		},
-		forget: async ({ database }) => {
-			await sql.unsafe(`drop database if exists ${database} with (force)`);
-		},
 		close: () => sql.end(),
 	};
 }
 
-/** Returns the URL with the database of a shop. */
-export function urlOf(url: string, { database }: DatabasePlace): string {
-	return Object.assign(new URL(url), { pathname: database }).href;
+/** Creates a database on the server at `FLOTILLA_POSTGRES_URL`, and drops it when `opened` closes. */
+export async function newDatabase(opened: AsyncDisposableStack) {
+	const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
+	const { sql, processes, close } = await postgresServer(url);
+	opened.defer(close);
+	const database = `bench_${randomBytes(4).toString('hex')}`;
+	await sql.unsafe(`create database ${database}`);
+	opened.defer(async () => void (await sql.unsafe(`drop database ${database} with (force)`)));
+	return {
+		url: Object.assign(new URL(url), { pathname: database }).href,
+		processes: () => processes({ database }),
+	};
+}
+
+/** Runs one statement in a schema, on a connection of its own. */
+export async function rowsAt(url: string, schema: string, text: string): Promise<connect.Row[]> {
+	const sql = connect(url, { max: 1, connection: { search_path: schema } });
+	return sql.unsafe(text).finally(() => sql.end());
 }
 
 export async function postgresVersion(url: string): Promise<string> {
-	const sql = connect(url, { max: 1 });
-	try {
-		const [row] = await sql`select current_setting('server_version') as version`;
-		return row?.version;
-	} finally {
-		await sql.end();
-	}
+	return (await rowsAt(url, 'public', 'show server_version'))[0]?.server_version;
 }

@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { compiledNestjs } from '../peers/compile-nestjs.ts';
-import { postgresServer, urlOf } from './postgres-server.ts';
 import { oneProcess, processEach, type ShopKind } from './shop-kind.ts';
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
@@ -17,23 +16,12 @@ const PARKED_PAUSE_MS = 30_000;
 const flotillaMain = here('./flotilla-process.ts');
 const fleetToken = randomBytes(16).toString('hex');
 const ofSources = [process.execPath, '--conditions=flotilla-src'];
-const postgresUrl = process.env.FLOTILLA_POSTGRES_URL ?? '';
-
-/** Returns the same shop with its databases on PostgreSQL. */
-const onPostgres = (kind: ShopKind): ShopKind => ({
-	...kind,
-	environment: (serve, place) => ({
-		...kind.environment?.(serve, place),
-		STORE_DATABASE: urlOf(postgresUrl, place),
-	}),
-	server: () => postgresServer(postgresUrl),
-});
 
 export const flotillaOneProcess: ShopKind = {
 	processes: oneProcess,
 	sources: [...flotillaSources, flotillaMain],
-	command: () => [...ofSources, flotillaMain],
-	environment: () => ({ STORE_FLEET_TOKEN: fleetToken }),
+	command: [...ofSources, flotillaMain],
+	environment: { STORE_FLEET_TOKEN: fleetToken },
 	resumesAfterMs: PARKED_PAUSE_MS,
 	ordersSql: `
 		select ordering_key as id, replace(replace(event, 'orders@1/', ''), 'opened', 'pending') as status
@@ -41,11 +29,11 @@ export const flotillaOneProcess: ShopKind = {
 };
 export const flotillaSaga: ShopKind = {
 	...flotillaOneProcess,
-	environment: () => ({ STORE_FLEET_TOKEN: fleetToken, STORE_CHECKOUT: 'saga' }),
+	environment: { STORE_FLEET_TOKEN: fleetToken, STORE_CHECKOUT: 'saga' },
 };
 export const flotillaProcesses: ShopKind = { ...flotillaOneProcess, processes: processEach };
 
-export const flotillaPostgres: ShopKind = onPostgres(flotillaProcesses);
+export const flotillaPostgres: ShopKind = { ...flotillaProcesses, onPostgres: true };
 
 /** Returns the sources for one of the two databases, because a real team would support only one. */
 const peerSources = (shop: string, database: 'sqlite' | 'postgres'): readonly string[] =>
@@ -56,27 +44,29 @@ const peerSources = (shop: string, database: 'sqlite' | 'postgres'): readonly st
 export const nestjsOneProcess: ShopKind = {
 	processes: oneProcess,
 	sources: peerSources('nestjs-shop', 'sqlite'),
-	command: () => [process.execPath, fileURLToPath(compiledNestjs('nestjs-shop/main.js'))],
+	command: [process.execPath, fileURLToPath(compiledNestjs('nestjs-shop/main.js'))],
 	resumesAfterMs: 0,
 };
 export const nestjsProcesses: ShopKind = { ...nestjsOneProcess, processes: processEach };
 export const nestjsPostgres: ShopKind = {
-	...onPostgres(nestjsProcesses),
+	...nestjsProcesses,
+	onPostgres: true,
 	sources: peerSources('nestjs-shop', 'postgres'),
 };
 
 export const moleculerOneNode: ShopKind = {
 	processes: oneProcess,
 	sources: peerSources('moleculer-shop', 'sqlite'),
-	command: () => [process.execPath, here('../peers/moleculer-shop/main.ts')],
+	command: [process.execPath, here('../peers/moleculer-shop/main.ts')],
 	resumesAfterMs: 0,
 };
 export const moleculerNodes: ShopKind = {
 	...moleculerOneNode,
 	processes: processEach,
-	environment: () => ({ STORE_NODES: processEach.flat().join(',') }),
+	environment: { STORE_NODES: processEach.flat().join(',') },
 };
 export const moleculerPostgres: ShopKind = {
-	...onPostgres(moleculerNodes),
+	...moleculerNodes,
+	onPostgres: true,
 	sources: peerSources('moleculer-shop', 'postgres'),
 };

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import type { Subject } from '../harness/subject.ts';
 import { freePorts } from '../load/ports.ts';
-import { spawnWithUs } from '../load/spawn-with-us.ts';
+import { spawnIn } from '../load/spawn-with-us.ts';
 import { firstSuccess, killLeader, names, value } from './writes.ts';
 
 /** Three members of etcd with its default settings. */
@@ -18,8 +17,7 @@ export async function open(folder: string): Promise<Subject<boolean>> {
 			...['--listen-client-urls', url, '--advertise-client-urls', url],
 			...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
 		];
-		const child = spawnWithUs(command, { cwd: folder, stdio: 'ignore' });
-		opened.defer(async () => void (child.kill('SIGKILL') && (await once(child, 'exit'))));
+		const child = spawnIn(opened, command, { cwd: folder, stdio: 'ignore' });
 		return { url, id: child.pid ?? assert.fail('etcd did not start') };
 	});
 	const findLeader = async () => {

@@ -5,7 +5,7 @@ import connect from 'postgres';
 import type * as TestingServer from '../../../packages/engines/postgres/src/testing-server.ts';
 import type { Subject } from '../harness/subject.ts';
 import { freePorts } from '../load/ports.ts';
-import { ServerChild } from '../load/server-child.ts';
+import { forkServer, type ServerChild } from '../load/server-child.ts';
 import { Store, stores, token } from './store.ts';
 import { firstSuccess, killLeader, names, value } from './writes.ts';
 
@@ -23,9 +23,8 @@ export async function open(
 	await using opening = new AsyncDisposableStack();
 	const start = async (name: string, options: object): Promise<ServerChild> => {
 		const option = JSON.stringify({ dataDir: `${folder}/${name}`, ...options });
-		return opening.adopt(
-			await ServerChild.start(import.meta.resolve('./store.ts'), option),
-			(one) => one.kill(),
+		return opening.adopt(await forkServer(import.meta.resolve('./store.ts'), option), (one) =>
+			one.kill(),
 		);
 	};
 	const url = databases === 'postgres' ? await withStandby(opening) : undefined;

@@ -2,7 +2,7 @@ import type { Subject } from '../harness/subject.ts';
 import { HttpClient } from '../load/http-client.ts';
 import type { HttpAnswer } from '../load/http-connection.ts';
 import type { ReverseProxy } from '../load/reverse-proxy.ts';
-import { ServerChild } from '../load/server-child.ts';
+import { forkServer } from '../load/server-child.ts';
 import { startNginx } from './nginx.ts';
 import { type Basket, isQuoteOf, quantityOf, unitPrice } from './quotes.ts';
 
@@ -20,16 +20,18 @@ export interface EdgeSubjectOptions {
 
 /** Starts a server in its own process. This process sends the requests. */
 export async function edgeSubject(options: EdgeSubjectOptions): Promise<Subject<HttpAnswer>> {
-	const server = await ServerChild.start(options.server, options.option);
-	const nginx = options.behindNginx ? await before(server, startNginx) : undefined;
-	const client = new HttpClient(nginx?.port ?? server.port);
+	const { server, proxy, client, close } = await openServer(
+		options.server,
+		options.option,
+		options.behindNginx && startNginx,
+	);
 	const { operate, isRight } = options.method === 'GET' ? getting(client) : posting(client);
 	return {
 		operate,
 		isRight,
 		handlerRuns: () => server.handlerRuns(),
 		processes: () => ({
-			roots: [server.id, ...(nginx === undefined ? [] : [nginx.id])],
+			roots: [server.id, ...(proxy === undefined ? [] : [proxy.id])],
 		}),
 		prove: async () => {
 			await proveRefusals(client);
@@ -39,25 +41,22 @@ export async function edgeSubject(options: EdgeSubjectOptions): Promise<Subject<
 			}
 			await server.prove();
 		},
-		close: () => {
-			client.close();
-			nginx?.stop();
-			server.stop();
-		},
+		close,
 	};
 }
 
-/** Starts a proxy in front of a server, and stops the server if that fails. */
-export async function before(
-	server: ServerChild,
-	start: (port: number) => Promise<ReverseProxy>,
-): Promise<ReverseProxy> {
-	try {
-		return await start(server.port);
-	} catch (error) {
-		server.stop();
-		throw error;
-	}
+/** Starts a server, a proxy in front of it if one is given, and a client of the foremost. */
+export async function openServer(
+	module: string,
+	option?: string,
+	startProxy?: (port: number) => Promise<ReverseProxy>,
+) {
+	using opened = new DisposableStack();
+	const server = opened.adopt(await forkServer(module, option), (one) => one.stop());
+	const proxy = opened.adopt(await startProxy?.(server.port), (one) => one?.stop());
+	const client = opened.adopt(new HttpClient((proxy ?? server).port), (one) => one.close());
+	const running = opened.move();
+	return { server, proxy, client, close: () => running.dispose() };
 }
 
 type Asking = Pick<Subject<HttpAnswer>, 'operate' | 'isRight'>;

@@ -4,6 +4,7 @@ import { gateway } from '@flotilla/gateway';
 import { embeddedCollector, openStore } from '@flotilla/opentelemetry/collector';
 import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
+import { countedCalls } from '../load/counted-calls.ts';
 import type { MeasuredServer } from '../load/measured-server.ts';
 import { processFolder } from '../load/scratch.ts';
 import { Basket, BasketInput, Quote, QuoteInput, Quotes } from './quotes.ts';
@@ -44,15 +45,13 @@ export async function serve(option: string): Promise<MeasuredServer> {
 		port: address.port,
 		handlerRuns: () => quotes.runs,
 		prove: async () => {
-			const { metrics, spans } = fleet.telemetry;
-			const counted = metrics
-				.prometheusText()
-				.split('\n')
-				.filter((line) => line.startsWith('http_server_request_duration_seconds_count{'))
-				.filter((line) => line.includes('http_response_status_code="200"'))
-				.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
+			const counted = countedCalls(
+				fleet,
+				'http_server_request_duration_seconds_count{',
+				'http_response_status_code="200"',
+			);
 			assert.equal(counted, quotes.runs, 'metrics count every request');
-			const listed = spans.list();
+			const listed = fleet.telemetry.spans.list();
 			const served = listed.filter(({ kind, outcome }) => kind === 'server' && outcome === 'ok');
 			const called = listed.filter(({ name }) => name.startsWith('quotes@1/'));
 			assert.ok(served.length > 0 && called.length > 0, 'spans of the edge and of the call');

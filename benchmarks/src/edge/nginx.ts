@@ -1,15 +1,7 @@
-import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findProgram } from '../load/missing.ts';
 import { type ReverseProxy, startReverseProxy } from '../load/reverse-proxy.ts';
-
-/** Returns the output of `nginx -v`. */
-export function nginxVersion(): string | undefined {
-	const binary = findProgram('nginx');
-	if (binary === undefined) return undefined;
-	return /nginx\/(\S+)/.exec(spawnSync(binary, ['-v'], { encoding: 'utf8' }).stderr)?.[1];
-}
 
 /** Starts nginx with a worker for each core, keep-alive connections to the server, and no log. */
 export async function startNginx(upstreamPort: number): Promise<ReverseProxy> {

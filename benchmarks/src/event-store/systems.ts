@@ -2,9 +2,10 @@ import type { Bench, Ratio } from '../harness/bench.ts';
 import type { Plan } from '../harness/plan.ts';
 import type { BenchSubject, Subject } from '../harness/subject.ts';
 import { noPeers, noPostgres, peerVersions, serverVersions } from '../load/missing.ts';
+import { startWithScratch } from '../load/scratch.ts';
 import type { EventStore, StoreModule, StoreOptions } from './event-store.ts';
 
-export interface System extends Omit<BenchSubject, 'load'> {
+export interface System extends Omit<BenchSubject, 'start'> {
 	/** The URL of its module. */
 	readonly module: string;
 	readonly onPostgres: boolean;
@@ -38,18 +39,16 @@ export function subjectOf(
 	{ module, onPostgres, ...listed }: System,
 	{ use, start }: Workload,
 ): BenchSubject {
-	const load: BenchSubject['load'] = async () => {
-		const { startWithScratch } = await import('../load/scratch.ts');
-		const { open } = (await import(module)) as StoreModule;
-		return {
-			start: (plan) =>
-				startWithScratch(onPostgres, async (scratch) => {
-					const store = await open({ ...scratch, use });
-					return { ...(await start(store, plan)), close: () => store.close() };
-				}),
-		};
+	return {
+		...listed,
+		start: async (plan) => {
+			const { open } = (await import(module)) as StoreModule;
+			return startWithScratch(onPostgres, async (scratch) => {
+				const store = await open({ ...scratch, use });
+				return { ...(await start(store, plan)), close: () => store.close() };
+			});
+		},
 	};
-	return { ...listed, load };
 }
 
 /** The two budgets against Emmett. */

@@ -1,8 +1,7 @@
+import { openServer } from '../edge/edge-subject.ts';
 import { isQuoteOf, quantityOf } from '../edge/quotes.ts';
 import type { Subject } from '../harness/subject.ts';
-import { HttpClient } from '../load/http-client.ts';
 import type { HttpAnswer } from '../load/http-connection.ts';
-import { ServerChild } from '../load/server-child.ts';
 
 export interface GraphqlSubjectOptions {
 	/** The URL of the server's module. */
@@ -15,8 +14,7 @@ const headers = { accept: 'application/graphql-response+json' };
 
 /** Starts a server in its own process. This process sends the documents. */
 export async function graphqlSubject(options: GraphqlSubjectOptions): Promise<Subject<HttpAnswer>> {
-	const server = await ServerChild.start(options.server, 'graphql');
-	const client = new HttpClient(server.port);
+	const { server, client, close } = await openServer(options.server, 'graphql');
 	const query = `query Quote($sku: String!, $quantity: Int!, $currency: String!) {
 		quote: ${options.field}(sku: $sku, quantity: $quantity, currency: $currency) {
 			sku quantity unitMinor totalMinor
@@ -46,9 +44,6 @@ export async function graphqlSubject(options: GraphqlSubjectOptions): Promise<Su
 				throw new Error(`${JSON.stringify(wrong)} was not refused: ${body}`);
 			}
 		},
-		close: () => {
-			client.close();
-			server.stop();
-		},
+		close,
 	};
 }

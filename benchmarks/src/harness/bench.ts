@@ -48,7 +48,7 @@ export interface Ratio {
 	/** The compared figure; `value` when absent. More is better in all cases. */
 	readonly figure?: 'value' | 'cpuUsPerOp' | 'p99Ms';
 	/** The minimum that the budget requires, if there is one. */
-	readonly atLeast?: number;
+	readonly atLeast?: number | undefined;
 }
 
 /** The same benchmark with only the subjects that are Flotilla's. */

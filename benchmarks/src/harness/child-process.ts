@@ -3,16 +3,43 @@ import { once } from 'node:events';
 
 const KILL_AFTER_MS = 10_000;
 
-/** @throws {Error} The process ends before it sends a message. */
-export async function nextMessage<Message>(child: ChildProcess): Promise<Message> {
-	const over = new AbortController();
-	const { signal } = over;
-	const message = once(child, 'message', { signal }).then(([first]) => first as Message);
-	try {
-		return await Promise.race([message, ended(child, signal)]);
-	} finally {
-		over.abort();
-	}
+type Calls = Readonly<Record<string, (...values: never[]) => unknown>>;
+type Reply = { readonly value?: unknown } | { readonly reason: string };
+
+/**
+ * Calls a function that a child offers by `answerParent`, one at a time.
+ *
+ * @throws {Error} The function throws, or the process ends before it answers.
+ */
+export type Ask<Offered extends Calls> = <Name extends keyof Offered>(
+	name: Name,
+	...values: Parameters<Offered[Name]>
+) => Promise<Awaited<ReturnType<Offered[Name]>>>;
+
+export function asking<Offered extends Calls>(child: ChildProcess): Ask<Offered> {
+	return async (...call) => {
+		const over = new AbortController();
+		const replied = Promise.race([once(child, 'message', over), ended(child, over.signal)]);
+		// If the process has ended, `ended` reports it.
+		child.send(call, () => {});
+		const [reply]: Reply[] = await replied.finally(() => over.abort());
+		if (reply && 'reason' in reply) throw new Error(reply.reason);
+		return reply?.value as never;
+	};
+}
+
+/** Offers functions to the parent of this process. `open` runs at the first call. */
+export function answerParent(open: () => Promise<Calls>): void {
+	let opening: Promise<Calls> | undefined;
+	// Ctrl+C signals the whole process group. This process cleans up when its parent has ended.
+	process.on('SIGINT', () => {});
+	process.on('message', async ([name, ...values]: [string, ...never[]]) => {
+		opening ??= open();
+		const reply: Reply = await opening
+			.then(async (calls) => ({ value: await calls[name]?.(...values) }))
+			.catch((error) => ({ reason: String(error?.message ?? error) }));
+		process.send?.(reply, () => {});
+	});
 }
 
 /** Rejects when the process ends, or if it has ended already. */

@@ -20,12 +20,12 @@ const slower = source('async (n) => { runs++; await new Promise(setImmediate); r
 /** Makes a benchmark whose subjects are contained in its URL. */
 function benchOf(sources: Readonly<Record<string, string>>): Bench {
 	const listed = Object.entries(sources).map(
-		([id, text]) => `{ id: '${id}', load: async () => ({ start: async () => ${text} }) }`,
+		([id, text]) => `{ id: '${id}', start: async () => ${text} }`,
 	);
 	const code = `export const bench = { name: 'increment', subjects: [${listed}] };`;
 	const subjects = Object.keys(sources).map((id): BenchSubject => {
-		const load = () => Promise.reject(new Error('only its own process loads a subject'));
-		return { id, subject: id, variant: 'only one', load };
+		const start = () => Promise.reject(new Error('only its own process loads a subject'));
+		return { id, subject: id, variant: 'only one', start };
 	});
 	return {
 		name: 'increment',

@@ -8,8 +8,8 @@ import { type Comparison, type Measured, measuredOf, ratioOf } from './figures.t
 import { installedVersions, machineText } from './machine.ts';
 import type { Round } from './meter.ts';
 import type { Plan } from './plan.ts';
-import type { BenchSubject, Observation } from './subject.ts';
-import { SubjectChild } from './subject-child.ts';
+import type { BenchSubject, Footprint, Observation } from './subject.ts';
+import { forkSubject, type SubjectChild } from './subject-child.ts';
 
 export interface BenchResult {
 	readonly bench: Bench;
@@ -36,17 +36,19 @@ export async function runBench(bench: Bench, plan: Plan): Promise<BenchResult> {
 	try {
 		for (const listed of bench.subjects) {
 			const reason = listed.missing?.();
-			if (reason === undefined) children.push(await SubjectChild.start(bench, listed, plan));
-			else absent.push({ listed, reason });
+			if (reason === undefined) {
+				children.push(forkSubject(bench, listed, plan));
+				await children.at(-1)?.ask('start');
+			} else absent.push({ listed, reason });
 		}
 		const measured = await measure(bench, plan, children);
 		const observations: Observation[] = [];
 		for (const child of children) {
-			await child.prove();
-			const observation = await child.observe();
+			await child.ask('prove');
+			const observation = await child.ask('observe');
 			const { subject, variant } = child.listed;
 			if (observation !== undefined) observations.push({ subject, variant, ...observation });
-			await child.close();
+			await child.ask('close');
 		}
 		const ratios: Record<string, number> = {};
 		for (const ratio of bench.ratios) {
@@ -78,16 +80,20 @@ async function measure(
 	const series = bench.concurrencies.flatMap((concurrency) =>
 		children.map((child) => ({ child, concurrency, rounds: [] as Round[] })),
 	);
-	for (const { child, concurrency } of series) await child.warmUp(concurrency, plan.warmUpMs);
+	const footprints = new Map<SubjectChild, Footprint | undefined>();
+	for (const { child, concurrency } of series)
+		await child.ask('warmUp', concurrency, plan.warmUpMs);
 	for (let round = 0; round < plan.rounds; round++) {
 		console.error(`${bench.name}: round ${round + 1} of ${plan.rounds}`);
 		// Every other round runs in reverse order, so that the neighbours change.
 		for (const { child, concurrency, rounds } of round % 2 === 0 ? series : series.toReversed()) {
-			if (plan.leadInMs !== undefined) await child.warmUp(concurrency, plan.leadInMs);
-			rounds.push(await child.round(concurrency, plan.roundMs));
+			if (plan.leadInMs !== undefined) await child.ask('warmUp', concurrency, plan.leadInMs);
+			const measured = await child.ask('round', concurrency, plan.roundMs);
+			rounds.push(measured.round);
+			footprints.set(child, measured.footprint);
 		}
 	}
 	return series.map(({ child, concurrency, rounds }) =>
-		measuredOf(bench, child.listed, concurrency, rounds, child.footprint),
+		measuredOf(bench, child.listed, concurrency, rounds, footprints.get(child)),
 	);
 }

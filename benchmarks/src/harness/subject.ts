@@ -57,11 +57,6 @@ export interface Footprint {
 	readonly coldStartMs: number;
 }
 
-/** The exports of a subject's module. Only this module imports the packages of the subject. */
-export interface SubjectModule {
-	start(plan: Plan): Promise<Subject>;
-}
-
 /** An entry in the list of subjects. Its module is loaded only in the process that measures it. */
 export interface BenchSubject {
 	/** Unique in its bench. */
@@ -72,7 +67,8 @@ export interface BenchSubject {
 	readonly subject: string;
 	/** The active features. */
 	readonly variant: string;
-	readonly load: () => Promise<SubjectModule>;
+	/** Imports the packages of the subject, which no other process loads, and starts it. */
+	readonly start: (plan: Plan) => Promise<Subject>;
 	/**
 	 * Returns the reason why it cannot take part on this machine; absent or `undefined` if it can.
 	 */

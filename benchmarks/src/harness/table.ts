@@ -150,7 +150,7 @@ function rivalsAhead(
 	return `${group === undefined ? '' : `${group}, `}${words}: ${ahead.join('; ') || 'nobody'}`;
 }
 
-function callers(concurrency: Bench['concurrencies'][number]): string {
+export function callers(concurrency: number): string {
 	return concurrency === 1 ? '1 caller' : `${concurrency} callers`;
 }
 

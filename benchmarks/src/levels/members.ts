@@ -1,21 +1,13 @@
 import { join } from 'node:path';
 import type { Consistency } from 'flotilla';
 import { replicated, run } from 'flotilla/run';
-import type { Subject, SubjectModule } from '../harness/subject.ts';
+import type { Subject } from '../harness/subject.ts';
 import { freePorts } from '../load/ports.ts';
-import { startWithScratch } from '../load/scratch.ts';
 import sums, { Sums } from './app.ts';
 import { latencies } from './distance.ts';
 
 /** Reads at one level from three real members. */
-export function readsAt(consistency: Consistency): SubjectModule {
-	return {
-		start: ({ trials }) =>
-			startWithScratch(false, ({ folder }) => start(folder, consistency, trials)),
-	};
-}
-
-async function start(
+export async function readsAt(
 	folder: string,
 	consistency: Consistency,
 	trials: number,

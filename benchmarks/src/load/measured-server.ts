@@ -11,12 +11,3 @@ export interface ServerModule {
 	/** @param option Distinguishes servers of the same module; empty when none is given. */
 	serve(option: string): Promise<MeasuredServer>;
 }
-
-/** The message of a server's process when it listens. */
-export interface Listening {
-	readonly port: number;
-}
-
-/** The requests to that process. */
-export type Question = 'runs' | 'prove';
-export type Reply = { readonly runs: number } | { readonly failed: string | undefined };

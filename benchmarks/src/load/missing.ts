@@ -1,4 +1,5 @@
 // Finds the software that benchmarks need besides the packages of the repository.
+import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -25,10 +26,16 @@ export function noPostgres(): string | undefined {
 		: undefined;
 }
 
-export function noRedis(): string | undefined {
-	return findProgram('redis-server') === undefined
-		? 'Redis is not installed (as root: npm run engines -- redis)'
-		: undefined;
+/** @param engine Its name for `npm run engines`, if that is not the name of the program. */
+export function noProgram(program: string, engine = program): string | undefined {
+	if (findProgram(program) !== undefined) return undefined;
+	return `${program} is not installed (as root: npm run engines -- ${engine})`;
+}
+
+/** Returns the first version that a program prints, if it is installed. */
+export function versionOf(program: string, option: string): string | undefined {
+	const { stdout, stderr } = spawnSync(findProgram(program) ?? program, [option]);
+	return /\d+\.\d+\.\d+/.exec(`${stdout}${stderr}`)?.[0];
 }
 
 /** Returns why the packages of these peers are missing; `undefined` if they are installed. */

@@ -29,12 +29,7 @@ export async function freePorts(count: number): Promise<readonly number[]> {
 		if (isFree) servers.push(server);
 	}
 	const ports = servers.map((server) => (server.address() as AddressInfo).port);
-	await Promise.all(
-		servers.map((server) => {
-			server.close();
-			return once(server, 'close');
-		}),
-	);
+	await Promise.all(servers.map((server) => server[Symbol.asyncDispose]()));
 	return ports;
 }
 

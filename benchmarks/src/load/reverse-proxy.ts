@@ -1,7 +1,5 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { freePort, whenAnswering } from './ports.ts';
+import { processFolder } from './scratch.ts';
 import { spawnWithUs } from './spawn-with-us.ts';
 
 /** A proxy in front of a server on this machine. */
@@ -22,16 +20,13 @@ const START_LIMIT_MS = 10_000;
 export async function startReverseProxy(
 	prepare: (folder: string, port: number) => readonly string[],
 ): Promise<ReverseProxy> {
-	const folder = mkdtempSync(join(tmpdir(), 'flotilla-proxy-'));
+	const folder = processFolder();
 	const port = await freePort();
 	const child = spawnWithUs(prepare(folder, port), {
 		stdio: ['ignore', 'ignore', 'inherit'],
 		env: { PATH: process.env.PATH, HOME: folder },
 	});
-	const stop = (): void => {
-		child.kill('SIGTERM');
-		rmSync(folder, { recursive: true, force: true });
-	};
+	const stop = (): void => void child.kill('SIGTERM');
 	try {
 		await whenAnswering(port, '/nothing', START_LIMIT_MS);
 	} catch (error) {

@@ -1,9 +1,7 @@
-import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ProcessTree } from '../harness/process-tree.ts';
 import type { Subject } from '../harness/subject.ts';
 
 /** The place where a subject keeps its data. */
@@ -38,13 +36,12 @@ export async function startWithScratch<Answer>(
 }
 
 /** Makes a place that lasts as long as `opened`. */
-export async function openScratch(
-	opened: AsyncDisposableStack,
-	onPostgres: boolean,
-): Promise<{ readonly scratch: Scratch; readonly database: OwnDatabase | undefined }> {
+export async function openScratch(opened: AsyncDisposableStack, onPostgres: boolean) {
 	const folder = await mkdtemp(join(tmpdir(), 'flotilla-bench-'));
 	opened.defer(() => rm(folder, { recursive: true, force: true }));
-	const database = onPostgres ? await newDatabase(opened) : undefined;
+	const database = onPostgres
+		? await (await import('../checkout/postgres-server.ts')).newDatabase(opened)
+		: undefined;
 	return { scratch: { folder, ...(database && { databaseUrl: database.url }) }, database };
 }
 
@@ -53,20 +50,4 @@ export function processFolder(): string {
 	const folder = mkdtempSync(join(tmpdir(), 'flotilla-bench-'));
 	process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 	return folder;
-}
-
-interface OwnDatabase {
-	readonly url: string;
-	processes(): ProcessTree;
-}
-
-async function newDatabase(opened: AsyncDisposableStack): Promise<OwnDatabase> {
-	const { postgresServer, urlOf } = await import('../checkout/postgres-server.ts');
-	const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
-	const place = { database: `bench_${randomBytes(4).toString('hex')}` };
-	const server = await postgresServer(url);
-	opened.defer(() => server.close());
-	await server.prepare(place);
-	opened.defer(() => server.forget(place));
-	return { url: urlOf(url, place), processes: () => server.processes(place) };
 }

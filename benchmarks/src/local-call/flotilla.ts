@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import type { Subject } from '../harness/subject.ts';
+import { countedCalls } from '../load/counted-calls.ts';
 import { processFolder } from '../load/scratch.ts';
 import { A } from './first-number.ts';
 import { SumInput, SumOutput } from './sum-schemas.ts';
@@ -37,15 +38,13 @@ export async function start(): Promise<Subject<{ sum: number }>> {
 		handlerRuns: () => runs,
 		async prove() {
 			const { telemetry } = fleet;
-			const counted = telemetry.metrics
-				.prometheusText()
-				.split('\n')
-				.find((line) =>
-					['duration_seconds_count{', 'rpc_method="add"', 'outcome="ok"'].every((part) =>
-						line.includes(part),
-					),
-				);
-			assert.equal(Number(counted?.split(' ').at(-1)), runs, 'metrics count every call');
+			const counted = countedCalls(
+				fleet,
+				'duration_seconds_count{',
+				'rpc_method="add"',
+				'outcome="ok"',
+			);
+			assert.equal(counted, runs, 'metrics count every call');
 			const startMs = fleet.host.clock.monotonicMs();
 			for (let n = 0; n < SPANS; n++) await client.add({ a: A, b: n });
 			const spans = telemetry.spans

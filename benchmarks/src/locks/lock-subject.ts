@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { stopped } from '../harness/child-process.ts';
 import type { Subject } from '../harness/subject.ts';
 import { freePort, whenAnswering } from '../load/ports.ts';
 import type { Scratch } from '../load/scratch.ts';
-import { spawnWithUs } from '../load/spawn-with-us.ts';
+import { spawnIn } from '../load/spawn-with-us.ts';
 
 export type Store = 'SQLite' | 'PostgreSQL' | 'Redis' | 'etcd';
 
@@ -70,13 +69,9 @@ async function startServer(
 		Redis: `redis-server --bind 127.0.0.1 --port ${port}`,
 		etcd: `etcd --listen-client-urls ${url} --advertise-client-urls ${url} --listen-peer-urls http://127.0.0.1:0`,
 	};
-	const server = spawnWithUs(commands[store].split(' '), {
+	const server = spawnIn(opened, commands[store].split(' '), {
 		cwd: folder,
 		stdio: ['ignore', 'pipe', 'ignore'],
-	});
-	opened.defer(async () => {
-		server.kill('SIGKILL');
-		await stopped(server);
 	});
 	if (store === 'etcd') await whenAnswering(port, '/health', 30_000, { status: 200 });
 	else for await (const text of server.stdout ?? []) if (text.includes('Ready to accept')) break;

@@ -2,19 +2,14 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import type { MeshPolicy, MeshStatus } from '@flotilla/mesh';
 import { freePorts } from '../load/ports.ts';
 import { openScratch } from '../load/scratch.ts';
-import { spawnWithUs } from '../load/spawn-with-us.ts';
+import { kill, spawnIn } from '../load/spawn-with-us.ts';
+import { FLOTILLA, pathOf } from '../scaling/commands.ts';
 
-const root = fileURLToPath(new URL('../../../', import.meta.url));
+const root = pathOf('../../../');
 const shop = `${root}examples/shop/app/src`;
-const flotilla = [
-	process.execPath,
-	'--conditions=flotilla-src',
-	`${root}packages/flotilla/bin/flotilla.js`,
-];
 
 /** The shop as five processes and the one in Python, with a control plane. The real commands start them. */
 export class ShopProcesses extends AsyncDisposableStack {
@@ -48,7 +43,7 @@ export class ShopProcesses extends AsyncDisposableStack {
 				`/mesh/tokens?services=${services}`,
 			);
 			const { line } = await this.#spawn(
-				[...flotilla, ...args, `--mesh=https://${control}`, '--json'],
+				[...FLOTILLA, ...args, `--mesh=https://${control}`, '--json'],
 				{ FLOTILLA_JOIN_TOKEN: token },
 			);
 			return JSON.parse(line);
@@ -86,9 +81,8 @@ export class ShopProcesses extends AsyncDisposableStack {
 	}
 
 	async startControlPlane(): Promise<void> {
-		this.killControlPlane = (
-			await this.#spawn([...flotilla, 'mesh', 'serve', ...this.#serve])
-		).kill;
+		const { child } = await this.#spawn([...FLOTILLA, 'mesh', 'serve', ...this.#serve]);
+		this.killControlPlane = () => kill(child);
 	}
 
 	/** Writes a changed copy of the shop's `mesh.ts`, which the control plane follows. */
@@ -113,20 +107,15 @@ export class ShopProcesses extends AsyncDisposableStack {
 	}
 
 	async #spawn(command: readonly string[], environment: object = {}) {
-		const child = spawnWithUs(command, {
+		const child = spawnIn(this, command, {
 			env: { ...process.env, ...environment },
 			stdio: ['ignore', 'pipe', 'pipe'],
 		});
 		const ended = once(child, 'close');
-		const kill = async (): Promise<void> => {
-			child.kill('SIGKILL');
-			await ended;
-		};
-		this.defer(kill);
 		child.stderr?.on('data', (text) => {
 			this.log = (this.log + text).slice(-6_000);
 		});
-		for await (const line of createInterface(child.stdout as Readable)) return { line, kill };
+		for await (const line of createInterface(child.stdout as Readable)) return { line, child };
 		await ended;
 		throw new Error(`${command.join(' ')} did not start:\n${this.log}`);
 	}

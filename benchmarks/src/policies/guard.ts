@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { app, contract, type Guard, service } from 'flotilla';
 import type { Subject } from '../harness/subject.ts';
+import { runWithScratch } from '../load/run-with-scratch.ts';
 import { startWithScratch } from '../load/scratch.ts';
 import { CALLS_AT_ONCE, Next } from './next.ts';
 
@@ -9,7 +10,6 @@ const Caller = contract('caller', { version: 1, queries: { call: {} } });
 /** The same calls through a guard, which has all policies but the choice of an instance. */
 export function start(): Promise<Subject<number>> {
 	return startWithScratch(false, async (scratch) => {
-		const { runWithScratch } = await import('../load/run-with-scratch.ts');
 		const guards: Guard[] = [];
 		const caller = service(Caller, ({ guard }) => {
 			guards.push(guard('next', { retries: 2 }), guard('away'));

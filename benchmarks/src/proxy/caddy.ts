@@ -1,14 +1,6 @@
-import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findProgram } from '../load/missing.ts';
 import { type ReverseProxy, startReverseProxy } from '../load/reverse-proxy.ts';
-
-export function caddyVersion(): string | undefined {
-	const binary = findProgram('caddy');
-	if (binary === undefined) return undefined;
-	return /[\d.]+/.exec(spawnSync(binary, ['version'], { encoding: 'utf8' }).stdout)?.[0];
-}
 
 /** Starts Caddy with keep-alive connections to the server, request ids, and no log. */
 export function startCaddy(upstreamPort: number): Promise<ReverseProxy> {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { z } from 'zod';
 import type { Subject } from '../harness/subject.ts';
 import type { ServerModule } from '../load/measured-server.ts';
-import { ServerChild } from '../load/server-child.ts';
+import { forkServer } from '../load/server-child.ts';
 
 export type Message = z.infer<typeof Message>;
 export const Message = z.object({ number: z.int(), text: z.string().max(20_000) });
@@ -42,7 +42,7 @@ export interface EchoOptions {
 export async function echoSubject(options: EchoOptions): Promise<Subject<Message>> {
 	const { module, textBytes, validates, option } = options;
 	await using opened = new AsyncDisposableStack();
-	const server = await ServerChild.start(module, option);
+	const server = await forkServer(module, option);
 	opened.defer(() => server.stop());
 	const client = await ((await import(module)) as EchoModule).connect(
 		server.port,

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { app, contract, service } from 'flotilla';
 import { type Fleet, type RunOptions, run, staticRegistry } from 'flotilla/run';
+import { countedCalls } from '../load/counted-calls.ts';
 import type { MeasuredServer } from '../load/measured-server.ts';
 import { processFolder } from '../load/scratch.ts';
 import { Echo, type EchoClient, Message } from './echo.ts';
@@ -40,13 +41,9 @@ export async function serve(delay: string): Promise<MeasuredServer> {
 		port: fleet.address?.port ?? 0,
 		handlerRuns: () => echo.runs,
 		prove: () => {
-			const { metrics, spans } = fleet.telemetry;
-			const counted = metrics
-				.prometheusText()
-				.split('\n')
-				.find((line) => line.startsWith('rpc_server_call_duration_seconds_count{'));
-			assert.equal(Number(counted?.split(' ').at(-1)), echo.runs, 'metrics count every call');
-			assert.ok(spans.list().some(({ name }) => name === 'echo@1/echo'));
+			const counted = countedCalls(fleet, 'rpc_server_call_duration_seconds_count{');
+			assert.equal(counted, echo.runs, 'metrics count every call');
+			assert.ok(fleet.telemetry.spans.list().some(({ name }) => name === 'echo@1/echo'));
 		},
 	};
 }

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
-import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { freePorts } from '../load/ports.ts';
-import { spawnWithUs } from '../load/spawn-with-us.ts';
+import { spawnIn } from '../load/spawn-with-us.ts';
 import { execute } from './commands.ts';
 
 /** Lets the server store routes. Other tests check them against their schema. */
@@ -30,14 +29,8 @@ export async function startControlPlane(
 	folder: string,
 ): Promise<string> {
 	const [client, peer, secure, plain] = await freePorts(4);
-	const start = (line: string): void => {
-		const child = spawnWithUs(line.split(/\s+/), { cwd: folder, stdio: 'ignore' });
-		const ended = once(child, 'exit');
-		opened.defer(async () => {
-			child.kill('SIGKILL');
-			await ended;
-		});
-	};
+	const start = (line: string) =>
+		spawnIn(opened, line.split(/\s+/), { cwd: folder, stdio: 'ignore' });
 	const token = randomUUID();
 	const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
 	writeFileSync(join(folder, 'key'), privateKey.export({ type: 'sec1', format: 'pem' }));

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { promisify } from 'node:util';
 import { credentials, status } from '@grpc/grpc-js';
 import { Quote, QuoteInput, Quotes, unitPrice } from '../../edge/quotes.ts';
-import { ServerChild } from '../../load/server-child.ts';
+import { forkServer } from '../../load/server-child.ts';
 import { listen, loadProto } from './server.mjs';
 
 const QuoteService = loadProto('quotes').quotes.v1.Quotes;
@@ -27,7 +27,7 @@ export async function serve() {
  * @returns {Promise<import('../../harness/subject.ts').Subject>}
  */
 export async function grpcSubject(module, warmUpCalls) {
-	const server = await ServerChild.start(module, 'grpc');
+	const server = await forkServer(module, 'grpc');
 	const client = new QuoteService(`127.0.0.1:${server.port}`, credentials.createInsecure());
 	const ask = promisify(client.quote.bind(client));
 	const inputOf = (n) => ({ sku: `SKU-${n}`, quantity: 1 + (n % 97), currency: 'EUR' });

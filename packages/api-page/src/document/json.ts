@@ -61,3 +61,17 @@ export function dereference(value: Json | undefined, document: JsonObject): Json
 	}
 	return found;
 }
+
+/** Parses JSON; `undefined` if the text is none. */
+export function parsed(text: string): Json | undefined {
+	try {
+		return JSON.parse(text);
+	} catch {
+		return undefined;
+	}
+}
+
+/** Indents JSON by so many spaces; returns other text as it is. */
+export function laidOut(text: string, indent = 2): string {
+	return JSON.stringify(parsed(text), null, indent) ?? text;
+}

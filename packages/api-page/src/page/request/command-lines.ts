@@ -1,5 +1,6 @@
 import type { Operation } from '../../document/api.ts';
 import type { JsonObject } from '../../document/json.ts';
+import { laidOut } from '../../document/json.ts';
 import type { PreparedRequest } from './request.ts';
 
 /** Quotes a word for any POSIX shell. */
@@ -26,7 +27,7 @@ export function curlLine(
 	for (const [name, value] of Object.entries(headers))
 		words.push('-H', quoted(`${name}: ${value}`));
 	if (withToken) words.push('-H', TOKEN);
-	if (body !== undefined) words.push('-d', quoted(compact(body)));
+	if (body !== undefined) words.push('-d', quoted(laidOut(body, 0)));
 	return words.join(' ');
 }
 
@@ -42,12 +43,4 @@ export function flotillaLine(
 	if (key !== undefined) words.push('--idempotency-key', quoted(key));
 	if (scopes !== undefined) words.push('--token', '"$TOKEN"');
 	return words.join(' ');
-}
-
-function compact(body: string): string {
-	try {
-		return JSON.stringify(JSON.parse(body));
-	} catch {
-		return body;
-	}
 }

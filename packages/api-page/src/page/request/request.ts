@@ -1,5 +1,5 @@
 import type { Operation, Parameter } from '../../document/api.ts';
-import { isObject, type Json, type JsonObject } from '../../document/json.ts';
+import { type Json, type JsonObject, objectOf, parsed } from '../../document/json.ts';
 import { flatten, typesOf } from '../../document/schema.ts';
 
 /** The values entered for an operation. */
@@ -119,12 +119,7 @@ export function inputOf(
 			? severalOf(parameter, value, document)
 			: typed(value, types);
 	}
-	try {
-		const body = JSON.parse(inputs.body) as Json;
-		return isObject(body) ? { ...fields, ...body } : fields;
-	} catch {
-		return fields;
-	}
+	return { ...fields, ...objectOf(parsed(inputs.body)) };
 }
 
 function typed(text: string, types: readonly string[]): Json {

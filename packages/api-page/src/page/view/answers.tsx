@@ -3,16 +3,14 @@ import type { PossibleAnswer } from '../../document/api.ts';
 import type { JsonObject } from '../../document/json.ts';
 import { Branch } from './branch.tsx';
 import { SchemaTree } from './schema-tree.tsx';
+import type { OperationProps } from './try-it.tsx';
 import { Words } from './words.tsx';
 
 /** The possible responses of an operation. Successful ones are open at first. */
 export function Answers({
-	answers,
-	document,
-}: {
-	readonly answers: readonly PossibleAnswer[];
-	readonly document: JsonObject;
-}): JSX.Element {
+	operation: { answers },
+	api: { document },
+}: OperationProps): JSX.Element {
 	return (
 		<section aria-labelledby="answers">
 			<h2 id="answers">Answers</h2>

@@ -1,11 +1,10 @@
 import type { JSX } from 'preact';
 import type { Parameter } from '../../document/api.ts';
 import { exampleOf } from '../../document/example.ts';
-import { type JsonObject, listOf } from '../../document/json.ts';
+import { type JsonObject, laidOut, listOf } from '../../document/json.ts';
 import { flatten, typesOf } from '../../document/schema.ts';
 import { isList, keyOf } from '../request/request.ts';
 import type { Trial } from '../state/trial.ts';
-import { laidOut } from './json-text.tsx';
 
 interface ParameterFieldOptions {
 	readonly parameter: Parameter;

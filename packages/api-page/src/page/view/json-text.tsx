@@ -36,12 +36,3 @@ function coloured(text: string): ComponentChildren[] {
 	parts.push(text.slice(end));
 	return parts;
 }
-
-/** Formats JSON with indentation; returns any other text unchanged. */
-export function laidOut(text: string): string {
-	try {
-		return JSON.stringify(JSON.parse(text), null, 2);
-	} catch {
-		return text;
-	}
-}

@@ -1,22 +1,15 @@
 import type { JSX } from 'preact';
-import type { Api, Operation, Parameter } from '../../document/api.ts';
-import type { JsonObject } from '../../document/json.ts';
+import type { Operation } from '../../document/api.ts';
 import { shapeOf } from '../../document/shape.ts';
 import { keyOf } from '../request/request.ts';
 import { Answers } from './answers.tsx';
 import { Method } from './method.tsx';
 import { SchemaTree, TypeText } from './schema-tree.tsx';
-import { TryIt } from './try-it.tsx';
+import { type OperationProps, TryIt } from './try-it.tsx';
 import { Words } from './words.tsx';
 
-export function OperationPage({
-	operation,
-	api,
-}: {
-	readonly operation: Operation;
-	readonly api: Api;
-}): JSX.Element {
-	const { id, method, path, summary, parameters, body, answers } = operation;
+export function OperationPage({ operation, api }: OperationProps): JSX.Element {
+	const { id, method, path, summary, body } = operation;
 	return (
 		<article class="operation">
 			<div class="described">
@@ -33,7 +26,7 @@ export function OperationPage({
 						Try it
 					</button>
 				</header>
-				<Parameters parameters={parameters} document={api.document} />
+				<Parameters operation={operation} api={api} />
 				{body !== undefined && (
 					<section aria-labelledby="body">
 						<h2 id="body">Body</h2>
@@ -44,7 +37,7 @@ export function OperationPage({
 						<SchemaTree schema={body.schema} document={api.document} use="request" />
 					</section>
 				)}
-				<Answers answers={answers} document={api.document} />
+				<Answers operation={operation} api={api} />
 			</div>
 			<TryIt key={id} operation={operation} api={api} />
 		</article>
@@ -75,13 +68,7 @@ function WhoMayCall({ scopes }: Pick<Operation, 'scopes'>): JSX.Element {
 	);
 }
 
-function Parameters({
-	parameters,
-	document,
-}: {
-	readonly parameters: readonly Parameter[];
-	readonly document: JsonObject;
-}) {
+function Parameters({ operation: { parameters }, api: { document } }: OperationProps) {
 	if (parameters.length === 0) return null;
 	return (
 		<section aria-labelledby="parameters">

@@ -5,15 +5,17 @@ import {
 	isObject,
 	type Json,
 	type JsonObject,
+	laidOut,
 	listOf,
 	objectOf,
+	parsed,
 	textOf,
 } from '../../document/json.ts';
 import type { HttpResult, Progress } from '../request/sending.ts';
 import { token } from '../state/token.ts';
 import { Branch } from './branch.tsx';
 import { CopyButton } from './copy-button.tsx';
-import { JsonText, laidOut } from './json-text.tsx';
+import { JsonText } from './json-text.tsx';
 
 /** The response, or the progress of the request. */
 export function Outcome({
@@ -125,14 +127,6 @@ function AnswerBody({ answer }: { readonly answer: HttpResult }): JSX.Element {
 const isText = (mediaType: string): boolean =>
 	mediaType === '' ||
 	/^text\/|[/+](?:json|xml|yaml|javascript|x-www-form-urlencoded)\b/.test(mediaType);
-
-function parsed(text: string): Json | undefined {
-	try {
-		return JSON.parse(text) as Json;
-	} catch {
-		return undefined;
-	}
-}
 
 /** A problem response with the errors of each field (RFC 9457). */
 function ProblemDocument({ json }: { readonly json: JsonObject }): JSX.Element {

@@ -5,7 +5,7 @@ import { colourScheme, toggleColourScheme } from '../state/colour-scheme.ts';
 import { isGraphql, loadApi, loaded, selected } from '../state/loaded-api.ts';
 import { isAskingForToken, token } from '../state/token.ts';
 import type { GraphqlPage } from './graphql.tsx';
-import { Key, Menu, Moon, Sun } from './icons.tsx';
+import { Icon } from './icons.tsx';
 import { OperationPage } from './operation.tsx';
 import { isListOpen, OperationList } from './operation-list.tsx';
 import { Overview } from './overview.tsx';
@@ -78,7 +78,7 @@ function Top({ skip }: { readonly skip: () => void }): JSX.Element {
 					isListOpen.value = !isListOpen.value;
 				}}
 			>
-				<Menu />
+				<Icon name="menu" />
 				<span class="unseen">Operations</span>
 			</button>
 			<a class="title" href={OVERVIEW}>
@@ -93,11 +93,11 @@ function Top({ skip }: { readonly skip: () => void }): JSX.Element {
 						isAskingForToken.value = true;
 					}}
 				>
-					<Key />
+					<Icon name="key" />
 					{token.value === '' ? 'Set token' : 'Token set'}
 				</button>
 				<button type="button" class="quiet" onClick={toggleColourScheme}>
-					{other === 'dark' ? <Moon /> : <Sun />}
+					<Icon name={other === 'dark' ? 'moon' : 'sun'} />
 					<span class="unseen">Use {other} colours</span>
 				</button>
 			</div>

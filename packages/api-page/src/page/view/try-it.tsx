@@ -4,20 +4,19 @@ import type { Api, Operation } from '../../document/api.ts';
 import { curlLine, flotillaLine } from '../request/command-lines.ts';
 import { inputOf, keyOf, problemsOf, requestOf } from '../request/request.ts';
 import { isAskingForToken, token } from '../state/token.ts';
-import { type Trial, trialOf } from '../state/trial.ts';
+import { trialOf } from '../state/trial.ts';
 import { CopyButton } from './copy-button.tsx';
 import { BodyField, ParameterField } from './fields.tsx';
 import { Outcome } from './outcome.tsx';
 import { SendButtons } from './send-buttons.tsx';
 
-/** A form that calls the operation, the response, and the same call for a terminal. */
-export function TryIt({
-	operation,
-	api,
-}: {
+export interface OperationProps {
 	readonly operation: Operation;
 	readonly api: Api;
-}): JSX.Element {
+}
+
+/** A form that calls the operation, the response, and the same call for a terminal. */
+export function TryIt({ operation, api }: OperationProps): JSX.Element {
 	const trial = trialOf(operation, api);
 	const form = useRef<HTMLFormElement>(null);
 	const inputs = trial.inputs.value;
@@ -49,7 +48,7 @@ export function TryIt({
 				<SendButtons sender={trial.sender} />
 			</form>
 			<Outcome progress={trial.sender.progress} />
-			<CommandLines operation={operation} api={api} trial={trial} />
+			<CommandLines operation={operation} api={api} />
 		</section>
 	);
 }
@@ -75,16 +74,8 @@ function focusFirstProblem(form: HTMLFormElement | null): void {
 	form?.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus();
 }
 
-function CommandLines({
-	operation,
-	api,
-	trial,
-}: {
-	readonly operation: Operation;
-	readonly api: Api;
-	readonly trial: Trial;
-}): JSX.Element {
-	const inputs = trial.inputs.value;
+function CommandLines({ operation, api }: OperationProps): JSX.Element {
+	const inputs = trialOf(operation, api).inputs.value;
 	const request = requestOf(operation, inputs, api.document);
 	const withToken = operation.scopes !== undefined;
 	const isStream = operation.answers.some(({ mediaType }) => mediaType === 'text/event-stream');

@@ -192,26 +192,16 @@ async function startPostgres(initdb) {
 	if (made.status !== 0) throw new Error(`initdb failed:\n${made.stdout}${made.stderr}`);
 	const port = await freePort();
 	const settings = ['fsync=on', 'max_prepared_transactions=256', 'wal_level=logical'];
-	const [command, ...args] = dyingWithUs([
+	const command = [
 		...[tool('postgres'), '-D', data, '-h', '127.0.0.1', '-p', `${port}`, '-k', ''],
 		...[...settings, 'max_connections=200'].flatMap((setting) => ['-c', setting]),
-	]);
+	];
 	const output = openSync(log, 'w');
-	// In a group of its own: Ctrl-C is for the tests, which need the server to clean up.
-	const child = spawn(command, args, {
-		...options,
-		detached: true,
-		stdio: ['ignore', output, output],
-	});
-	const ended = new Promise((resolve) => child.once('exit', resolve).once('error', resolve));
-	const stop = async () => {
-		child.kill('SIGINT');
-		await ended;
-		rmSync(folder, { recursive: true, force: true });
-	};
+	const server = startServer(command, { ...options, stdio: ['ignore', output, output] });
+	const stop = () => server.stop().then(() => rmSync(folder, { recursive: true, force: true }));
 	const startedMs = Date.now();
 	while (spawnSync(tool('pg_isready'), ['-q', '-h', '127.0.0.1', '-p', `${port}`]).status !== 0) {
-		if (child.exitCode !== null || Date.now() - startedMs > READY_LIMIT_MS) {
+		if (server.child.exitCode !== null || Date.now() - startedMs > READY_LIMIT_MS) {
 			const text = readFileSync(log, 'utf8');
 			await stop();
 			throw new Error(`PostgreSQL does not answer on port ${port}:\n${text}`);
@@ -223,21 +213,11 @@ async function startPostgres(initdb) {
 
 async function startRedis(path) {
 	const port = await freePort();
-	const [command, ...args] = dyingWithUs([
-		path,
-		'--bind',
-		'127.0.0.1',
-		'--port',
-		`${port}`,
-		'--save',
-		'',
-	]);
-	const child = spawn(command, args, {
+	const command = [path, '--bind', '127.0.0.1', '--port', `${port}`, '--save', ''];
+	const { child, ended, stop } = startServer(command, {
 		cwd: root,
-		detached: true,
 		stdio: ['ignore', 'pipe', 'inherit'],
 	});
-	const ended = new Promise((resolve) => child.once('close', resolve).once('error', resolve));
 	let log = '';
 	await new Promise((resolve, reject) => {
 		child.stdout.on('data', (text) => {
@@ -246,10 +226,6 @@ async function startRedis(path) {
 		});
 		void ended.then(() => reject(new Error(`Redis does not start on port ${port}:\n${log}`)));
 	});
-	const stop = async () => {
-		child.kill('SIGINT');
-		await ended;
-	};
 	return { environment: { FLOTILLA_REDIS_URL: `redis://127.0.0.1:${port}` }, stop };
 }
 
@@ -258,11 +234,18 @@ const postgresAt = (port) => ({
 });
 
 /** On Linux the kernel ends the engine even when this process is killed outright. */
-function dyingWithUs(command) {
+function startServer(command, options) {
 	const prefix = ['setpriv', '--pdeathsig', 'INT'];
-	return spawnSync(prefix[0], [...prefix.slice(1), 'true']).status === 0
-		? [...prefix, ...command]
-		: command;
+	const canDieWithUs = spawnSync(prefix[0], [...prefix.slice(1), 'true']).status === 0;
+	const [file, ...args] = canDieWithUs ? [...prefix, ...command] : command;
+	// In a group of its own: Ctrl-C is for the tests, which need the server to clean up.
+	const child = spawn(file, args, { ...options, detached: true });
+	const ended = new Promise((resolve) => child.once('close', resolve).once('error', resolve));
+	const stop = async () => {
+		child.kill('SIGINT');
+		await ended;
+	};
+	return { child, ended, stop };
 }
 
 async function freePort() {

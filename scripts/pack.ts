@@ -2,7 +2,7 @@
 // index.json of their names. Equal sources give equal bytes, so lock files that name a
 // tarball stay valid.
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempDisposableSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { fileURLToPath } from 'node:url';
@@ -40,22 +40,16 @@ async function main(): Promise<string> {
 	for (const one of packages) removeLeftovers(one);
 	const stale = packages.filter((one) => isStale(one, join(folder, one.file)));
 	// Somebody may be installing from the folder, so a new tarball takes its place as a whole.
-	const beside = mkdtempSync(join(root, '.flotilla/packing-'));
-	try {
-		const workspaces = stale.flatMap(({ name }) => ['--workspace', name]);
-		const options = ['--ignore-scripts', '--silent', '--pack-destination', beside];
-		if (stale.length > 0) npm('pack', ...options, ...workspaces);
-		await Promise.all(stale.map((one) => lint(one, beside)));
-		for (const { file } of stale) renameSync(join(beside, file), join(folder, file));
-		const index = packages.map(({ name, file, needs }) => [name, { file, needs }]);
-		writeFileSync(
-			join(beside, 'index.json'),
-			JSON.stringify(Object.fromEntries(index), null, '\t'),
-		);
-		renameSync(join(beside, 'index.json'), join(folder, 'index.json'));
-	} finally {
-		rmSync(beside, { recursive: true, force: true });
-	}
+	using packing = mkdtempDisposableSync(join(root, '.flotilla/packing-'));
+	const beside = packing.path;
+	const workspaces = stale.flatMap(({ name }) => ['--workspace', name]);
+	const options = ['--ignore-scripts', '--silent', '--pack-destination', beside];
+	if (stale.length > 0) npm('pack', ...options, ...workspaces);
+	await Promise.all(stale.map((one) => lint(one, beside)));
+	for (const { file } of stale) renameSync(join(beside, file), join(folder, file));
+	const index = packages.map(({ name, file, needs }) => [name, { file, needs }]);
+	writeFileSync(join(beside, 'index.json'), JSON.stringify(Object.fromEntries(index), null, '\t'));
+	renameSync(join(beside, 'index.json'), join(folder, 'index.json'));
 	return `${packages.length} packages in .flotilla/packages, ${stale.length} of them new`;
 }
 

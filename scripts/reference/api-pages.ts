@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempDisposableSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Declaration, PackageDeclarations } from './api/declarations.ts';
 import { compileEntries, type Entry } from './api/entries.ts';
@@ -12,26 +12,22 @@ const FOR_PACKAGES = new Set(['flotilla/engine', 'flotilla/edge']);
 /** Makes docs/reference/api: the exports of each entry of each package, so that a change shows in a diff. */
 export function apiPages(root: string): Map<string, string> {
 	mkdirSync(join(root, '.flotilla'), { recursive: true });
-	const folder = mkdtempSync(join(root, '.flotilla/api-'));
-	try {
-		const entries = compileEntries(root, folder);
-		const pages = new Map<string, string>();
-		const rows: string[][] = [];
-		for (const own of Object.values(Object.groupBy(entries, ({ packageName }) => packageName))) {
-			const declarations = new PackageDeclarations((own ?? []).map((entry) => entry.declarations));
-			for (const entry of own ?? []) {
-				const exported = declarations.exportedBy(entry.declarations);
-				refuseUnexplained(entry, exported);
-				const file = `${entry.name.replace(/^@/, '').replaceAll('/', '-')}.md`;
-				const mentioned = declarations.mentionedBy(entry.declarations);
-				pages.set(`${FOLDER}/${file}`, page(entry.name, exported, mentioned));
-				rows.push([`[\`${entry.name}\`](${file})`, `${exported.length}`, entry.description]);
-			}
+	using folder = mkdtempDisposableSync(join(root, '.flotilla/api-'));
+	const entries = compileEntries(root, folder.path);
+	const pages = new Map<string, string>();
+	const rows: string[][] = [];
+	for (const own of Object.values(Object.groupBy(entries, ({ packageName }) => packageName))) {
+		const declarations = new PackageDeclarations((own ?? []).map((entry) => entry.declarations));
+		for (const entry of own ?? []) {
+			const exported = declarations.exportedBy(entry.declarations);
+			refuseUnexplained(entry, exported);
+			const file = `${entry.name.replace(/^@/, '').replaceAll('/', '-')}.md`;
+			const mentioned = declarations.mentionedBy(entry.declarations);
+			pages.set(`${FOLDER}/${file}`, page(entry.name, exported, mentioned));
+			rows.push([`[\`${entry.name}\`](${file})`, `${exported.length}`, entry.description]);
 		}
-		return pages.set(`${FOLDER}/README.md`, overview(rows));
-	} finally {
-		rmSync(folder, { recursive: true, force: true });
 	}
+	return pages.set(`${FOLDER}/README.md`, overview(rows));
 }
 
 function refuseUnexplained({ name }: Entry, exported: readonly Declaration[]): void {

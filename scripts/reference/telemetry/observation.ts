@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gateway } from '@flotilla/gateway';
@@ -110,7 +110,7 @@ function paymentsService() {
 
 /** Runs a small app as two fleets that call each other, and gathers their telemetry. */
 export async function observe(): Promise<Observation> {
-	const folder = await mkdtemp(join(tmpdir(), 'flotilla-telemetry-'));
+	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-telemetry-'));
 	const records: LogRecord[] = [];
 	const logs = { write: (record: LogRecord) => void records.push(record), flush: async () => {} };
 	const shop = app('shop', [orders, paymentsService()]);
@@ -119,7 +119,7 @@ export async function observe(): Promise<Observation> {
 		const fleet = await run(shop, {
 			host: { ...nodeHost(), logs },
 			logLevel: 'debug',
-			dataDir: join(folder, name),
+			dataDir: join(folder.path, name),
 			serve: [name],
 			fabric: {
 				token: 'a secret of the reference',
@@ -130,19 +130,15 @@ export async function observe(): Promise<Observation> {
 		addresses[name] = fleet.address ? [fleet.address] : [];
 		return fleet;
 	};
-	try {
-		await using first = await start('orders');
-		await using second = await start('payments');
-		await second.ready();
-		await work(first, second);
-		return {
-			metricTexts: [first, second].map(({ telemetry }) => telemetry.metrics.prometheusText()),
-			spans: [first, second].flatMap(({ telemetry }) => [...telemetry.spans.list()]),
-			records,
-		};
-	} finally {
-		await rm(folder, { recursive: true, force: true });
-	}
+	await using first = await start('orders');
+	await using second = await start('payments');
+	await second.ready();
+	await work(first, second);
+	return {
+		metricTexts: [first, second].map(({ telemetry }) => telemetry.metrics.prometheusText()),
+		spans: [first, second].flatMap(({ telemetry }) => [...telemetry.spans.list()]),
+		records,
+	};
 }
 
 async function work(first: Fleet, second: Fleet): Promise<void> {

@@ -1,7 +1,6 @@
 import { LogView } from 'flotilla/run';
 import { AppChild, type Ended } from '../process/child-process.ts';
 import { projectOf } from '../project/project.ts';
-import { configNamed } from '../project/settings-options.ts';
 import { WatchedFiles } from '../project/watched-files.ts';
 import { addressLines } from '../run/addresses.ts';
 import { Interruption } from '../terminal/interruption.ts';
@@ -22,7 +21,7 @@ const STOP_MS = 5_000;
  * @throws {UsageError} No app was found.
  */
 export async function develop(request: DevRequest, json: boolean): Promise<number> {
-	projectOf(request.path, configNamed(request.typed));
+	projectOf(request.path, request.typed);
 	using files = new WatchedFiles();
 	using interruption = new Interruption();
 	const stopped = interruption.requested();

@@ -2,7 +2,6 @@ import { extendLock } from '../contract/lock-file.ts';
 import { projectOf } from '../project/project.ts';
 import { runProject } from '../project/run-project.ts';
 import { startApp } from '../project/running-app.ts';
-import { configNamed } from '../project/settings-options.ts';
 import { edgeAddresses } from '../run/addresses.ts';
 import { UsageError } from '../usage-error.ts';
 import { callLine } from './call-line.ts';
@@ -28,7 +27,7 @@ export async function runInDevelopment(
 }
 
 async function run(request: DevRequest, tell: (message: DevMessage) => void): Promise<void> {
-	const project = projectOf(request.path, configNamed(request.typed));
+	const project = projectOf(request.path, request.typed);
 	await runProject({
 		project,
 		typed: request.typed,

@@ -3,6 +3,7 @@ import { type ErrorCode, errorTable } from 'flotilla';
 import { paint } from '../terminal/paint.ts';
 import { UsageError } from '../usage-error.ts';
 
+const allCodes = Object.keys(errorTable) as ErrorCode[];
 const effects = {
 	none: 'nothing took effect',
 	unknown: 'it may have taken effect',
@@ -21,16 +22,12 @@ export function addExplain(program: Command): void {
 			'\nExamples:\n  flotilla explain FLOTILLA_LOCKED\n  flotilla explain | grep TX',
 		)
 		.action((code: string | undefined, { json = false }: { readonly json?: boolean }) => {
-			const codes = code === undefined ? codesOf(errorTable) : [find(code)];
+			const codes = code === undefined ? allCodes : [find(code)];
 			for (const one of codes) {
 				if (json) console.log(JSON.stringify({ code: one, ...errorTable[one] }));
 				else console.log(code === undefined ? `${one}  ${errorTable[one].when}` : page(one));
 			}
 		});
-}
-
-function codesOf(table: typeof errorTable): readonly ErrorCode[] {
-	return Object.keys(table) as ErrorCode[];
 }
 
 /** @throws {UsageError} There is no such code. The message names similar ones. */
@@ -39,7 +36,7 @@ function find(typed: string): ErrorCode {
 	const code = name.startsWith('FLOTILLA_') ? name : `FLOTILLA_${name}`;
 	if (Object.hasOwn(errorTable, code)) return code as ErrorCode;
 	const words = code.split('_').slice(1);
-	const alike = codesOf(errorTable).filter((one) => words.some((word) => one.includes(word)));
+	const alike = allCodes.filter((one) => words.some((word) => one.includes(word)));
 	const hint =
 		alike.length === 0 ? 'See flotilla explain for all of them.' : `Like it: ${alike.join(', ')}.`;
 	throw new UsageError(`There is no error code '${typed}'. ${hint}`);

@@ -10,7 +10,7 @@ import { findContracts } from '../contract/find-contracts.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { type Project, projectOf } from '../project/project.ts';
 import { readSettings } from '../project/read-settings.ts';
-import { configNamed, typedSettings } from '../project/settings-options.ts';
+import { configNamed, type TypedSettings, typedSettings } from '../project/settings-options.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
@@ -59,7 +59,7 @@ async function show(access: GroupAccess, { json }: Options): Promise<number> {
 
 async function accessOf(options: Options): Promise<GroupAccess> {
 	const typed = typedSettings(options);
-	const project = projectOrNone(configNamed(typed));
+	const project = projectOrNone(typed);
 	const {
 		members,
 		fleetToken,
@@ -87,11 +87,11 @@ async function accessOf(options: Options): Promise<GroupAccess> {
 }
 
 /** An operator needs no copy of the app. */
-function projectOrNone(config: string | undefined): Project {
+function projectOrNone(typed: TypedSettings): Project {
 	try {
-		return projectOf(undefined, config);
+		return projectOf(undefined, typed);
 	} catch (error) {
-		if (config !== undefined) throw error;
+		if (configNamed(typed) !== undefined) throw error;
 		return {
 			folder: process.cwd(),
 			configFile: undefined,

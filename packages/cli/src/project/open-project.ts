@@ -24,7 +24,7 @@ export async function openProject(
 	path: string | undefined,
 	typed: TypedSettings,
 ): Promise<OpenProject> {
-	const project = projectOf(path, configNamed(typed));
+	const project = projectOf(path, typed);
 	const settings = await readSettings(project, typed);
 	const module = moduleOf(project, settings.app);
 	const app = (await loadApp(module, { arguments: [], onProgram })) ?? onProgram();

@@ -3,6 +3,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 import { isOwn, requireOwn } from './ownership.ts';
+import { configNamed, type TypedSettings } from './settings-options.ts';
 
 /** The files and folders of an app. */
 export interface Project {
@@ -67,9 +68,10 @@ export function moduleOf(project: Project, configured: string | undefined): stri
 /**
  * Finds the app of a command that may name a configuration file, too.
  *
- * @param config The configuration file; the default one when absent.
+ * @param typed May name another configuration file than the default one.
  */
-export function projectOf(path: string | undefined, config: string | undefined): Project {
+export function projectOf(path: string | undefined, typed: TypedSettings): Project {
+	const config = configNamed(typed);
 	if (path !== undefined || config === undefined) return findProject(path);
 	const file = resolve(config);
 	if (!existsSync(file)) throw new UsageError(`There is no configuration ${config}.`);

@@ -1,6 +1,6 @@
 import type { Schema } from 'flotilla';
 import type { Address } from 'flotilla/run';
-import type { Config, VerifierOfFleet } from './config.ts';
+import type { Config } from './config.ts';
 
 /** The configuration with its defaults filled in. */
 export type Settings = Config &
@@ -32,10 +32,8 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	port: {
 		description: 'where the edge listens; 0 lets the operating system choose',
 		placeholder: 'PORT',
-		json: { type: 'integer' },
 		default: 8080,
-		wanted: 'a whole number from 0 to 65535',
-		accepts: isPort,
+		...whole(0, 65_535),
 	},
 	host: {
 		description: 'the address that it listens on',
@@ -54,7 +52,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		json: { type: 'string' },
 		wanted: 'a URL that begins with postgres://, or postgres({ url }) in the file',
 		accepts: (value) =>
-			typeof value === 'string' ? /^postgres(?:ql)?:\/\//.test(value) : isDatabases(value),
+			typeof value === 'string' ? /^postgres(?:ql)?:\/\//.test(value) : hasMethod(value, 'open'),
 	},
 	member: {
 		description: 'the name of this process in a group that replicates its databases',
@@ -85,9 +83,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		placeholder: 'FILE',
 		json: { type: 'string' },
 		wanted: 'the path of a file, or a registry such as dns({ ... }) in the file',
-		accepts: (value) =>
-			isText(value) ||
-			typeof (value as { readonly instancesOf?: unknown } | null)?.instancesOf === 'function',
+		accepts: (value) => isText(value) || hasMethod(value, 'instancesOf'),
 	},
 	listen: {
 		description: 'where other processes reach the services of this one',
@@ -115,9 +111,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	cpus: {
 		description: 'how many instances this process runs, each in a thread; 1 when absent',
 		placeholder: 'NUMBER',
-		json: { type: 'integer' },
-		wanted: `a whole number from 1 to ${CPUS_MAX}`,
-		accepts: (value) => Number.isInteger(value) && Number(value) >= 1 && Number(value) <= CPUS_MAX,
+		...whole(1, CPUS_MAX),
 	},
 	processes: {
 		description: 'the processes that `up` starts and `deploy` describes',
@@ -125,16 +119,15 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	fleetToken: {
 		description: 'the secret of all processes, from FLOTILLA_FLEET_TOKEN or the file',
-		json: { type: 'string' },
-		wanted: 'a text of at least 16 characters',
-		accepts: (value) => typeof value === 'string' && value.length >= 16,
+		...text('a text of at least 16 characters', (value) => isText(value) && value.length >= 16),
 	},
 	mesh: {
 		description: 'the control plane of a mesh, which this process joins',
 		placeholder: 'URL',
-		json: { type: 'string' },
-		wanted: 'a URL that begins with https://',
-		accepts: (value) => typeof value === 'string' && value.startsWith('https://'),
+		...text(
+			'a URL that begins with https://',
+			(value) => isText(value) && value.startsWith('https://'),
+		),
 	},
 	joinToken: {
 		description: 'the token for the first start in a mesh, from FLOTILLA_JOIN_TOKEN',
@@ -146,9 +139,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	meshPort: {
 		description: 'the port for gRPC inside a mesh; a free one when absent',
-		json: { type: 'integer' },
-		wanted: 'a whole number from 0 to 65535',
-		accepts: isPort,
+		...whole(0, 65_535),
 	},
 	logLevel: {
 		description: 'the least important log lines that are written',
@@ -181,8 +172,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	auth: {
 		description: 'who a bearer token stands for',
-		wanted: 'a verifier, or { verifier: (fleet) => ... }, which only the file can hold',
-		accepts: (value) => typeof value === 'function' || hasVerifier(value),
+		...inFile('a verifier, or { verifier: (fleet) => ... }', isVerifier),
 	},
 	tls: {
 		description: 'the files of a certificate, with which the edge speaks HTTPS',
@@ -214,9 +204,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	graphql: {
 		description: 'whether /graphql serves the operations too',
-		wanted: 'true or { links }, which only the file can hold',
-		accepts: (value) =>
-			value === true || Array.isArray((value as { links?: unknown } | null)?.links),
+		...inFile('true or { links }', (value) => value === true || Array.isArray(Object(value).links)),
 	},
 	routes: {
 		description: 'routes of the edge beside those of the contracts',
@@ -233,7 +221,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	rateStore: {
 		description: 'a server that counts the rates of all edges together',
 		wanted: 'redis({ url }) or postgres({ url }), which only the file can hold',
-		accepts: (value) => isDatabases(value) || 'openRates' in Object(value),
+		accepts: (value) => hasMethod(value, 'open') || 'openRates' in Object(value),
 	},
 	trustedProxies: {
 		description: 'the proxies in front of the edge, whose X-Forwarded-For counts',
@@ -308,12 +296,20 @@ function jsonSchema(): Readonly<Record<string, unknown>> {
 	return { type: 'object', properties: Object.fromEntries(properties) };
 }
 
-function text(wanted: string, accepts = isText): Omit<Setting, 'description'> {
+function text(wanted: string, accepts: Setting['accepts'] = isText): Omit<Setting, 'description'> {
 	return { json: { type: 'string' }, wanted, accepts };
 }
 
 function inFile(form: string, accepts: Setting['accepts']): Omit<Setting, 'description'> {
 	return { wanted: `${form}, which only the file can hold`, accepts };
+}
+
+function whole(least: number, most: number): Omit<Setting, 'description'> {
+	return {
+		json: { type: 'integer' },
+		wanted: `a whole number from ${least} to ${most}`,
+		accepts: (value) => Number.isInteger(value) && Number(value) >= least && Number(value) <= most,
+	};
 }
 
 function listOf(accepts: Setting['accepts']): Setting['accepts'] {
@@ -328,8 +324,8 @@ function isObject(value: unknown): boolean {
 	return typeof value === 'object' && value !== null;
 }
 
-function isDatabases(value: unknown): boolean {
-	return typeof (value as { readonly open?: unknown } | null)?.open === 'function';
+function hasMethod(value: unknown, name: string): boolean {
+	return typeof Object(value)[name] === 'function';
 }
 
 /** Whether each value of an object is an object, too. */
@@ -337,11 +333,7 @@ function isTable(value: unknown): boolean {
 	return isObject(value) && Object.values(value as object).every(isObject);
 }
 
-function isPort(value: unknown): boolean {
-	return Number.isInteger(value) && Number(value) >= 0 && Number(value) <= 65_535;
-}
-
-function isText(value: unknown): boolean {
+function isText(value: unknown): value is string {
 	return typeof value === 'string' && value !== '';
 }
 
@@ -351,8 +343,8 @@ function isWebUrl(value: unknown): boolean {
 	);
 }
 
-function hasVerifier(value: unknown): boolean {
-	return typeof (value as Partial<VerifierOfFleet> | null)?.verifier === 'function';
+function isVerifier(value: unknown): boolean {
+	return typeof value === 'function' || hasMethod(value, 'verifier');
 }
 
 function isPages(value: unknown): boolean {

@@ -3,7 +3,7 @@ import { findContracts } from '../contract/find-contracts.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { findProject } from '../project/project.ts';
 import { readSettings } from '../project/read-settings.ts';
-import { table } from '../terminal/table.ts';
+import { details } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
 
 interface Asked {
@@ -35,27 +35,19 @@ export async function printRoute(
 		console.error(`There is no route for ${request.method} ${request.path}.${hint}`);
 		return exitCodes.found;
 	}
-	if (json) {
-		console.log(JSON.stringify(found));
-		return exitCodes.ok;
-	}
 	const { route, auth, rates, targets, refusal } = found;
-	const rows = [
-		['Route', route],
-		['Credentials', credentialsInWords(auth)],
-		...lines('Rates', rates.length === 0 ? ['none'] : rates),
-		...lines('Target', targets),
-		...(refusal === undefined ? [] : [['Refused', `with 400: ${refusal}`]]),
-	];
-	console.log(table(rows));
+	const text = details({
+		Route: route,
+		Credentials: credentialsInWords(auth),
+		Rates: rates.join('\n') || 'none',
+		Target: targets.join('\n'),
+		Refused: refusal && `with 400: ${refusal}`,
+	});
+	console.log(json ? JSON.stringify(found) : text);
 	return exitCodes.ok;
 }
 
 function credentialsInWords(auth: string | undefined): string {
 	if (auth === undefined) return 'those of the operations that it calls';
 	return auth === 'public' ? 'none, it is public' : `the scope '${auth}'`;
-}
-
-function lines(name: string, texts: readonly string[]): readonly (readonly string[])[] {
-	return texts.map((text, index) => [index === 0 ? name : '', text]);
 }

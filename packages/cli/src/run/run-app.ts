@@ -2,7 +2,7 @@ import { projectOf } from '../project/project.ts';
 import { runProject } from '../project/run-project.ts';
 import type { RunningApp } from '../project/running-app.ts';
 import type { Settings } from '../project/settings.ts';
-import { configNamed, type TypedSettings } from '../project/settings-options.ts';
+import type { TypedSettings } from '../project/settings-options.ts';
 import { startInstances } from '../project/workers.ts';
 import { addressLines, edgeAddresses } from './addresses.ts';
 
@@ -16,7 +16,7 @@ export interface RunRequest {
 /** Runs an app until the process is asked to stop. */
 export async function runApp(request: RunRequest): Promise<void> {
 	const { path, typed, json } = request;
-	const project = projectOf(path, configNamed(typed));
+	const project = projectOf(path, typed);
 	await runProject({
 		project,
 		typed,

@@ -3,7 +3,6 @@
 import { endAfterParent } from '../process/orphan-watch.ts';
 import { projectOf } from '../project/project.ts';
 import { runProject } from '../project/run-project.ts';
-import { configNamed } from '../project/settings-options.ts';
 import { startInstances } from '../project/workers.ts';
 import { edgeAddresses } from '../run/addresses.ts';
 import { callDelay } from './call-delay.ts';
@@ -13,7 +12,7 @@ import { NetworkCut } from './network-cut.ts';
 const { path, typed, sharesPort = false } = JSON.parse(process.argv[2] ?? '') as MemberRequest;
 endAfterParent();
 const cut = new NetworkCut();
-const project = projectOf(path, configNamed(typed));
+const project = projectOf(path, typed);
 await runProject({
 	...{ project, typed, arguments: [] },
 	start: async (app, settings) => {

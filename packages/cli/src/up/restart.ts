@@ -1,6 +1,5 @@
 import { projectOf } from '../project/project.ts';
 import { readSettings } from '../project/read-settings.ts';
-import { configNamed } from '../project/settings-options.ts';
 import { processesOf, replace } from './fleet-process.ts';
 import type { MemberRequest } from './messages.ts';
 
@@ -12,7 +11,7 @@ import type { MemberRequest } from './messages.ts';
  * @throws {UsageError} The service does not run here, or a successor is not ready in time.
  */
 export async function restart(service: string, { path, typed }: MemberRequest): Promise<void> {
-	const { data } = await readSettings(projectOf(path, configNamed(typed)), typed);
+	const { data } = await readSettings(projectOf(path, typed), typed);
 	for (const one of await processesOf(service, data)) {
 		const successor = await replace(one, 'SIGTERM');
 		console.log(`${service}: process ${successor} has replaced ${one.processId}`);

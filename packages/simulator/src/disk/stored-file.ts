@@ -54,18 +54,14 @@ export class StoredFile {
 		this.#changes.forEach((change, number) => {
 			const fate = fateOf(number);
 			if (fate === 'whole') apply(this.#durable, change);
-			else if (fate !== 'lost') this.#applyPart(change, fate.share);
+			else if (fate !== 'lost') apply(this.#durable, change, fate.share);
 		});
 		this.#changes = [];
 		this.current.become(this.#durable);
 	}
-
-	#applyPart(change: Change, share: number): void {
-		const { bytes } = change;
-		apply(this.#durable, { ...change, bytes: bytes.subarray(0, Math.floor(bytes.length * share)) });
-	}
 }
 
-function apply(content: FileContent, { offset, bytes }: Change): void {
-	if (bytes.length > 0) content.put(offset, bytes);
+function apply(content: FileContent, { offset, bytes }: Change, share = 1): void {
+	const length = Math.floor(bytes.length * share);
+	if (length > 0) content.put(offset, bytes.subarray(0, length));
 }

@@ -25,21 +25,16 @@ export function connect<T>(medium: Topology, request: ConnectRequest<T>): Promis
 		const message = `A connection takes 1 to ${timeoutMsMax} ms, not ${timeoutMs}.`;
 		return Promise.reject(new TypeError(message));
 	}
-	return new Promise((resolve, reject) => {
-		// Code of a dead process gets no response, not even a refusal.
-		if (process.alive) new Handshake(medium, request, { resolve, reject }).start(timeoutMs);
-	});
-}
-
-interface Outcome<T> {
-	readonly resolve: (value: T) => void;
-	readonly reject: (error: Error) => void;
+	const outcome = Promise.withResolvers<T>();
+	// Code of a dead process gets no response, not even a refusal.
+	if (process.alive) new Handshake(medium, request, outcome).start(timeoutMs);
+	return outcome.promise;
 }
 
 class Handshake<T> implements EndUser {
 	readonly #medium: Topology;
 	readonly #request: ConnectRequest<T>;
-	readonly #outcome: Outcome<T>;
+	readonly #outcome: PromiseWithResolvers<T>;
 	readonly #machine: string;
 	readonly #local: Address;
 	readonly #remote: Address;
@@ -47,16 +42,15 @@ class Handshake<T> implements EndUser {
 	#ends: { readonly client: ConnectionEnd; readonly server: ConnectionEnd } | undefined;
 	#over = false;
 
-	constructor(medium: Topology, request: ConnectRequest<T>, outcome: Outcome<T>) {
+	constructor(medium: Topology, request: ConnectRequest<T>, outcome: PromiseWithResolvers<T>) {
 		const { process, to } = request;
 		this.#medium = medium;
 		this.#request = request;
 		this.#outcome = outcome;
 		const viaLoopback = isLoopback(to.host);
 		this.#machine = viaLoopback ? process.machine : to.host;
-		const machine = medium.makeMachine(process.machine);
 		const host = viaLoopback ? loopback : process.machine;
-		this.#local = { host, port: machine.freePort(machine.listeners) ?? 0 };
+		this.#local = { host, port: medium.makeMachine(process.machine).freePort() ?? 0 };
 		this.#remote = { host: viaLoopback ? loopback : to.host, port: to.port };
 	}
 

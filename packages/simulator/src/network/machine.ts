@@ -27,11 +27,11 @@ export class Machine {
 	}
 
 	/** Returns the next free port; `undefined` if all are in use. */
-	freePort(taken: ReadonlyMap<number, unknown>): number | undefined {
+	freePort(): number | undefined {
 		for (let tries = firstEphemeralPort; tries <= lastPort; tries++) {
 			const port = this.#nextPort;
 			this.#nextPort = port === lastPort ? firstEphemeralPort : port + 1;
-			if (!taken.has(port)) return port;
+			if (!this.listeners.has(port)) return port;
 		}
 		return undefined;
 	}

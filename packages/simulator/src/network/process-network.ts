@@ -82,7 +82,7 @@ export class ProcessNetwork implements Network {
 		accept: (end: ConnectionEnd) => void,
 	): { readonly address: Address; readonly close: () => void } {
 		const { listeners } = this.#machine;
-		const address = this.#addressFor(wanted, listeners);
+		const address = this.#addressFor(wanted);
 		const { port } = address;
 		const listener: PortListener = {
 			process: this.#process,
@@ -97,7 +97,7 @@ export class ProcessNetwork implements Network {
 		return { address, close };
 	}
 
-	#addressFor({ host, port }: Address, taken: ReadonlyMap<number, PortListener>): Address {
+	#addressFor({ host, port }: Address): Address {
 		const refuse = (code: ErrorCode, reason: string): FlotillaError =>
 			new FlotillaError(code, `Could not listen on ${host}:${port}: ${reason}.`, {
 				details: { host, port },
@@ -109,8 +109,9 @@ export class ProcessNetwork implements Network {
 		if (!Number.isInteger(port) || port < 0 || port > 65_535) {
 			throw refuse('FLOTILLA_ADDRESS_UNAVAILABLE', 'there is no such port');
 		}
-		if (taken.has(port)) throw refuse('FLOTILLA_ADDRESS_IN_USE', 'address already in use');
-		const chosen = port === 0 ? this.#machine.freePort(taken) : port;
+		if (this.#machine.listeners.has(port))
+			throw refuse('FLOTILLA_ADDRESS_IN_USE', 'address already in use');
+		const chosen = port === 0 ? this.#machine.freePort() : port;
 		if (chosen === undefined) throw refuse('FLOTILLA_ADDRESS_UNAVAILABLE', 'no port is free');
 		return { host: isLoopback(host) ? loopback : host, port: chosen };
 	}

@@ -2,7 +2,8 @@ import type { Address, ByteStream, FaultName, Network } from 'flotilla/engine';
 import type { Kernel } from '../kernel/kernel.ts';
 import { runAs } from '../kernel/kernel.ts';
 import { type TestingProcess, testingKernel, testingProcess } from '../kernel/testing-kernel.ts';
-import { SimulatedNetwork, type SimulatedNetworkOptions } from './simulated-network.ts';
+import { SimulatedNetwork } from './simulated-network.ts';
+import type { NetworkOptions } from './topology.ts';
 
 /** A kernel, a network, and processes by the names of their machines. */
 export class TestingNetwork {
@@ -14,7 +15,7 @@ export class TestingNetwork {
 			readonly seed?: number;
 			readonly faults?: readonly (FaultName | readonly [FaultName, number])[];
 			readonly entries?: number;
-		} & Omit<SimulatedNetworkOptions, 'kernel'> = {},
+		} & Omit<NetworkOptions, 'kernel'> = {},
 	) {
 		this.kernel = testingKernel(options);
 		this.network = new SimulatedNetwork({ ...options, kernel: this.kernel });

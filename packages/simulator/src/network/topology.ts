@@ -1,16 +1,22 @@
 import { hashOf } from '../kernel/chance.ts';
-import { getOrAdd } from '../kernel/collections.ts';
+import { getOrAdd, Latest } from '../kernel/collections.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import type { ConnectionEnd, Medium } from './connection-end.ts';
 import { Link } from './link.ts';
 import { Machine } from './machine.ts';
 import type { MessageLog } from './message-log.ts';
 
-export interface TopologyOptions {
+export interface NetworkOptions {
 	readonly kernel: Kernel;
-	readonly zoneOf: (machine: string) => string;
-	readonly log: MessageLog;
-	readonly describeBytes: ((bytes: Uint8Array) => string | undefined) | undefined;
+	/**
+	 * Returns the zone of a machine. Machines in the same zone are close to each other. When absent,
+	 * all are in one zone.
+	 */
+	readonly zoneOf?: ((machine: string) => string) | undefined;
+	/** How many of the last messages to keep for sequence diagrams; 0, for none, when absent. */
+	readonly messages?: number | undefined;
+	/** Describes bytes for the trace, such as the frames in them. */
+	readonly describeBytes?: ((bytes: Uint8Array) => string | undefined) | undefined;
 }
 
 const sameMachineMs = 0.05;
@@ -29,14 +35,14 @@ export class Topology implements Medium {
 	readonly #ends = new Map<SimulatedProcess, Set<ConnectionEnd>>();
 	#connections = 0;
 
-	constructor({ kernel, zoneOf, log, describeBytes }: TopologyOptions) {
+	constructor({ kernel, zoneOf = () => 'zone', messages = 0, describeBytes }: NetworkOptions) {
 		this.kernel = kernel;
-		this.log = log;
+		this.log = new Latest(messages);
 		this.describeBytes = describeBytes;
 		this.#zoneOf = zoneOf;
 	}
 
-	/** The number of connections so far. */
+	/** The number of connections so far, including those to databases. */
 	get connections(): number {
 		return this.#connections;
 	}

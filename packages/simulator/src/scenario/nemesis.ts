@@ -251,13 +251,15 @@ function flap(fleet: FleetOfMachines, kernel: Kernel, flapping: Flapping): Strik
 export type Link = readonly [from: string, to: string];
 
 function cut(fleet: FleetOfMachines, links: readonly Link[], text: string): Strike | undefined {
-	if (links.length === 0) return undefined;
-	for (const [from, to] of links) fleet.network.block(from, to);
-	return {
-		text,
-		end: () => {
-			for (const [from, to] of links) fleet.network.unblock(from, to);
-		},
+	return links.length === 0 ? undefined : { text, end: block(fleet, links) };
+}
+
+/** Blocks links. Returns a function that unblocks them, the first time that it is called. */
+export function block({ network }: FleetOfMachines, links: readonly Link[]): () => void {
+	const blocked = [...links];
+	for (const [from, to] of blocked) network.block(from, to);
+	return () => {
+		for (const [from, to] of blocked.splice(0)) network.unblock(from, to);
 	};
 }
 

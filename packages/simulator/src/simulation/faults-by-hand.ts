@@ -1,6 +1,6 @@
 import type { Kernel } from '../kernel/kernel.ts';
 import type { FleetOfMachines } from '../machine/fleet-of-machines.ts';
-import { type Link, pairs } from '../scenario/nemesis.ts';
+import { block, type Link, pairs } from '../scenario/nemesis.ts';
 import type { FaultsByHand } from '../scenario/scenario.ts';
 
 /** Implements `FaultsByHand`. Each fault appears in the trace. */
@@ -10,56 +10,42 @@ export function faultsByHand(
 	heal: () => void,
 ): FaultsByHand {
 	const { network } = machines;
-	const note = (text: string): void => kernel.note('world', 'fault by hand', text, () => text);
-	const known = (names: readonly string[]): void => {
+	const note = (names: readonly string[], text: string): void => {
 		for (const name of names) machines.check(name);
+		kernel.note('world', 'fault by hand', text, () => text);
 	};
 	const cut = (links: readonly Link[], text: string): { rejoin(): void } => {
-		known(links.flat());
-		note(text);
-		for (const [from, to] of links) network.block(from, to);
-		let isCut = true;
-		return {
-			rejoin: () => {
-				if (isCut) for (const [from, to] of links) network.unblock(from, to);
-				isCut = false;
-			},
-		};
+		note(links.flat(), text);
+		return { rejoin: block(machines, links) };
 	};
 	return {
 		crash: (machine) => {
-			known([machine]);
-			note(`the process on ${machine} ends`);
+			note([machine], `the process on ${machine} ends`);
 			machines.crash(machine, 'crash');
 		},
 		powerLoss: (machine) => {
-			known([machine]);
-			note(`${machine} loses its power`);
+			note([machine], `${machine} loses its power`);
 			machines.crash(machine, 'power-loss');
 		},
 		stop: (machine) => {
-			known([machine]);
-			note(`${machine} is asked to stop, and starts again`);
+			note([machine], `${machine} is asked to stop, and starts again`);
 			machines.stop(machine);
 		},
 		restart: (machine) => {
-			known([machine]);
+			machines.check(machine);
 			machines.restart(machine);
 		},
 		pause: (machine, forMs) => {
-			known([machine]);
-			note(`${machine} stands still for ${forMs} ms`);
+			note([machine], `${machine} stands still for ${forMs} ms`);
 			machines.pause(machine, forMs);
 		},
 		twin: (machine) => {
-			known([machine]);
-			note(`${machine} is started again while the old process goes on`);
+			note([machine], `${machine} is started again while the old process goes on`);
 			machines.startTwin(machine);
 			return { end: () => machines.endTwin(machine) };
 		},
 		jumpClock: (machine, byMs) => {
-			known([machine]);
-			note(`the wall clock of ${machine} jumps by ${byMs} ms`);
+			note([machine], `the wall clock of ${machine} jumps by ${byMs} ms`);
 			machines.jumpClock(machine, byMs);
 		},
 		partition: (left, right) => {
@@ -69,8 +55,7 @@ export function faultsByHand(
 		oneWayPartition: (from, to) =>
 			cut(pairs(from, to), `${from.join(', ')} cannot send to ${to.join(', ')}`),
 		reset: (machine, other) => {
-			known([machine, other]);
-			note(`the connections between ${machine} and ${other} break`);
+			note([machine, other], `the connections between ${machine} and ${other} break`);
 			network.reset(machine, other);
 		},
 		heal,

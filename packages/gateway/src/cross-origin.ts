@@ -99,7 +99,7 @@ export function refuseForged(
 }
 
 /** Whether the text is an origin as browsers send it: lower case, no path, and no default port. */
-function isOrigin(text: string): boolean {
-	const url = URL.canParse(text) ? new URL(text) : undefined;
-	return url !== undefined && /^https?:$/.test(url.protocol) && url.origin === text;
+export function isOrigin(text: string): boolean {
+	const url = URL.parse(text);
+	return url?.origin === text && /^https?:$/.test(url.protocol);
 }

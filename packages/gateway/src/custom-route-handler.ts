@@ -1,22 +1,13 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { isDeclaredError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
-import type { ClientAddresses } from './client-address.ts';
 import type { CustomRoute } from './custom-route.ts';
 import { drained } from './event-stream.ts';
+import type { HandlerParts } from './handler-parts.ts';
 import { holdEvents } from './held-response.ts';
-import type { GatewayLimits } from './limits.ts';
-import type { OperationPipeline } from './pipeline/operation-pipeline.ts';
 import { responseHeaders } from './proxy/forwarded-headers.ts';
 import { malformed } from './refusals.ts';
 import type { RequestContext } from './request-context.ts';
-
-interface HandlerParts {
-	readonly fleet: Fleet;
-	readonly limits: GatewayLimits;
-	readonly addresses: ClientAddresses;
-	readonly pipeline: OperationPipeline;
-}
 
 /** Serves a route with a function of the user: translates between HTTP and the types of `fetch`. */
 export class CustomRouteHandler {

@@ -1,49 +1,28 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { FlotillaError, isFlotillaError } from 'flotilla';
-import type { Fleet } from 'flotilla/run';
-import type { ClientAddresses } from './client-address.ts';
 import { bearerTokenOf } from './credentials/credentials.ts';
 import type { Verifier } from './credentials/verifier.ts';
-import type { CrossOrigin } from './cross-origin.ts';
 import { addEdgeRoutes, type EdgeRoute } from './edge-routes.ts';
 import type { GraphqlHandler } from './graphql/graphql-handler.ts';
-import type { GatewayLimits } from './limits.ts';
+import type { HandlerRules, LastingParts } from './handler-parts.ts';
 import { OperationHandler } from './operation-handler.ts';
-import { addOwnRoutes, graphqlPath, type OwnRoutesOptions, ownPaths } from './own-routes.ts';
+import { type ApiTitles, addOwnRoutes, graphqlPath, ownPaths } from './own-routes.ts';
 import type { LoadedPages } from './pages/page-folder.ts';
 import { PageRoutes, serve } from './pages/page-routes.ts';
-import type { OperationPipeline } from './pipeline/operation-pipeline.ts';
-import { isBug, type Problem, problemHeaders, problemOf } from './problem.ts';
-import type { Upstreams } from './proxy/upstreams.ts';
+import { problemHeaders } from './problem.ts';
 import type { Rates } from './rates/rates.ts';
-import type { RequestBodies } from './request-bodies.ts';
 import { contextOf, type RequestContext } from './request-context.ts';
-import type { JsonResponses } from './responses/json-responses.ts';
 import { AllowedMethods, type Route, routerPath, routesOf } from './routes.ts';
 
 /** The part of a gateway that a changed configuration replaces. */
-export interface EdgeRules
-	extends Pick<OwnRoutesOptions, 'title' | 'version' | 'description' | 'transforms'> {
+export interface EdgeRules extends HandlerRules, ApiTitles {
 	readonly verify: Verifier | undefined;
 	readonly pages: readonly LoadedPages[];
-	readonly crossOrigin: CrossOrigin | undefined;
 	readonly routes: readonly EdgeRoute[];
-	readonly addresses: ClientAddresses;
 	readonly rates: Rates;
 	/** Makes the handler of `/graphql`; absent when it is not served. */
 	readonly graphql: ((parts: LastingParts) => GraphqlHandler) | undefined;
-}
-
-/** The part of a gateway that outlasts a changed configuration, with everything that its limits count. */
-export interface LastingParts {
-	readonly fleet: Fleet;
-	readonly limits: GatewayLimits;
-	readonly pipeline: OperationPipeline;
-	readonly bodies: RequestBodies;
-	readonly responses: JsonResponses;
-	readonly upstreams: Upstreams;
-	readonly isClosing: () => boolean;
 }
 
 /**
@@ -116,10 +95,7 @@ export class EdgeRouter {
 			this.#refuse(error, contextOf(request.raw), reply);
 		});
 		for (const route of this.#routes) this.#addRoute(route);
-		addOwnRoutes(app, {
-			...this.options,
-			servesGraphql: this.options.graphql !== undefined,
-		});
+		addOwnRoutes(app, this.options, this.options.graphql !== undefined);
 		this.#addGraphql();
 		this.#pages.addTo(app);
 		await addEdgeRoutes(app, this.allowed, this.options);
@@ -169,7 +145,7 @@ export class EdgeRouter {
 
 	#refuse(thrown: unknown, context: RequestContext, reply: FastifyReply): void {
 		const error = platformErrorOf(thrown);
-		const problem = recordProblem(error, context);
+		const problem = context.recordProblem(error);
 		const { operation, reachable, request } = context;
 		const hadToken = bearerTokenOf(request.headers.authorization) !== undefined;
 		const { allow, retryAfterMs } = isFlotillaError(error) ? error.details : {};
@@ -191,15 +167,6 @@ export class EdgeRouter {
 		// Send bytes: for text, Fastify would add a charset, which this media type does not have.
 		reply.send(Buffer.from(JSON.stringify(problem)));
 	}
-}
-
-/** Converts an error for the response to a request, and notes it for the log. */
-export function recordProblem(error: unknown, context: RequestContext): Problem {
-	const problem = problemOf(error, context.id, context.operation);
-	context.problemCode = problem.code;
-	// The call has logged its own bugs. Log errors outside of it here.
-	if (isBug(problem.status) && !isFlotillaError(error)) context.hiddenCause = error;
-	return problem;
 }
 
 export const problemAnswer = {

@@ -1,9 +1,10 @@
 import type { FastifyInstance } from 'fastify';
 import type { CustomRoute } from './custom-route.ts';
 import { CustomRouteHandler } from './custom-route-handler.ts';
+import type { HandlerParts } from './handler-parts.ts';
 import { ambiguityOf } from './proxy/ambiguous-path.ts';
 import type { ProxyRoute } from './proxy/proxy.ts';
-import { ProxyHandler, type ProxyParts } from './proxy/proxy-handler.ts';
+import { ProxyHandler } from './proxy/proxy-handler.ts';
 import type { Reachable } from './reachable.ts';
 import { malformed, refuseOptions } from './refusals.ts';
 import { contextOf, type RequestContext } from './request-context.ts';
@@ -13,7 +14,7 @@ import { type AllowedMethods, routerPath } from './routes.ts';
 export type EdgeRoute = ProxyRoute | CustomRoute;
 
 /** The methods that a proxy route passes on. The gateway itself answers OPTIONS. */
-const proxiedMethods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
+export const proxiedMethods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
 /**
  * Adds the routes beside those of the contracts. They have the same credentials, scopes and rates.
@@ -23,7 +24,7 @@ const proxiedMethods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 export async function addEdgeRoutes(
 	app: FastifyInstance,
 	allowed: AllowedMethods,
-	parts: ProxyParts & { readonly routes: readonly EdgeRoute[] },
+	parts: HandlerParts & { readonly routes: readonly EdgeRoute[] },
 ): Promise<void> {
 	await app.register((scope, _options, done) => {
 		scope.removeAllContentTypeParsers();
@@ -45,7 +46,7 @@ export async function addEdgeRoutes(
 	}
 }
 
-function addProxy(route: ProxyRoute, scope: FastifyInstance, parts: ProxyParts): void {
+function addProxy(route: ProxyRoute, scope: FastifyInstance, parts: HandlerParts): void {
 	const handler = new ProxyHandler(route, parts);
 	addRoute(scope, {
 		method: proxiedMethods,
@@ -55,7 +56,7 @@ function addProxy(route: ProxyRoute, scope: FastifyInstance, parts: ProxyParts):
 	});
 }
 
-function addCustom(route: CustomRoute, app: FastifyInstance, parts: ProxyParts): void {
+function addCustom(route: CustomRoute, app: FastifyInstance, parts: HandlerParts): void {
 	const handler = new CustomRouteHandler(route, parts);
 	const { method, path, bodyBytes } = route;
 	addRoute(app, {
@@ -74,7 +75,7 @@ function addCustom(route: CustomRoute, app: FastifyInstance, parts: ProxyParts):
 async function admit(
 	reachable: Reachable,
 	context: RequestContext,
-	parts: ProxyParts,
+	parts: HandlerParts,
 ): Promise<void> {
 	const ambiguity = ambiguityOf(context.request.url ?? '');
 	if (ambiguity !== undefined) malformed(ambiguity);

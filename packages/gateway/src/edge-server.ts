@@ -3,15 +3,10 @@ import type { Socket } from 'node:net';
 import { FlotillaError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import { Connections } from './connections.ts';
-import {
-	EdgeRouter,
-	type EdgeRules,
-	type LastingParts,
-	problemAnswer,
-	recordProblem,
-} from './edge-router.ts';
+import { EdgeRouter, type EdgeRules, problemAnswer } from './edge-router.ts';
 import type { EdgeTls } from './edge-tls.ts';
-import type { GrpcHandler, GrpcParts } from './grpc/grpc-handler.ts';
+import type { GrpcHandler } from './grpc/grpc-handler.ts';
+import type { LastingParts } from './handler-parts.ts';
 import { withLastResponse } from './last-response.ts';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
 import type { EdgeListener } from './listener.ts';
@@ -29,7 +24,7 @@ export interface EdgeOptions {
 	readonly limits: GatewayLimits;
 	readonly tls: EdgeTls | undefined;
 	/** Makes the handler of gRPC; absent when it is not served. */
-	readonly grpc: ((parts: Omit<GrpcParts, 'lock'>) => GrpcHandler) | undefined;
+	readonly grpc: ((parts: LastingParts) => GrpcHandler) | undefined;
 }
 
 /**
@@ -61,7 +56,7 @@ export class EdgeServer {
 			isClosing: () => this.#closing,
 		};
 		this.#router = new EdgeRouter({ ...rules, ...this.#parts });
-		this.#grpc = options.grpc?.({ ...this.#parts, problemOf: recordProblem });
+		this.#grpc = options.grpc?.(this.#parts);
 		this.#server = this.#createServer();
 		this.connections = new Connections(this.#server, {
 			...options,
@@ -180,7 +175,7 @@ export class EdgeServer {
 	/** Responds to requests that never reach Fastify. */
 	#refuseHead(error: FlotillaError, request: HttpRequest): void {
 		const context = contextOf(request);
-		const problem = recordProblem(error, context);
+		const problem = context.recordProblem(error);
 		const body = JSON.stringify(problem);
 		const { allow } = error.details;
 		request.resume();

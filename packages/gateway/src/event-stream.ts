@@ -1,17 +1,11 @@
 import type { ServerResponse } from 'node:http';
 import type { Clock } from 'flotilla/engine';
-import type { GatewayLimits } from './limits.ts';
+import type { LastingParts } from './handler-parts.ts';
+import type { RequestContext } from './request-context.ts';
 import { withTimeout } from './with-timeout.ts';
 
-interface EventStreamParts {
-	readonly clock: Clock;
-	readonly limits: Pick<GatewayLimits, 'heartbeatMs' | 'stallTimeoutMs'>;
-	readonly headers: Readonly<Record<string, string>>;
-	readonly events: EventTexts;
-}
-
 /** How a protocol writes a streaming result. */
-export interface EventTexts {
+interface EventTexts {
 	readonly ofValue: (value: unknown) => string;
 	/** The last event after an error: the status has already been sent. */
 	readonly ofError: (error: unknown) => string;
@@ -29,9 +23,11 @@ export function eventText(data: unknown, name?: string): string {
  */
 export async function writeEvents(
 	stream: AsyncIterableIterator<unknown>,
-	response: ServerResponse,
-	{ clock, limits, headers, events }: EventStreamParts,
+	{ response, headers }: RequestContext,
+	{ fleet, limits }: LastingParts,
+	events: EventTexts,
 ): Promise<void> {
+	const { clock } = fleet.host;
 	response.writeHead(200, {
 		...headers,
 		'content-type': 'text/event-stream',

@@ -1,5 +1,6 @@
 import findMyWay from 'find-my-way';
 import type { Contract } from 'flotilla';
+import { proxiedMethods } from './edge-routes.ts';
 import type { GatewayOptions } from './gateway.ts';
 import { completeLimits } from './limits.ts';
 import { graphqlPath, ownPaths } from './own-routes.ts';
@@ -63,8 +64,7 @@ export async function findRoute(
 				targets: ['a function in routes'],
 			});
 		} else {
-			const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'];
-			add(methods, { path: route.address, reachable: route, targets: targetsOf(route) });
+			add(proxiedMethods, { path: route.address, reachable: route, targets: targetsOf(route) });
 		}
 	}
 	for (const entry of options.grpc ? await grpcEntries(contracts) : []) add(['POST'], entry);

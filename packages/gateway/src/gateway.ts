@@ -232,7 +232,7 @@ async function loadGrpc(
 ): Promise<NonNullable<EdgeOptions['grpc']>> {
 	const { GrpcHandler } = await import('./grpc/grpc-handler.ts');
 	const lock = options === true ? undefined : options.lock;
-	return (parts) => new GrpcHandler({ ...parts, lock });
+	return (parts) => new GrpcHandler(parts, lock);
 }
 
 /** Loads GraphQL only where it is served: its packages take a while. */
@@ -243,7 +243,7 @@ async function loadGraphql(
 	const { graphqlSchema } = await import('./graphql/schema.ts');
 	const { GraphqlHandler } = await import('./graphql/graphql-handler.ts');
 	const schema = graphqlSchema(fleet.contracts, options === true ? [] : options.links);
-	return (parts) => new GraphqlHandler({ ...parts, schema });
+	return (parts) => new GraphqlHandler(parts, schema);
 }
 
 function pagesOf(fleet: Fleet, { pages = [], docs }: GatewayOptions): readonly Pages[] {

@@ -1,41 +1,25 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { FlotillaError } from 'flotilla';
 import { successStatus } from 'flotilla/edge';
-import type { Fleet } from 'flotilla/run';
 import { type BodySize, largestBody } from './body-size.ts';
-import type { CrossOrigin } from './cross-origin.ts';
 import { tellDeprecation } from './deprecation.ts';
 import { eventText, writeEvents } from './event-stream.ts';
+import type { HandlerParts } from './handler-parts.ts';
 import { idempotencyKeyOf } from './idempotency-key.ts';
-import type { GatewayLimits } from './limits.ts';
 import { OperationCookie } from './operation-cookie.ts';
-import {
-	type Admission,
-	type OperationPipeline,
-	recordsAnswers,
-} from './pipeline/operation-pipeline.ts';
-import { preferredWaitSeconds } from './prefer.ts';
+import { type Admission, recordsAnswers } from './pipeline/operation-pipeline.ts';
+import { preferredWaitMs } from './prefer.ts';
 import { problemOf } from './problem.ts';
 import { traversalOf } from './proxy/ambiguous-path.ts';
 import { parseQuery } from './query-string.ts';
 import { rateHeaders } from './rates/rates.ts';
 import type { RequestContext } from './request-context.ts';
-import { hasBody, unsupportedContent } from './request-head.ts';
+import { checkContent, hasBody } from './request-head.ts';
 import { entityTag } from './responses/entity-tag.ts';
-import type { JsonResponses } from './responses/json-responses.ts';
 import { type Transform, transformed } from './responses/transform.ts';
 import { checkResumption, resumableText } from './resumption.ts';
 import type { Route } from './routes.ts';
 import { parseStrictJson } from './strict-json.ts';
-
-interface HandlerParts {
-	readonly fleet: Fleet;
-	readonly limits: GatewayLimits;
-	readonly pipeline: OperationPipeline;
-	readonly crossOrigin: CrossOrigin | undefined;
-	readonly responses: JsonResponses;
-	readonly transforms: readonly Transform[];
-}
 
 /** Serves one operation as REST: translates between HTTP and the pipeline. */
 export class OperationHandler {
@@ -74,19 +58,15 @@ export class OperationHandler {
 		context.bodyBytes = this.#largestBody.bytes;
 		const edgeRequest = context.edgeRequest(this.#preferencesOf(context));
 		context.admission = await this.#parts.pipeline.admit(operation, edgeRequest);
-		const unsupported = hasBody(request) ? unsupportedContent(request) : undefined;
-		if (unsupported !== undefined) {
-			throw new FlotillaError('FLOTILLA_CONTENT_TYPE_UNSUPPORTED', unsupported);
-		}
+		if (hasBody(request)) checkContent(request);
 	}
 
 	#preferencesOf({ request }: RequestContext) {
 		const { operation, http } = this.#route;
 		const { prefer, 'idempotency-key': key } = request.headers;
-		const seconds = http.awaitOutcome && preferredWaitSeconds(prefer as string | undefined);
 		return {
 			idempotencyKey: recordsAnswers(operation) ? idempotencyKeyOf(key as string) : undefined,
-			waitMs: seconds && seconds * 1_000,
+			waitMs: http.awaitOutcome && preferredWaitMs(prefer as string | undefined),
 		};
 	}
 
@@ -183,19 +163,14 @@ export class OperationHandler {
 		}
 		const stream = await this.#parts.pipeline.stream(operation, input, admission);
 		reply.hijack();
-		await writeEvents(stream, context.response, {
-			clock: this.#parts.fleet.host.clock,
-			limits: this.#parts.limits,
-			headers: context.headers,
-			events: {
-				ofValue: (value) => resumableText(value, this.#route.http.resumeField),
-				ofError: (error) => {
-					const problem = problemOf(error, context.id, operation);
-					context.problemCode = problem.code;
-					return eventText(problem, 'problem');
-				},
-				end: '',
+		await writeEvents(stream, context, this.#parts, {
+			ofValue: (value) => resumableText(value, this.#route.http.resumeField),
+			ofError: (error) => {
+				const problem = problemOf(error, context.id, operation);
+				context.problemCode = problem.code;
+				return eventText(problem, 'problem');
 			},
+			end: '',
 		});
 	}
 }

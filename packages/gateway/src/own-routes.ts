@@ -1,19 +1,14 @@
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { openApiDocument } from 'flotilla/edge';
-import type { Fleet } from 'flotilla/run';
+import type { HandlerParts } from './handler-parts.ts';
 import { contextOf } from './request-context.ts';
-import type { JsonResponses } from './responses/json-responses.ts';
-import { type Transform, transformedContracts } from './responses/transform.ts';
+import { transformedContracts } from './responses/transform.ts';
 
-export interface OwnRoutesOptions {
-	readonly fleet: Fleet;
+/** How the OpenAPI document names the API. */
+export interface ApiTitles {
 	readonly title: string;
 	readonly version: string;
 	readonly description: string | undefined;
-	readonly transforms: readonly Transform[];
-	readonly responses: JsonResponses;
-	readonly servesGraphql: boolean;
-	readonly isClosing: () => boolean;
 }
 
 export const graphqlPath = '/graphql';
@@ -22,8 +17,12 @@ export const graphqlPath = '/graphql';
 export const ownPaths: readonly string[] = ['/openapi.json', '/health/live', '/health/ready'];
 
 /** Adds the gateway's own routes: its OpenAPI document and health. */
-export function addOwnRoutes(app: FastifyInstance, options: OwnRoutesOptions): void {
-	const { fleet, title, version, description, servesGraphql, isClosing } = options;
+export function addOwnRoutes(
+	app: FastifyInstance,
+	options: HandlerParts & ApiTitles,
+	servesGraphql: boolean,
+): void {
+	const { fleet, title, version, description, isClosing } = options;
 	const contracts = transformedContracts(fleet.contracts, options.transforms);
 	const document = JSON.stringify({
 		...openApiDocument({

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { preferredWaitSeconds } from './prefer.ts';
+import { preferredWaitMs } from './prefer.ts';
 
 for (const [header, seconds] of [
 	['wait=10', 10],
@@ -26,6 +26,6 @@ for (const [header, seconds] of [
 	['foo="wait=5', undefined],
 ] as const) {
 	test(`Prefer: ${header} is understood as ${seconds} seconds`, () => {
-		assert.equal(preferredWaitSeconds(header), seconds);
+		assert.equal(preferredWaitMs(header), seconds && seconds * 1_000);
 	});
 }

@@ -1,14 +1,16 @@
 import { IncomingMessage, type ServerResponse } from 'node:http';
+import { isFlotillaError } from 'flotilla';
 import { type Operation, type SpanShape, TraceContext } from 'flotilla/edge';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
 import { consistencyOf, sessionOf } from './consistency-headers.ts';
 import { Credentials } from './credentials/credentials.ts';
 import type { CrossOrigin } from './cross-origin.ts';
+import type { HandlerParts } from './handler-parts.ts';
 import { fixedLimits } from './limits.ts';
 import type { Attempt } from './pipeline/attempts.ts';
 import type { Admission, EdgeRequest, RequestRecord } from './pipeline/operation-pipeline.ts';
-import { isBug } from './problem.ts';
+import { isBug, type Problem, problemOf } from './problem.ts';
 import { rateHeaders, type UsedRates } from './rates/rates.ts';
 import type { Reachable } from './reachable.ts';
 import { takenRequestId } from './request-head.ts';
@@ -18,12 +20,6 @@ export class HttpRequest extends IncomingMessage {
 	context: RequestContext | undefined = undefined;
 	/** Whether node:http has handed the connection over, so that it can become a WebSocket. */
 	mayUpgrade = false;
-}
-
-interface ContextParts {
-	readonly fleet: Fleet;
-	readonly addresses: ClientAddresses;
-	readonly crossOrigin?: CrossOrigin | undefined;
 }
 
 /** The context of one request and its response, from the first header to the last byte. */
@@ -68,7 +64,7 @@ export class RequestContext implements RequestRecord {
 	constructor(
 		request: HttpRequest,
 		response: ServerResponse,
-		{ fleet: { host }, addresses, crossOrigin }: ContextParts,
+		{ fleet: { host }, addresses, crossOrigin }: HandlerParts,
 		more: Readonly<Record<string, string>> = {},
 	) {
 		this.request = request;
@@ -119,6 +115,15 @@ export class RequestContext implements RequestRecord {
 			seen: sessionOf(this.request, this.response),
 			record: this,
 		};
+	}
+
+	/** Converts an error for the response, and notes it for the log. */
+	recordProblem(error: unknown): Problem {
+		const problem = problemOf(error, this.id, this.operation);
+		this.problemCode = problem.code;
+		// The call has logged its own bugs. Log errors outside of it here.
+		if (isBug(problem.status) && !isFlotillaError(error)) this.hiddenCause = error;
+		return problem;
 	}
 
 	/** Called when the response has ended, complete or not. */

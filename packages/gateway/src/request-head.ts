@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import { unsupported } from './refusals.ts';
 
 /** Headers that must not occur twice, by length so that most headers need no look-up. */
 const singletons: ReadonlyMap<number, string> = new Map(
@@ -55,24 +56,24 @@ export function hasBody({ headers }: IncomingMessage): boolean {
 	);
 }
 
-/** Finds a problem in the content type or encoding of a body; `undefined` when there is none. */
-export function unsupportedContent({ headers }: IncomingMessage): string | undefined {
+/** Refuses a body whose content type or encoding is not that of plain JSON. */
+export function checkContent({ headers }: IncomingMessage): void {
 	const encoding = headers['content-encoding'];
 	if (encoding !== undefined && encoding.toLowerCase() !== 'identity') {
-		return 'The body is compressed, which is not supported.';
+		unsupported('The body is compressed, which is not supported.');
 	}
 	const type = headers['content-type'];
-	if (type === undefined) return 'The body has no content type.';
+	if (type === undefined) unsupported('The body has no content type.');
 	const match = /^([a-z]+\/[\w.+-]+)[\t ]*((?:;.*)?)$/i.exec(type);
 	const [, media = '', parameters = ''] = match ?? [];
-	if (!/^application\/(?:json|[\w.-]+\+json)$/i.test(media)) return 'The body is not JSON.';
+	if (!/^application\/(?:json|[\w.-]+\+json)$/i.test(media)) unsupported('The body is not JSON.');
 	for (const [, name = '', value = ''] of parameters.matchAll(
 		/;[\t ]*([^=;\s]+)=("[^"]*"|[^;\s]*)/g,
 	)) {
 		if (name.toLowerCase() !== 'charset') continue;
-		if (!/^"?utf-?8"?$/i.test(value)) return `The charset ${value.slice(0, 32)} is not UTF-8.`;
+		if (!/^"?utf-?8"?$/i.test(value))
+			unsupported(`The charset ${value.slice(0, 32)} is not UTF-8.`);
 	}
-	return undefined;
 }
 
 /** The `X-Request-Id` of a request if it is valid: 1 to 128 of `A-Z`, `a-z`, `0-9`, `.`, `_`, `-`. */

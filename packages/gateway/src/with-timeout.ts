@@ -4,15 +4,6 @@ import type { Clock } from 'flotilla/engine';
 export function withTimeout<T>(clock: Clock, ms: number, work: Promise<T>): Promise<T | undefined> {
 	return new Promise((resolve, reject) => {
 		const timer = clock.setTimer(ms, () => resolve(undefined));
-		work.then(
-			(value) => {
-				timer.cancel();
-				resolve(value);
-			},
-			(error: unknown) => {
-				timer.cancel();
-				reject(error);
-			},
-		);
+		void work.then(resolve, reject).finally(() => timer.cancel());
 	});
 }

@@ -5,6 +5,7 @@ import type { TLSSocket } from 'node:tls';
 import { FlotillaError, isFlotillaError, type Principal } from 'flotilla';
 import { type CrossOrigin, refuseForged } from '../cross-origin.ts';
 import { fixedLimits } from '../limits.ts';
+import { unauthenticated } from '../refusals.ts';
 import type { Verified, Verifier } from './verifier.ts';
 
 /** The credentials of a request, as its protocol transports them. */
@@ -130,8 +131,4 @@ export function bearerTokenOf(authorization: string | undefined): string | undef
 function unavailable(cause: unknown): never {
 	const message = 'The credentials cannot be verified now.';
 	throw new FlotillaError('FLOTILLA_UNAVAILABLE', message, { cause });
-}
-
-function unauthenticated(message: string): never {
-	throw new FlotillaError('FLOTILLA_UNAUTHENTICATED', message);
 }

@@ -1,6 +1,5 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { FlotillaError, isFlotillaError } from 'flotilla';
-import type { Fleet } from 'flotilla/run';
 import {
 	createSourceEventStream,
 	type ExecutionArgs,
@@ -16,16 +15,15 @@ import {
 	validateSubscriptionArgs,
 } from 'graphql';
 import { eventText, writeEvents } from '../event-stream.ts';
+import type { LastingParts } from '../handler-parts.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
-import { fixedLimits, type GatewayLimits } from '../limits.ts';
-import type { OperationPipeline } from '../pipeline/operation-pipeline.ts';
-import { preferredWaitSeconds } from '../prefer.ts';
+import { fixedLimits } from '../limits.ts';
+import { preferredWaitMs } from '../prefer.ts';
 import { isBug, problemOf } from '../problem.ts';
 import { parseQuery } from '../query-string.ts';
 import { rateHeaders } from '../rates/rates.ts';
 import type { RequestContext } from '../request-context.ts';
-import { unsupportedContent } from '../request-head.ts';
-import type { JsonResponses } from '../responses/json-responses.ts';
+import { checkContent } from '../request-head.ts';
 import { parseStrictJson } from '../strict-json.ts';
 import { countFields } from './answer-size.ts';
 import { Documents } from './documents.ts';
@@ -38,32 +36,24 @@ import {
 import { refuseCopies } from './query-size.ts';
 import { RequestCalls } from './request-calls.ts';
 
-interface HandlerParts {
-	readonly fleet: Fleet;
-	readonly limits: GatewayLimits;
-	readonly pipeline: OperationPipeline;
-	readonly responses: JsonResponses;
-	readonly schema: GraphQLSchema;
-}
-
 type Responses = AsyncGenerator<ExecutionResult>;
 
 /** Serves GraphQL over HTTP: translates between its documents and the pipeline. */
 export class GraphqlHandler {
-	readonly #parts: HandlerParts;
+	readonly #parts: LastingParts;
+	readonly #schema: GraphQLSchema;
 	readonly #documents: Documents;
 
-	constructor(parts: HandlerParts) {
+	constructor(parts: LastingParts, schema: GraphQLSchema) {
 		this.#parts = parts;
-		countFields(parts.schema);
-		this.#documents = new Documents(parts.schema);
+		this.#schema = schema;
+		countFields(schema);
+		this.#documents = new Documents(schema);
 	}
 
 	/** Checks the content type, before the body is read. */
 	admit({ request }: RequestContext): void {
-		const unsupported = request.method === 'POST' ? unsupportedContent(request) : undefined;
-		if (unsupported === undefined) return;
-		throw new FlotillaError('FLOTILLA_CONTENT_TYPE_UNSUPPORTED', unsupported);
+		if (request.method === 'POST') checkContent(request);
 	}
 
 	/** Runs the document of a request and sends the response. */
@@ -126,7 +116,7 @@ export class GraphqlHandler {
 			throw new FlotillaError('FLOTILLA_METHOD_NOT_ALLOWED', message, { details });
 		}
 		const args = {
-			schema: this.#parts.schema,
+			schema: this.#schema,
 			document,
 			operationName,
 			variableValues: variables,
@@ -139,32 +129,25 @@ export class GraphqlHandler {
 
 	#callsOf(context: RequestContext): RequestCalls {
 		const { prefer, 'idempotency-key': key } = context.request.headers;
-		const seconds = preferredWaitSeconds(prefer as string | undefined);
 		const request = context.edgeRequest({
 			idempotencyKey: idempotencyKeyOf(key as string | undefined),
-			waitMs: seconds && seconds * 1_000,
+			waitMs: preferredWaitMs(prefer as string | undefined),
 		});
 		return new RequestCalls(this.#parts.pipeline, request, this.#parts.limits.graphqlValues);
 	}
 
 	/** Writes the responses of a subscription as https://the-guild.dev/graphql/sse defines it. */
 	#stream(context: RequestContext, responses: Responses): Promise<void> {
-		const { fleet, limits } = this.#parts;
 		const next = (result: ExecutionResult): string =>
 			eventText(this.#shown(result, context), 'next');
 		const end = 'event: complete\ndata:\n\n';
-		return writeEvents(responses, context.response, {
-			clock: fleet.host.clock,
-			limits,
-			headers: context.headers,
-			events: {
-				ofValue: (value) => next(value as ExecutionResult),
-				ofError: (error) => {
-					const errors = [new GraphQLError('', { originalError: error as Error })];
-					return `${next({ errors })}${end}`;
-				},
-				end,
+		return writeEvents(responses, context, this.#parts, {
+			ofValue: (value) => next(value as ExecutionResult),
+			ofError: (error) => {
+				const errors = [new GraphQLError('', { originalError: error as Error })];
+				return `${next({ errors })}${end}`;
 			},
+			end,
 		});
 	}
 

@@ -4,7 +4,6 @@ import {
 	GraphQLBoolean,
 	GraphQLError,
 	type GraphQLFieldConfig,
-	type GraphQLFieldConfigArgumentMap,
 	type GraphQLFieldConfigMap,
 	GraphQLObjectType,
 	GraphQLSchema,
@@ -17,7 +16,7 @@ import { refuseOptions } from '../refusals.ts';
 import { inputOf } from './input.ts';
 import type { Link } from './link.ts';
 import type { RequestCalls } from './request-calls.ts';
-import { capitalised, SchemaTypes } from './schema-types.ts';
+import { capitalised, SchemaTypes, type TypedValue } from './schema-types.ts';
 
 type Field = GraphQLFieldConfig<unknown, RequestCalls>;
 type Fields = GraphQLFieldConfigMap<unknown, RequestCalls>;
@@ -77,18 +76,7 @@ function nameOf({ service, name, version }: Operation): string {
 
 function fieldOf(operation: Operation, types: SchemaTypes): Field {
 	const { description, input, kind, streaming } = operation;
-	const place = capitalised(nameOf(operation));
-	const { version } = operation;
-	const args: GraphQLFieldConfigArgumentMap =
-		input === undefined
-			? {}
-			: types.inputFields({
-					schemas: [input.json],
-					root: input.json,
-					required: true,
-					place,
-					version,
-				});
+	const args = input === undefined ? {} : types.inputFields(wholeOf(operation, input.json, true));
 	const deprecationReason = operation.deprecated && deprecationInWords(operation.deprecated);
 	const common = { description, deprecationReason, args, type: answerOf(operation, types) };
 	if (streaming) {
@@ -117,16 +105,16 @@ function fieldOf(operation: Operation, types: SchemaTypes): Field {
 
 /** The type of an answer. It may be `null`, so that the failure of one field leaves the others. */
 function answerOf(operation: Operation, types: SchemaTypes): Field['type'] {
-	const { output, version } = operation;
-	if (output === undefined) return GraphQLBoolean;
+	const { output } = operation;
+	return output === undefined
+		? GraphQLBoolean
+		: types.output(wholeOf(operation, output.json, false));
+}
+
+/** The input or the answer of an operation as a whole. */
+function wholeOf(operation: Operation, root: TypedValue['root'], required: boolean): TypedValue {
 	const place = capitalised(nameOf(operation));
-	return types.output({
-		schemas: [output.json],
-		root: output.json,
-		required: false,
-		place,
-		version,
-	});
+	return { schemas: [root], root, required, place, version: operation.version };
 }
 
 /** The fields that links add to types. */

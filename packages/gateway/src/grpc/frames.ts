@@ -1,4 +1,5 @@
 import { FlotillaError } from 'flotilla';
+import { malformed, unsupported } from '../refusals.ts';
 
 /** The bytes before each message: whether it is compressed, and its length. */
 export const FRAME_HEAD_BYTES = 5;
@@ -21,10 +22,8 @@ function takeFrame(
 	bytes: Buffer,
 	bytesMax: number,
 ): { readonly message: Buffer; readonly rest: Buffer } | undefined {
-	if (bytes.length > 0 && bytes[0] !== 0) {
-		const message = 'The message is compressed, which is not supported.';
-		throw new FlotillaError('FLOTILLA_CONTENT_TYPE_UNSUPPORTED', message);
-	}
+	if (bytes.length > 0 && bytes[0] !== 0)
+		unsupported('The message is compressed, which is not supported.');
 	if (bytes.length < FRAME_HEAD_BYTES) return undefined;
 	const end = FRAME_HEAD_BYTES + bytes.readUInt32BE(1);
 	if (end - FRAME_HEAD_BYTES > bytesMax) {
@@ -43,8 +42,7 @@ function takeFrame(
 export function onlyMessage(bytes: Buffer, bytesMax: number): Buffer {
 	const taken = takeFrame(bytes, bytesMax);
 	if (taken !== undefined && taken.rest.length === 0) return taken.message;
-	const message = 'The request must have exactly one whole message.';
-	throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', message);
+	malformed('The request must have exactly one whole message.');
 }
 
 /** The messages of a request, while they arrive. */

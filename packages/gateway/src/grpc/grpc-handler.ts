@@ -1,19 +1,13 @@
 import { FlotillaError, isDeclaredError, isFlotillaError } from 'flotilla';
 import type { ContractsLock, Operation } from 'flotilla/edge';
-import type { Fleet } from 'flotilla/run';
 import { drained } from '../event-stream.ts';
+import type { LastingParts } from '../handler-parts.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
-import type { GatewayLimits } from '../limits.ts';
-import {
-	type Admission,
-	type OperationPipeline,
-	recordsAnswers,
-} from '../pipeline/operation-pipeline.ts';
-import { preferredWaitSeconds } from '../prefer.ts';
-import type { Problem } from '../problem.ts';
-import type { RequestBodies } from '../request-bodies.ts';
+import { type Admission, recordsAnswers } from '../pipeline/operation-pipeline.ts';
+import { preferredWaitMs } from '../prefer.ts';
+import { unsupported } from '../refusals.ts';
 import type { HttpRequest, RequestContext } from '../request-context.ts';
-import { unsupportedContent } from '../request-head.ts';
+import { checkContent } from '../request-head.ts';
 import { refuseUnknownFields } from '../request-input.ts';
 import { parseStrictJson } from '../strict-json.ts';
 import type { SchemaMessage } from './contract-messages.ts';
@@ -28,28 +22,19 @@ import { Reflection, reflectionPaths } from './reflection.ts';
 import { begin, end, endWithJson, refuseWithJson, send } from './responses.ts';
 import { type GrpcStatus, statusOf } from './status.ts';
 
-export interface GrpcParts {
-	readonly fleet: Fleet;
-	readonly limits: GatewayLimits;
-	readonly pipeline: OperationPipeline;
-	readonly bodies: RequestBodies;
-	readonly lock: ContractsLock | undefined;
-	readonly problemOf: (error: unknown, context: RequestContext) => Problem;
-}
-
 /** The largest request of health and reflection. */
 const OWN_REQUEST_BYTES = 4_096;
 
 /** Serves operations over gRPC: translates between its messages and the pipeline. */
 export class GrpcHandler {
 	readonly health: GrpcHealth;
-	readonly #parts: GrpcParts;
+	readonly #parts: LastingParts;
 	readonly #services: GrpcServices;
 	readonly #reflection: Reflection;
 
-	constructor(parts: GrpcParts) {
+	constructor(parts: LastingParts, lock: ContractsLock | undefined) {
 		this.#parts = parts;
-		this.#services = grpcServices(parts.fleet.contracts, parts.lock, parts.limits);
+		this.#services = grpcServices(parts.fleet.contracts, lock, parts.limits);
 		const { contracts, files } = this.#services;
 		this.health = new GrpcHealth(parts.fleet, contracts, parts.limits);
 		this.#reflection = new Reflection(
@@ -88,7 +73,7 @@ export class GrpcHandler {
 	}
 
 	#statusOf(error: unknown, context: RequestContext, method: GrpcMethod | undefined): GrpcStatus {
-		const problem = this.#parts.problemOf(error, context);
+		const problem = context.recordProblem(error);
 		// The status on the wire is 200 even now. Metrics and logs must show the failure, as for REST.
 		if (!context.response.headersSent) context.status = problem.status;
 		const type = isDeclaredError(error) ? method?.errors.get(error.code) : undefined;
@@ -117,12 +102,8 @@ export class GrpcHandler {
 			context.request.headers['connect-timeout-ms'] as string | undefined,
 		);
 		const admission = await this.#admit(operation, context, timeoutMs);
-		const unsupported = operation.streaming
-			? 'A streaming result needs gRPC.'
-			: unsupportedContent(context.request);
-		if (unsupported !== undefined) {
-			throw new FlotillaError('FLOTILLA_CONTENT_TYPE_UNSUPPORTED', unsupported);
-		}
+		if (operation.streaming) unsupported('A streaming result needs gRPC.');
+		checkContent(context.request);
 		const body = await this.#receive(context, Math.min(size.bytes, this.#parts.limits.bodyBytes));
 		const input = inputOf(method, messageOfJson(request.type, parseStrictJson(body, size)));
 		const answer = await this.#parts.pipeline.invoke(operation, input, admission);
@@ -135,10 +116,9 @@ export class GrpcHandler {
 		timeoutMs: number | undefined,
 	): Promise<Admission> {
 		context.operation = operation;
-		const key = context.request.headers['idempotency-key'] as string | undefined;
-		const idempotencyKey = recordsAnswers(operation) ? idempotencyKeyOf(key) : undefined;
-		const seconds = preferredWaitSeconds(context.request.headers.prefer as string | undefined);
-		const waitMs = seconds && seconds * 1_000;
+		const { prefer, 'idempotency-key': key } = context.request.headers;
+		const idempotencyKey = recordsAnswers(operation) ? idempotencyKeyOf(key as string) : undefined;
+		const waitMs = preferredWaitMs(prefer as string | undefined);
 		const request = context.edgeRequest({ idempotencyKey, timeoutMs, waitMs });
 		return this.#parts.pipeline.admit(operation, request);
 	}

@@ -6,6 +6,7 @@ import type { Verifier } from '../credentials/verifier.ts';
 import type { GatewayLimits } from '../limits.ts';
 import type { RateRecord, Rates } from '../rates/rates.ts';
 import type { Reachable } from '../reachable.ts';
+import { unauthenticated } from '../refusals.ts';
 import { type Attempt, Attempts, accountDigest } from './attempts.ts';
 import { awaitOutcome, type OutcomeWait, outcomeWaitsOf } from './await-outcome.ts';
 import { type OpenStream, OpenStreams, type StreamReader } from './open-streams.ts';
@@ -100,7 +101,7 @@ export class OperationPipeline {
 		const { principal, expiresAtMs = Infinity, hasExpired = false } = sender ?? {};
 		// Only a command with a key can have been answered before its token expired.
 		const mayRepeat = recordsAnswers(operation) && request.idempotencyKey !== undefined;
-		if (hasExpired && !mayRepeat) throw unauthenticated('The bearer token has expired.');
+		if (hasExpired && !mayRepeat) unauthenticated('The bearer token has expired.');
 		// After the checks, so that strangers cannot use up the rate of an operation that they may not call.
 		await rates.countCaller(operation, sender, request.record);
 		return { request, principal, expiresAtMs, hasExpired };
@@ -206,13 +207,9 @@ async function accountIn(input: unknown, operation: Operation, field: string): P
 /** @param wanted `public`, or the required scope. */
 function checkScope(wanted: string, sender: Sender | undefined): void {
 	if (wanted === 'public') return;
-	if (sender === undefined) throw unauthenticated('The request has no valid credentials.');
+	if (sender === undefined) unauthenticated('The request has no valid credentials.');
 	if (sender.principal.scopes.includes(wanted)) return;
 	throw new FlotillaError('FLOTILLA_FORBIDDEN', `The principal lacks the scope '${wanted}'.`);
-}
-
-function unauthenticated(message: string): FlotillaError {
-	return new FlotillaError('FLOTILLA_UNAUTHENTICATED', message);
 }
 
 function callerOf(operation: Operation, { principal, hasExpired, request }: Admission): CallOrigin {

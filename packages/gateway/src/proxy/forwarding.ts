@@ -4,10 +4,9 @@ import { type ErrorCode, FlotillaError } from 'flotilla';
 import type { Clock, Timer } from 'flotilla/engine';
 import type { Dispatcher } from 'undici';
 import { drained } from '../event-stream.ts';
-import type { GatewayLimits } from '../limits.ts';
+import type { LastingParts } from '../handler-parts.ts';
 import { tooLarge } from '../request-bodies.ts';
 import type { RequestContext } from '../request-context.ts';
-import type { Upstreams } from './upstreams.ts';
 import { acceptsHandshake, tunnel } from './web-socket.ts';
 
 /** A request for a foreign service. */
@@ -19,15 +18,13 @@ export interface ForwardedRequest {
 	readonly upgrade: 'websocket' | null;
 }
 
-interface ForwardingParts {
+interface ForwardingParts extends Pick<LastingParts, 'limits' | 'upstreams'> {
 	readonly clock: Clock;
 	readonly context: RequestContext;
 	/** The target, for the log. */
 	readonly origin: string;
 	/** How long the service may take until its response begins, from now or from the last part of the body. */
 	readonly timeoutMs: number;
-	readonly limits: GatewayLimits;
-	readonly upstreams: Upstreams;
 	/** Called once, before anything is written to the response. */
 	readonly respond: (status: number, headers: IncomingHttpHeaders) => void;
 }

@@ -1,12 +1,9 @@
-import type { Fleet } from 'flotilla/run';
+import type { LastingParts } from '../handler-parts.ts';
 import { fixedLimits } from '../limits.ts';
 import type { ForwardedRequest } from './forwarding.ts';
 import type { ProxyRoute } from './proxy.ts';
-import type { Upstreams } from './upstreams.ts';
 
-interface MirrorParts {
-	readonly fleet: Fleet;
-	readonly upstreams: Upstreams;
+interface MirrorParts extends LastingParts {
 	readonly origin: string;
 	readonly route: ProxyRoute;
 }

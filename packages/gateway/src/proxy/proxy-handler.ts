@@ -1,13 +1,10 @@
 import { Readable } from 'node:stream';
 import type { FastifyReply } from 'fastify';
 import { isFlotillaError } from 'flotilla';
-import type { Fleet } from 'flotilla/run';
-import type { ClientAddresses } from '../client-address.ts';
-import { type CrossOrigin, refuseForged } from '../cross-origin.ts';
+import { refuseForged } from '../cross-origin.ts';
+import type { HandlerParts } from '../handler-parts.ts';
 import { holdEvents, holdResponse } from '../held-response.ts';
-import type { GatewayLimits } from '../limits.ts';
 import { cookieNames } from '../operation-cookie.ts';
-import type { OperationPipeline } from '../pipeline/operation-pipeline.ts';
 import { tooLarge } from '../request-bodies.ts';
 import type { RequestContext } from '../request-context.ts';
 import { hasBody } from '../request-head.ts';
@@ -16,16 +13,6 @@ import { type ForwardedRequest, Forwarding } from './forwarding.ts';
 import { Mirror } from './mirror.ts';
 import type { ProxyRoute } from './proxy.ts';
 import { TargetTurns } from './target-turns.ts';
-import type { Upstreams } from './upstreams.ts';
-
-export interface ProxyParts {
-	readonly fleet: Fleet;
-	readonly limits: GatewayLimits;
-	readonly addresses: ClientAddresses;
-	readonly crossOrigin: CrossOrigin | undefined;
-	readonly pipeline: OperationPipeline;
-	readonly upstreams: Upstreams;
-}
 
 /** A request that was admitted, and the reply to it. */
 interface Exchange {
@@ -36,13 +23,13 @@ interface Exchange {
 /** Passes the requests of one route on to a foreign service. */
 export class ProxyHandler {
 	readonly #route: ProxyRoute;
-	readonly #parts: ProxyParts;
+	readonly #parts: HandlerParts;
 	readonly #turns: TargetTurns;
 	readonly #mirror: Mirror | undefined;
 	readonly #bodyBytes: number;
 	readonly #ownCookies: ReadonlySet<string>;
 
-	constructor(route: ProxyRoute, parts: ProxyParts) {
+	constructor(route: ProxyRoute, parts: HandlerParts) {
 		const { mirror: origin } = route;
 		this.#route = route;
 		this.#parts = parts;

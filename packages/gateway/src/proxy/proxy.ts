@@ -1,4 +1,5 @@
 import { FlotillaError } from 'flotilla';
+import { isOrigin } from '../cross-origin.ts';
 import type { HeaderChanges } from './forwarded-headers.ts';
 
 /** How requests reach a foreign service. */
@@ -62,8 +63,7 @@ export function proxy(path: string, options: ProxyOptions): ProxyRoute {
 	if (typeof auth !== 'string' || auth === '') refuse("auth must be 'public' or a scope");
 	const targets = typeof to === 'string' ? { [to]: 1 } : to;
 	for (const origin of [...Object.keys(targets), ...(mirror === undefined ? [] : [mirror])]) {
-		const url = URL.canParse(origin) ? new URL(origin) : undefined;
-		if (!/^https?:$/.test(url?.protocol ?? '') || url?.origin !== origin) {
+		if (!isOrigin(origin)) {
 			refuse(`'${origin}' is not an origin such as http://10.0.0.9:3000`);
 		}
 	}

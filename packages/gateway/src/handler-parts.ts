@@ -1,0 +1,29 @@
+import type { Fleet } from 'flotilla/run';
+import type { ClientAddresses } from './client-address.ts';
+import type { CrossOrigin } from './cross-origin.ts';
+import type { GatewayLimits } from './limits.ts';
+import type { OperationPipeline } from './pipeline/operation-pipeline.ts';
+import type { Upstreams } from './proxy/upstreams.ts';
+import type { RequestBodies } from './request-bodies.ts';
+import type { JsonResponses } from './responses/json-responses.ts';
+import type { Transform } from './responses/transform.ts';
+
+/** The part of a gateway that outlasts a changed configuration, with everything that its limits count. */
+export interface LastingParts {
+	readonly fleet: Fleet;
+	readonly limits: GatewayLimits;
+	readonly pipeline: OperationPipeline;
+	readonly bodies: RequestBodies;
+	readonly responses: JsonResponses;
+	readonly upstreams: Upstreams;
+	readonly isClosing: () => boolean;
+}
+
+/** The part of the present configuration that the handlers of routes need. */
+export interface HandlerRules {
+	readonly addresses: ClientAddresses;
+	readonly crossOrigin: CrossOrigin | undefined;
+	readonly transforms: readonly Transform[];
+}
+
+export type HandlerParts = LastingParts & HandlerRules;

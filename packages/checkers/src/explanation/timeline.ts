@@ -33,7 +33,7 @@ export interface Bar {
 }
 
 /** Makes the bar of an operation. */
-export function barOf(operation: Operation, label: string, isCulprit = false): Bar {
+function barOf(operation: Operation, label: string, isCulprit = false): Bar {
 	const { process, calledAt, returnedAt, outcome } = operation;
 	const tone = isCulprit ? 'culprit' : outcome === 'unknown' ? 'unknown' : 'plain';
 	return { process, label, from: calledAt, to: returnedAt, tone };

@@ -1,6 +1,7 @@
 import type { DeclaredErrorType, Operation } from '../contract/compile-operations.ts';
 import { DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
 import type { Checked, Issue } from '../contract/schema.ts';
+import { checkNow } from '../contract/schema.ts';
 import { type ErrorCode, errorTable, isErrorCode } from '../errors/error-table.ts';
 import { stringOf, withCauses } from '../errors/error-text.ts';
 import { type Effect, FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
@@ -83,11 +84,7 @@ function checkedDeclaredError(
 
 function checkedAtOnce(type: DeclaredErrorType, data: unknown): Checked {
 	try {
-		const checked = type.data.check(data);
-		if (!(checked instanceof Promise)) return checked;
-		// The result comes too late, even if it is a rejection.
-		checked.catch(() => {});
-		return { issues: [{ path: '', message: 'its schema validates asynchronously' }] };
+		return checkNow(type.data, data);
 	} catch (error) {
 		return { issues: [{ path: '', message: `its schema threw ${describe(error)}` }] };
 	}

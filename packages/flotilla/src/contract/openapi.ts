@@ -175,21 +175,21 @@ function responsesOf(
 	components: Components,
 ): unknown {
 	const { auth, errors, input, kind, service, name } = operation;
-	const platform = new Set<ErrorCode>(always);
-	if (auth !== 'public') add(platform, ['FLOTILLA_UNAUTHENTICATED', 'FLOTILLA_FORBIDDEN']);
-	if (hasBody) add(platform, ['FLOTILLA_BODY_TOO_LARGE', 'FLOTILLA_CONTENT_TYPE_UNSUPPORTED']);
-	if (input !== undefined) add(platform, ['FLOTILLA_INPUT_INVALID']);
+	const platform = [...always];
+	if (auth !== 'public') platform.push('FLOTILLA_UNAUTHENTICATED', 'FLOTILLA_FORBIDDEN');
+	if (hasBody) platform.push('FLOTILLA_BODY_TOO_LARGE', 'FLOTILLA_CONTENT_TYPE_UNSUPPORTED');
+	if (input !== undefined) platform.push('FLOTILLA_INPUT_INVALID');
 	if (kind === 'command' && !operation.idempotent) {
-		add(platform, [
+		platform.push(
 			'FLOTILLA_IDEMPOTENCY_KEY_INVALID',
 			'FLOTILLA_IDEMPOTENCY_KEY_REUSED',
 			'FLOTILLA_IDEMPOTENCY_KEY_EXPIRED',
-		]);
+		);
 	}
 	if (http.resumeField !== undefined)
-		add(platform, ['FLOTILLA_POSITION_INVALID', 'FLOTILLA_POSITION_EXPIRED']);
-	if (http.matchField !== undefined) add(platform, ['FLOTILLA_IF_MATCH_MISSING']);
-	if (http.cookieField !== undefined) add(platform, ['FLOTILLA_ORIGIN_REFUSED']);
+		platform.push('FLOTILLA_POSITION_INVALID', 'FLOTILLA_POSITION_EXPIRED');
+	if (http.matchField !== undefined) platform.push('FLOTILLA_IF_MATCH_MISSING');
+	if (http.cookieField !== undefined) platform.push('FLOTILLA_ORIGIN_REFUSED');
 	const refusals = new Map<number, { codes: string[]; schemas: JsonSchema[] }>();
 	const refuse = (status: number, code: string, schema: JsonSchema): void => {
 		const known = refusals.get(status) ?? { codes: [], schemas: [] };
@@ -324,24 +324,27 @@ const requestIdHeader = {
 
 const requestIdReference = { $ref: '#/components/headers/RequestId' };
 
+/** Describes a header or a cookie whose value is a text. */
+function text(description: string): object {
+	return { description, schema: { type: 'string' } };
+}
+
+/** Describes an optional header of a request. */
+function header(name: string, description: string): object {
+	return { name, in: 'header', required: false, ...text(description) };
+}
+
 const idempotencyKey = {
-	name: 'Idempotency-Key',
-	in: 'header',
-	required: false,
-	description: 'For 7 days a repeated request with the same key and input gets the first answer.',
+	...header(
+		'Idempotency-Key',
+		'For 7 days a repeated request with the same key and input gets the first answer.',
+	),
 	schema: { type: 'string', minLength: 1, maxLength: 255 },
 };
 
 function ifMatch(field: string): unknown {
-	return {
-		name: 'If-Match',
-		in: 'header',
-		required: true,
-		description: 'The `ETag` of the state that the change is based on.',
-		schema: { type: 'string' },
-		example: '"7"',
-		'x-field': field,
-	};
+	const description = 'The `ETag` of the state that the change is based on.';
+	return { ...header('If-Match', description), required: true, example: '"7"', 'x-field': field };
 }
 
 /** The name of a cookie, whose prefix makes browsers keep it for this origin only, and only over TLS. */
@@ -351,60 +354,31 @@ export function cookieName({ service }: Operation, field: string): string {
 
 function lastEventId(field: string): unknown {
 	const description = `The id of the last event that the client has got. It replaces \`${field}\`.`;
-	return {
-		name: 'Last-Event-ID',
-		in: 'header',
-		required: false,
-		description,
-		schema: { type: 'string' },
-	};
+	return header('Last-Event-ID', description);
 }
 
 function cookie(name: string): unknown {
-	const description = 'Browsers send it by themselves.';
-	return { name, in: 'cookie', required: false, description, schema: { type: 'string' } };
+	return { name, in: 'cookie', required: false, ...text('Browsers send it by themselves.') };
 }
 
-const setCookie = {
-	description: 'Keeps or deletes the cookie of the operation.',
-	schema: { type: 'string' },
-};
+const setCookie = text('Keeps or deletes the cookie of the operation.');
 
 const notModified = { description: 'The answer still has the `ETag` in `If-None-Match`.' };
 
-const contentTag = {
-	description: 'Identifies this answer, for `If-None-Match`.',
-	schema: { type: 'string' },
-};
+const contentTag = text('Identifies this answer, for `If-None-Match`.');
 
-const entityTag = {
-	description: 'The version of the resource, for `If-Match`.',
-	schema: { type: 'string' },
-};
+const entityTag = text('The version of the resource, for `If-Match`.');
 
 function prefer(waitMs: number): unknown {
-	return {
-		name: 'Prefer',
-		in: 'header',
-		required: false,
-		description: `\`wait=N\`: how many seconds to wait for the outcome, 0 to 30 (RFC 7240); ${waitMs / 1_000} when absent.`,
-		schema: { type: 'string' },
-		example: 'wait=10',
-	};
+	const description = `\`wait=N\`: how many seconds to wait for the outcome, 0 to 30 (RFC 7240); ${waitMs / 1_000} when absent.`;
+	return { ...header('Prefer', description), example: 'wait=10' };
 }
 
-const preferenceApplied = {
-	description: 'The preferences of `Prefer` that were applied.',
-	schema: { type: 'string' },
-};
+const preferenceApplied = text('The preferences of `Prefer` that were applied.');
 
 function oneSchema(schemas: readonly unknown[]): JsonSchema {
 	const distinct = [...new Map(schemas.map((schema) => [JSON.stringify(schema), schema])).values()];
 	return (distinct.length === 1 ? distinct[0] : { anyOf: distinct }) as JsonSchema;
-}
-
-function add<T>(set: Set<T>, values: readonly T[]): void {
-	for (const value of values) set.add(value);
 }
 
 /** A name as words: `Find invoice` for `findInvoice`. */

@@ -1,5 +1,6 @@
 import { compareText } from './order.ts';
 import type { JsonSchema } from './schema.ts';
+import { unescaped } from './schema.ts';
 
 /** The schemas that a document refers to, each under a unique name. */
 export class Components {
@@ -25,7 +26,7 @@ export class Components {
 		const names = this.#namesOf(definitions, name);
 		const moved = (reference: string): string => {
 			const [, key = '', rest = ''] = /^#\/\$defs\/([^/]+)(.*)$/.exec(reference) ?? [];
-			const component = names.get(decodePointer(key));
+			const component = names.get(unescaped(decodeURIComponent(key)));
 			if (component !== undefined) return `${this.#place}${component}${rest}`;
 			this.#define(name, root, moved);
 			return `${this.#place}${name}${reference.slice(1)}`;
@@ -87,8 +88,4 @@ function rewrite(json: unknown, moved: (reference: string) => string): unknown {
 				: [key, rewrite(value, moved)],
 		),
 	);
-}
-
-function decodePointer(text: string): string {
-	return decodeURIComponent(text).replaceAll('~1', '/').replaceAll('~0', '~');
 }

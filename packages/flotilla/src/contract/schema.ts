@@ -108,6 +108,15 @@ function transforms(schema: Schema, json: JsonSchema): boolean {
 	}
 }
 
+/** Checks a value where nothing may be awaited: a schema that validates asynchronously refuses it. */
+export function checkNow(schema: WireSchema, value: unknown): Checked {
+	const checked = schema.check(value);
+	if (!(checked instanceof Promise)) return checked;
+	// The result comes too late, even if it is a rejection.
+	checked.catch(() => {});
+	return { issues: [{ path: '', message: 'its schema validates asynchronously' }] };
+}
+
 function toChecked(result: StandardSchemaV1.Result<unknown>): Checked {
 	if (result.issues === undefined) return result;
 	return {
@@ -133,7 +142,8 @@ export function resolveReference(reference: string, root: JsonSchema): unknown {
 	return node ?? {};
 }
 
-function unescaped(segment: string): string {
+/** Decodes a segment of a JSON Pointer. */
+export function unescaped(segment: string): string {
 	return segment.replaceAll('~1', '/').replaceAll('~0', '~');
 }
 

@@ -215,7 +215,8 @@ function typesOf(node: JsonSchema): readonly string[] {
 	return 'prefixItems' in node || 'items' in node ? ['array'] : ['object'];
 }
 
-function typeOf(value: unknown): string {
+/** The type of a value in the words of JSON Schema. */
+export function typeOf(value: unknown): string {
 	if (value === null) return 'null';
 	return Array.isArray(value) ? 'array' : typeof value;
 }

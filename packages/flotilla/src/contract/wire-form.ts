@@ -1,5 +1,6 @@
 import { copyJson } from './json-value.ts';
 import type { JsonSchema, WireSchema } from './schema.ts';
+import { unescaped } from './schema.ts';
 import { unknownFields } from './unknown-fields.ts';
 
 /**
@@ -16,10 +17,7 @@ export function wireForm(schema: WireSchema, given: unknown, checked: unknown): 
 function withoutUnknownFields(json: JsonSchema, value: unknown): unknown {
 	const copy = copyJson(value);
 	for (const pointer of unknownFields(json, copy)) {
-		const keys = pointer
-			.slice(1)
-			.split('/')
-			.map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~'));
+		const keys = pointer.slice(1).split('/').map(unescaped);
 		const last = keys.pop() as string;
 		const holder = keys.reduce<unknown>((node, key) => (node as JsonSchema)[key], copy);
 		delete (holder as Record<string, unknown>)[last];

@@ -4,6 +4,7 @@ import {
 	resolveReference,
 	type Schema,
 } from '../contract/schema.ts';
+import { typeOf } from '../contract/unknown-fields.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlRow } from '../host/database.ts';
 
@@ -160,11 +161,6 @@ function typesOf({ type, enum: values, const: value }: JsonSchema): readonly unk
 	if (type !== undefined) return [type].flat().map((one) => (one === 'integer' ? 'number' : one));
 	if (Array.isArray(values)) return values.map(typeOf);
 	return value === undefined ? [] : [typeOf(value)];
-}
-
-function typeOf(value: unknown): string {
-	if (value === null) return 'null';
-	return Array.isArray(value) ? 'array' : typeof value;
 }
 
 /** The name of the column for a property: `created_at` for `createdAt`. */

@@ -1,5 +1,6 @@
 import type { LoggedType } from '../contract/compile-events.ts';
-import type { Checked, WireSchema } from '../contract/schema.ts';
+import type { WireSchema } from '../contract/schema.ts';
+import { checkNow } from '../contract/schema.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { limits } from '../limits.ts';
 import { eventName, type StreamEvent } from '../messaging/log.ts';
@@ -102,11 +103,4 @@ export function decidedEvents(
 			`An event of the aggregate '${name}' has the keys [${keys.join(', ')}], but needs exactly one of: ${known}.`,
 		);
 	});
-}
-
-function checkNow(schema: WireSchema, value: unknown): Checked {
-	const checked = schema.check(value);
-	if (!(checked instanceof Promise)) return checked;
-	checked.catch(() => {});
-	return { issues: [{ path: '', message: 'its schema validates asynchronously' }] };
 }

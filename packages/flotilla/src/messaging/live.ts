@@ -12,19 +12,15 @@ export async function* live<T>(
 	key: string,
 	work: (t: Reader) => Promise<T> | T,
 ): AsyncGenerator<T, void, undefined> {
-	const watcher = signal.watch(key);
+	using watcher = signal.watch(key);
 	let last: string | undefined;
-	try {
-		while (context.cancellation.reason === undefined) {
-			const value = await unit.read(context, work);
-			const text = JSON.stringify(value) ?? '';
-			if (text !== last) {
-				last = text;
-				yield value;
-			}
-			await watcher.wait(limits.pollEveryMs, context.cancellation);
+	while (context.cancellation.reason === undefined) {
+		const value = await unit.read(context, work);
+		const text = JSON.stringify(value) ?? '';
+		if (text !== last) {
+			last = text;
+			yield value;
 		}
-	} finally {
-		watcher.close();
+		await watcher.wait(limits.pollEveryMs, context.cancellation);
 	}
 }

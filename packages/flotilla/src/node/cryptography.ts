@@ -118,24 +118,20 @@ class KeyCache<Key extends PublicKey> {
 	get(key: Key, text: string): KeyObject {
 		const known = this.#keys.get(text);
 		const read = known ?? this.#read(key);
-		if (known !== undefined) this.#keys.delete(text);
-		else if (this.#keys.size >= limits.keysKept) this.#forgetOldest();
+		this.#keys.delete(text);
 		this.#keys.set(text, read);
-		return read;
-	}
-
-	#forgetOldest(): void {
-		for (const text of this.#keys.keys()) {
-			this.#keys.delete(text);
-			return;
+		if (this.#keys.size > limits.keysKept) {
+			const [oldest = ''] = this.#keys.keys();
+			this.#keys.delete(oldest);
 		}
+		return read;
 	}
 }
 
 function readPrivateKey({ kty, crv, x, d }: PrivateKey): KeyObject {
-	const key = readKey('private', () => {
-		return createPrivateKey({ key: { kty, crv, x, d }, format: 'jwk' });
-	});
+	const key = readKey('private', () =>
+		createPrivateKey({ key: { kty, crv, x, d }, format: 'jwk' }),
+	);
 	// OpenSSL derives the public key and ignores `x`. If they differ, the key's own public key would
 	// refuse its signatures.
 	if (createPublicKey(key).export({ format: 'jwk' }).x !== x) {
@@ -150,16 +146,13 @@ function readPublicKey({ kty, crv, x }: PublicKey): KeyObject {
 
 /** Parses a key. The error contains no part of it, because errors are logged. */
 function readKey(half: 'private' | 'public', read: () => KeyObject): KeyObject {
-	let key: KeyObject;
 	try {
-		key = read();
+		const key = read();
+		if (key.asymmetricKeyType === 'ed25519') return key;
 	} catch {
-		throw new TypeError(`This is not an Ed25519 ${half} key in JSON Web Key form.`);
+		// Refused below, like a key of another type.
 	}
-	if (key.asymmetricKeyType !== 'ed25519') {
-		throw new TypeError(`This is not an Ed25519 ${half} key in JSON Web Key form.`);
-	}
-	return key;
+	throw new TypeError(`This is not an Ed25519 ${half} key in JSON Web Key form.`);
 }
 
 /** A small array lives in the heap. A buffer from OpenSSL does not, and costs as much as the digest itself. */

@@ -19,6 +19,11 @@ export function diskError(error: unknown, { action, path, effect }: DiskAttempt)
 	});
 }
 
+/** Waits for a call of the operating system, and converts its error. */
+export function attempt<T>(call: Promise<T>, attempted: DiskAttempt): Promise<T> {
+	return call.catch((error) => Promise.reject(diskError(error, attempted)));
+}
+
 function codeOf(error: unknown): ErrorCode {
 	switch ((error as NodeJS.ErrnoException | undefined)?.code) {
 		case 'ENOSPC':

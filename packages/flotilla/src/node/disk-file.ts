@@ -2,7 +2,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { DiskFile } from '../host/disk.ts';
 import { plainBytes } from './bytes.ts';
-import { diskError } from './disk-error.ts';
+import { attempt, diskError } from './disk-error.ts';
 
 /** Ends the process. */
 export type SyncFailed = (error: FlotillaError) => void;
@@ -36,11 +36,8 @@ export class NodeDiskFile implements DiskFile {
 
 	async sizeBytes(): Promise<number> {
 		this.#refuseWhenClosed();
-		try {
-			return (await this.#handle.stat()).size;
-		} catch (error) {
-			throw diskError(error, { action: 'read the size of', path: this.path, effect: 'none' });
-		}
+		const measuring = { action: 'read the size of', path: this.path, effect: 'none' } as const;
+		return (await attempt(this.#handle.stat(), measuring)).size;
 	}
 
 	async read(offset: number, length: number): Promise<Uint8Array> {
@@ -96,12 +93,8 @@ export class NodeDiskFile implements DiskFile {
 
 	async #close(): Promise<void> {
 		await this.#lastChange;
-		try {
-			// Waits for pending reads and syncs.
-			await this.#handle.close();
-		} catch (error) {
-			throw diskError(error, { action: 'close', path: this.path });
-		}
+		// Waits for pending reads and syncs.
+		await attempt(this.#handle.close(), { action: 'close', path: this.path });
 	}
 
 	async #change(change: () => Promise<void>): Promise<void> {

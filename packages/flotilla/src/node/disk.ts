@@ -1,7 +1,7 @@
 import { constants, open, readdir, rename, unlink } from 'node:fs/promises';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Disk, DiskFile, DiskLock, OpenOptions } from '../host/disk.ts';
-import { diskError } from './disk-error.ts';
+import { attempt, diskError } from './disk-error.ts';
 import { NodeDiskFile, type SyncFailed } from './disk-file.ts';
 import { lockFile } from './disk-lock.ts';
 import { makeFolderDurably, syncFolder } from './make-folder.ts';
@@ -17,19 +17,12 @@ export class NodeDisk implements Disk {
 
 	async open(path: string, { create = false, mode = 0o644 }: OpenOptions = {}): Promise<DiskFile> {
 		const flags = constants.O_RDWR | constants.O_APPEND | (create ? constants.O_CREAT : 0);
-		try {
-			return new NodeDiskFile(path, await open(path, flags, mode), this.#syncFailed);
-		} catch (error) {
-			throw diskError(error, { action: 'open', path, effect: 'none' });
-		}
+		const handle = await attempt(open(path, flags, mode), { action: 'open', path, effect: 'none' });
+		return new NodeDiskFile(path, handle, this.#syncFailed);
 	}
 
-	async rename(from: string, to: string): Promise<void> {
-		try {
-			await rename(from, to);
-		} catch (error) {
-			throw diskError(error, { action: `rename to ${to}`, path: from });
-		}
+	rename(from: string, to: string): Promise<void> {
+		return attempt(rename(from, to), { action: `rename to ${to}`, path: from });
 	}
 
 	async remove(path: string): Promise<void> {
@@ -40,22 +33,13 @@ export class NodeDisk implements Disk {
 		}
 	}
 
-	async makeFolder(path: string): Promise<void> {
-		try {
-			await makeFolderDurably(path);
-		} catch (error) {
-			throw diskError(error, { action: 'make the folder', path, effect: 'none' });
-		}
+	makeFolder(path: string): Promise<void> {
+		return attempt(makeFolderDurably(path), { action: 'make the folder', path, effect: 'none' });
 	}
 
 	async protectFolder(path: string, known: string): Promise<void> {
-		const attempt = { action: 'protect the folder', path, effect: 'none' } as const;
-		let reason: string | undefined;
-		try {
-			reason = await protectFolder(path, known);
-		} catch (error) {
-			throw diskError(error, attempt);
-		}
+		const protecting = { action: 'protect the folder', path, effect: 'none' } as const;
+		const reason = await attempt(protectFolder(path, known), protecting);
 		if (reason === undefined) return;
 		const message = `The data would not be safe in ${path}: ${reason}. Choose a folder that only this user can access.`;
 		throw new FlotillaError('FLOTILLA_DISK_DENIED', message, { effect: 'none', details: { path } });
@@ -70,12 +54,8 @@ export class NodeDisk implements Disk {
 		}
 	}
 
-	async syncFolder(path: string): Promise<void> {
-		try {
-			await syncFolder(path);
-		} catch (error) {
-			throw diskError(error, { action: 'sync', path });
-		}
+	syncFolder(path: string): Promise<void> {
+		return attempt(syncFolder(path), { action: 'sync', path });
 	}
 
 	lock(path: string): Promise<DiskLock> {

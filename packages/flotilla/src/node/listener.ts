@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { createServer as createTlsServer, TLSSocket, Server as TlsServer } from 'node:tls';
+import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from 'node:tls';
 import type { ErrorCode } from '../errors/error-table.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Address, ByteStream, Listener, ListenOptions } from '../host/network.ts';
@@ -23,7 +23,34 @@ export async function listen(
 		(server as TlsServer).setSecureContext(listeningTls(next)),
 	);
 	if (end !== undefined) server.once('close', end);
-	return new NodeListener(server, { mutual: tls?.authority !== undefined, accept });
+	server.on(tls === undefined ? 'connection' : 'secureConnection', (socket: Socket) => {
+		const remote = remoteAddress(socket);
+		const peer = socket instanceof TLSSocket ? peerIdentity(socket) : undefined;
+		const isMutual = tls?.authority !== undefined;
+		const proved = !isMutual || (peer !== undefined && (socket as TLSSocket).authorized);
+		// The connection ended before it could be checked, or its handshake ended after the listener
+		// closed.
+		if (!server.listening || remote === undefined || !proved) {
+			socket.on('error', ignore);
+			socket.destroy();
+			return;
+		}
+		const stream = new SocketStream(socket, remote, peer);
+		try {
+			accept(stream);
+		} finally {
+			// The stream has no owner that would close it.
+			if (!stream.started) stream.destroy();
+		}
+	});
+	const { address, port } = server.address() as AddressInfo;
+	return {
+		address: { host: address, port },
+		async close() {
+			// The port is free when this returns. The callback would wait for the last connection.
+			if (server.listening) server.close();
+		},
+	};
 }
 
 /** Closes the oldest connection beyond the limit of handshakes, and each one whose handshake is late. */
@@ -46,54 +73,6 @@ function boundHandshakes(server: TlsServer): TlsServer {
 	});
 	server.on('secureConnection', (socket) => begun.delete(nameOf(socket)));
 	return server.on('tlsClientError', (_, socket) => socket.destroy());
-}
-
-class NodeListener implements Listener {
-	readonly address: Address;
-	readonly #server: Server;
-	readonly #mutual: boolean;
-	readonly #accept: (stream: ByteStream) => void;
-	#closed = false;
-
-	constructor(
-		server: Server,
-		options: { readonly mutual: boolean; readonly accept: (stream: ByteStream) => void },
-	) {
-		const { address, port } = server.address() as AddressInfo;
-		this.address = { host: address, port };
-		this.#server = server;
-		this.#mutual = options.mutual;
-		this.#accept = options.accept;
-		const connected = server instanceof TlsServer ? 'secureConnection' : 'connection';
-		server.on(connected, (socket: Socket) => this.#onConnection(socket));
-	}
-
-	async close(): Promise<void> {
-		if (this.#closed) return;
-		this.#closed = true;
-		// The port is free when this returns. The callback would wait for the last connection.
-		this.#server.close();
-	}
-
-	#onConnection(socket: Socket): void {
-		const remote = remoteAddress(socket);
-		const peer = socket instanceof TLSSocket ? peerIdentity(socket) : undefined;
-		const proved = !this.#mutual || (peer !== undefined && (socket as TLSSocket).authorized);
-		// The connection ended before it could be checked, or its handshake ended after the listener
-		// closed.
-		if (this.#closed || remote === undefined || !proved) {
-			socket.on('error', ignore);
-			socket.destroy();
-			return;
-		}
-		const stream = new SocketStream(socket, remote, peer);
-		try {
-			this.#accept(stream);
-		} finally {
-			// The stream has no owner that would close it.
-			if (!stream.started) stream.destroy();
-		}
-	}
 }
 
 /** @throws {FlotillaError} `FLOTILLA_ADDRESS_IN_USE` or `FLOTILLA_ADDRESS_UNAVAILABLE` */

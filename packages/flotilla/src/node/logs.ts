@@ -16,9 +16,9 @@ export interface NodeLogsOptions {
 	 * The file for the lines; 2, standard error, when absent. It must stay open until the process
 	 * ends.
 	 */
-	readonly fileDescriptor?: number;
+	readonly fileDescriptor?: number | undefined;
 	/** The lowest level that is logged; `info` when absent. */
-	readonly level?: LogLevel;
+	readonly level?: LogLevel | undefined;
 }
 
 /**

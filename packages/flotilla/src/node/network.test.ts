@@ -4,9 +4,9 @@ import { connect as connectTcp, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import type { ByteStream, Listener, ListenOptions } from '../host/network.ts';
-import { NodeNetwork } from './network.ts';
+import { nodeHost } from './node-host.ts';
 
-const network = new NodeNetwork();
+const { network } = nodeHost();
 const loopback = { host: '127.0.0.1', port: 0 };
 const mebibyte = 1024 * 1024;
 

@@ -4,12 +4,13 @@ import type { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { LogLevel } from '../host/logs.ts';
 import { NodeClock } from './clock.ts';
+import { connect } from './connect.ts';
 import { NodeCryptography } from './cryptography.ts';
 import { NodeDatabases } from './databases.ts';
 import { NodeDisk } from './disk.ts';
 import { endProcess } from './end-process.ts';
+import { listen } from './listener.ts';
 import { NodeLogs } from './logs.ts';
-import { NodeNetwork } from './network.ts';
 import { nodeRandom } from './random.ts';
 
 export interface NodeHostOptions {
@@ -26,10 +27,7 @@ export function nodeHost(options: NodeHostOptions = {}): Host {
 	const { logFileDescriptor: fileDescriptor, logLevel: level, seed } = options;
 	const clock = new NodeClock();
 	const random = nodeRandom(seed);
-	const logs = new NodeLogs({
-		...(fileDescriptor !== undefined && { fileDescriptor }),
-		...(level !== undefined && { level }),
-	});
+	const logs = new NodeLogs({ fileDescriptor, level });
 	const end = (reason: string, cause?: unknown): void => {
 		const { message: error, code, stack } = (cause ?? {}) as Partial<FlotillaError>;
 		const message = `the process ends, because ${reason}`;
@@ -42,7 +40,7 @@ export function nodeHost(options: NodeHostOptions = {}): Host {
 		clock,
 		random,
 		crypto: new NodeCryptography(),
-		network: new NodeNetwork(),
+		network: { listen, connect },
 		disk: new NodeDisk(diskFailed),
 		databases: new NodeDatabases(clock, random, diskFailed),
 		logs,

@@ -3,7 +3,9 @@
  * without padding. The hash contains its parameters, so old hashes stay valid when the cost is
  * raised.
  */
+
 import { randomBytes, type ScryptOptions, scrypt, timingSafeEqual } from 'node:crypto';
+import { promisify } from 'node:util';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { PasswordOptions } from '../host/cryptography.ts';
 import { limits } from '../limits.ts';
@@ -65,7 +67,7 @@ export class PasswordHasher {
 			runningMax: hashingsAtOnce(),
 			cost: usualCost,
 			randomBytes,
-			derive: scryptAsync,
+			derive: promisify<Uint8Array, Uint8Array, number, ScryptOptions, Buffer>(scrypt),
 			...options,
 		};
 	}
@@ -197,18 +199,4 @@ function memoryBytes({ logarithm, blockSize, parallelism }: ScryptCost): number 
 
 function encode(bytes: Buffer): string {
 	return bytes.toString('base64').replaceAll('=', '');
-}
-
-function scryptAsync(
-	password: Uint8Array,
-	salt: Uint8Array,
-	size: number,
-	options: ScryptOptions,
-): Promise<Buffer> {
-	return new Promise((resolve, reject) => {
-		scrypt(password, salt, size, options, (error, hash) => {
-			if (error === null) resolve(hash);
-			else reject(error);
-		});
-	});
 }

@@ -6,11 +6,11 @@ import { test } from 'node:test';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import type { ByteStream, ConnectOptions, Listener, TlsOptions } from '../host/network.ts';
 import { limits } from '../limits.ts';
-import { NodeNetwork } from './network.ts';
+import { nodeHost } from './node-host.ts';
 import { alternativeNames } from './peer-identity.ts';
 import { testAuthority } from './testing-certificates.ts';
 
-const network = new NodeNetwork();
+const { network } = nodeHost();
 const authority = testAuthority();
 const orders = authority.issue('DNS:localhost', 'IP:127.0.0.1', 'URI:spiffe://shop/orders');
 const users = authority.issue('URI:spiffe://shop/users');

@@ -20,20 +20,15 @@ export interface SagaCountParts {
 
 /** Counts the sagas of a service at intervals, and deletes those that ended long ago. */
 export class SagaCount {
-	readonly #database: Database;
-	readonly #clock: Clock;
+	readonly #parts: SagaCountParts;
 	readonly #gauges: ReadonlyMap<string, Gauge>;
-	readonly #commands: ReadonlyMap<string, unknown>;
-	readonly #logger: Logger;
 	readonly #missing = new Set<string>();
 	#countedMs = Number.NEGATIVE_INFINITY;
 	#isFull = false;
 
-	constructor({ database, clock, telemetry, commands, log }: SagaCountParts) {
-		this.#database = database;
-		this.#clock = clock;
-		this.#commands = commands;
-		this.#logger = log;
+	constructor(parts: SagaCountParts) {
+		const { database, telemetry } = parts;
+		this.#parts = parts;
 		this.#gauges = new Map(
 			states.map((state) => [
 				state,
@@ -52,24 +47,25 @@ export class SagaCount {
 
 	/** Counts the sagas, unless that was done a moment ago. */
 	async refresh(): Promise<void> {
-		const sinceMs = this.#clock.monotonicMs() - this.#countedMs;
+		const { database, clock } = this.#parts;
+		const sinceMs = clock.monotonicMs() - this.#countedMs;
 		if (sinceMs < limits.sagasCountedEveryMs) return;
-		this.#countedMs = this.#clock.monotonicMs();
-		const counts = await this.#database.snapshot(countSagas, 'read-committed');
+		this.#countedMs = clock.monotonicMs();
+		const counts = await database.snapshot(countSagas, 'read-committed');
 		for (const [state, gauge] of this.#gauges) {
 			gauge.value = sumOf(counts.filter((count) => count.state === state));
 		}
 		this.#isFull = sumOf(counts) >= limits.sagasKept;
 		for (const { operation } of counts) this.#check(operation);
-		const now = sharedNow(this.#database, this.#clock);
-		await this.#database.transaction((session) => deleteEndedSagas(session, now), 'read-committed');
+		const now = sharedNow(database, clock);
+		await database.transaction((session) => deleteEndedSagas(session, now), 'read-committed');
 	}
 
 	/** Warns once of sagas that wait for another version of the service. */
 	#check(operation: string): void {
-		if (this.#commands.has(operation) || this.#missing.has(operation)) return;
+		if (this.#parts.commands.has(operation) || this.#missing.has(operation)) return;
 		this.#missing.add(operation);
-		this.#logger.warn('sagas wait for a version that has their command', { operation });
+		this.#parts.log.warn('sagas wait for a version that has their command', { operation });
 	}
 }
 

@@ -26,26 +26,20 @@ export interface SagaRecorderParts {
 
 /** Records the progress of sagas in the database of their service. */
 export class SagaRecorder {
-	readonly #database: Database;
-	readonly #clock: Clock;
-	readonly #logger: Logger;
-	readonly #answered: (key: RecordKey) => void;
+	readonly #parts: SagaRecorderParts;
 
-	constructor({ database, clock, log, answered }: SagaRecorderParts) {
-		this.#database = database;
-		this.#clock = clock;
-		this.#logger = log;
-		this.#answered = answered;
+	constructor(parts: SagaRecorderParts) {
+		this.#parts = parts;
 	}
 
 	/** The present on the same clock, as a piece of SQL. */
 	get now(): Sql {
-		return sharedNow(this.#database, this.#clock);
+		return sharedNow(this.#parts.database, this.#parts.clock);
 	}
 
 	/** Reads the time and the signals of a saga. */
 	look({ id }: OwnedSaga): Promise<WaitInputs> {
-		return this.#database.snapshot(
+		return this.#parts.database.snapshot(
 			(session) => readOutside(session, id, this.now),
 			'read-committed',
 		);
@@ -53,7 +47,7 @@ export class SagaRecorder {
 
 	/** Changes a saga, if this instance still owns it. */
 	async write(saga: OwnedSaga, changes: Changes, next?: NextState): Promise<void> {
-		await this.#database.transaction(
+		await this.#parts.database.transaction(
 			(session) => writeSaga(session, saga, { ...changes, next, now: this.now }),
 			'read-committed',
 		);
@@ -120,16 +114,16 @@ export class SagaRecorder {
 		const outcome = isAnswer ? 'answered' : JSON.stringify(decision.refusal);
 		const changes = journal.unwritten;
 		const { recordKey } = calls;
-		const expiresAtMs = recordExpiry(this.#clock.wallMs());
-		await this.#database.transaction(async (session) => {
+		const expiresAtMs = recordExpiry(this.#parts.clock.wallMs());
+		await this.#parts.database.transaction(async (session) => {
 			const next: NextState = { state: 'ended', outcome };
 			await writeSaga(session, saga, { ...changes, next, now: this.now });
 			await replaceRecord(session, recordKey, record, expiresAtMs);
 		}, 'read-committed');
-		this.#answered(recordKey);
+		this.#parts.answered(recordKey);
 	}
 
 	#log(message: string, { id, operation }: OwnedSaga, error: unknown): void {
-		this.#logger.warn(message, { saga: id, operation, error: stringOf(error) });
+		this.#parts.log.warn(message, { saga: id, operation, error: stringOf(error) });
 	}
 }

@@ -12,6 +12,7 @@ import type {
 } from '../../host/database.ts';
 import { limits } from '../../limits.ts';
 import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
+import { overloaded } from '../server/connection-pool.ts';
 import type { Agreement } from './agreement.ts';
 import { ConnectionQueue } from './connection-queue.ts';
 import { GroupCommit } from './group-commit.ts';
@@ -185,12 +186,7 @@ export class SqliteDatabase implements Database {
 				`Database ${this.name} has been closed.`,
 			);
 		}
-		if (waiting >= limits.transactionsWaiting) {
-			return new FlotillaError(
-				'FLOTILLA_OVERLOADED',
-				`${limits.transactionsWaiting} transactions already wait for database ${this.name}.`,
-			);
-		}
+		if (waiting >= limits.transactionsWaiting) return overloaded(this.name);
 		return this.#commits.failure;
 	}
 }

@@ -14,7 +14,7 @@ import { type AllowedMethods, routerPath } from './routes.ts';
 export type EdgeRoute = ProxyRoute | CustomRoute;
 
 /** The methods that a proxy route passes on. The gateway itself answers OPTIONS. */
-export const proxiedMethods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
+export const proxiedMethods: string[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
 /**
  * Adds the routes beside those of the contracts. They have the same credentials, scopes and rates.

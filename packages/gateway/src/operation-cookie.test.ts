@@ -63,7 +63,10 @@ before(async () => {
 	);
 	const cors = { origins: ['https://app.example'], credentials: true };
 	const erp = opened.use(
-		await Upstream.open(({ headers }, response) => response.end(JSON.stringify(headers.cookie))),
+		await Upstream.open(({ headers }, response) => {
+			response.setHeader('set-cookie', String(headers['x-set'] ?? 'x=1').split('|'));
+			response.end(JSON.stringify(headers.cookie));
+		}),
 	);
 	const routes = [proxy('/v1/erp/*', { to: erp.origin, auth: 'public' })];
 	edge = opened.use(await gateway(fleet, { port: 0, cors, routes }));
@@ -108,6 +111,15 @@ test('an answer without a secret deletes the cookie, and so does no answer', asy
 	}
 	await send('POST /renew');
 	assert.equal(ran.at(-1), undefined, 'a request without a cookie has no secret');
+});
+
+test('a cookie that another host of the site can plant is not taken for the secret', async () => {
+	// Browsers protect only names that begin with the prefix, and older ones only in this case.
+	const names = ['keeper', '__host-keeper', '\u00a0__Host-keeper', '%5F_Host-keeper'];
+	for (const name of [...names, 'x=__Host-keeper', 'x=1, __Host-keeper', '=__Host-keeper']) {
+		const cookie = `${name}.kept=theirs; __Host-keeper.kept=mine`;
+		assert.deepEqual((await send('POST /renew', { cookie })).body, { seen: 'mine' }, name);
+	}
 });
 
 test('the secret is refused in a body, and one that is no cookie is a bug', async () => {
@@ -197,4 +209,12 @@ test('the cookie of an operation never reaches a foreign service', async () => {
 	const seen = async (cookie: string) => (await send('GET /erp/a', { cookie })).body;
 	assert.equal(await seen('x=1; __Host-keeper.kept=secret;y=2'), 'x=1; y=2');
 	assert.equal(await seen('__Host-keeper.kept=secret'), undefined);
+});
+
+test('a foreign service cannot set the cookie of an operation', async () => {
+	for (const planted of ['__Host-keeper.kept=theirs', '__Host-keeper.kept \t=theirs']) {
+		const set = (cookies: string) => send('GET /erp/a', { 'x-set': cookies });
+		assert.equal((await set(`${planted}; ${rules}`)).cookie, null);
+		assert.equal((await set(`x=1|${planted}|y=2`)).cookie, 'x=1, y=2');
+	}
 });

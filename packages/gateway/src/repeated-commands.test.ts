@@ -7,7 +7,7 @@ import { app, contract, type Principal, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import type { Verifier } from './credentials/verifier.ts';
-import { gateway } from './gateway.ts';
+import { type GatewayOptions, gateway } from './gateway.ts';
 
 const Gift = z.object({ amountMinor: z.int() });
 const Total = z.object({ totalMinor: z.int() });
@@ -54,7 +54,7 @@ const bank = service(
  * A public command that charges through another service, and tokens `token-of-NAME` that may
  * expire.
  */
-async function openGifts(opened: AsyncDisposableStack) {
+async function openGifts(opened: AsyncDisposableStack, options: GatewayOptions = {}) {
 	const world: World = { failures: 0, issuer: 'present', expired: [] };
 	const dataDir = await mkdtemp(join(tmpdir(), 'gifts-'));
 	opened.defer(() => rm(dataDir, { recursive: true, force: true }));
@@ -78,7 +78,7 @@ async function openGifts(opened: AsyncDisposableStack) {
 	});
 	const logs = { dataDir, logLevel: 'error' } as const;
 	const fleet = opened.use(await run(app('gifts', [bank, gifts]), logs));
-	const edge = opened.use(await gateway(fleet, { port: 0, auth }));
+	const edge = opened.use(await gateway(fleet, { port: 0, auth, ...options }));
 	/** Returns the total in the response, or the code of the problem. */
 	const give = async (who: string | undefined, key = 'gift-1', amountMinor = 5) => {
 		const response = await fetch(`${edge.url}/v1/gifts`, {
@@ -111,6 +111,19 @@ test('who repeats a command with an expired token gets its answer, and nothing e
 	world.issuer = 'away';
 	assert.equal(await give(ada), '503 FLOTILLA_UNAVAILABLE');
 	assert.equal(await total(), 5);
+});
+
+test('an expired token uses up neither the rate of its user nor that of an operation', async () => {
+	for (const by of ['principal', 'operation'] as const) {
+		await using opened = new AsyncDisposableStack();
+		const rates = [{ by, requests: 1, perSeconds: 86_400 }];
+		const { world, give } = await openGifts(opened, { rates });
+		world.expired = ['ada'];
+		assert.equal(await give(ada), refused);
+		assert.equal(await give(ada), '429 FLOTILLA_RATE_LIMITED');
+		world.expired = [];
+		assert.equal(await give(ada), 5, by);
+	}
 });
 
 test('a command takes effect once for a guest who signs in between the tries', async () => {

@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { app, contract, service } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
+import { run } from 'flotilla/run';
+import { z } from 'zod';
+import { gateway } from '../gateway.ts';
 import { completeLimits } from '../limits.ts';
 import { openTestEdge, type TestEdge } from '../testing-edge.ts';
 import { Attempts, accountDigest } from './attempts.ts';
@@ -44,6 +51,45 @@ test('all spellings that the schema reads as one account share its guesses', asy
 	assert.deepEqual(statuses, [401, 401, 401, 429]);
 });
 
+test('an account of the same name, in another service or in another case, gains no guesses', async () => {
+	const desk = (name: string, own: string) => {
+		const enter = {
+			input: z.object({ name: z.string() }),
+			errors: { refused: z.object({}) },
+			http: { route: `POST /${name}`, limitAttemptsBy: 'name' },
+			auth: 'public',
+			idempotent: true,
+		} as const;
+		return service(contract(name, { version: 1, commands: { enter } }), () => ({
+			commands: {
+				enter: (input, { errors }) => {
+					if (input.name !== own) throw errors.refused({});
+				},
+			},
+		}));
+	};
+	await using data = await mkdtempDisposable(join(tmpdir(), 'attempts-'));
+	const desks = app('desks', [desk('customers', 'ada'), desk('staff', 'BOB')]);
+	await using fleet = await run(desks, { dataDir: data.path, logLevel: 'error' });
+	await using edge = await gateway(fleet, { port: 0, limits, trustedProxies });
+	const send = async (to: string, name: string, from: string): Promise<number> => {
+		const headers = { 'content-type': 'application/json', 'x-forwarded-for': from };
+		const body = JSON.stringify({ name });
+		const response = await fetch(`${edge.url}/v1/${to}`, { method: 'POST', headers, body });
+		await response.arrayBuffer();
+		return response.status;
+	};
+	for (const [to, own] of [
+		['customers', 'ada'],
+		['staff', 'BOB'],
+	] as const) {
+		const addresses = [1, 2, 3].map((last) => `192.0.2.${last}`);
+		for (const from of addresses) assert.equal(await send(to, own, from), 204);
+		for (const from of addresses) assert.equal(await send('staff', own.toLowerCase(), from), 429);
+		for (const from of addresses) assert.equal(await send(to, own, from), 204);
+	}
+});
+
 test('an account that is no text is invalid input', async () => {
 	await using edge = await openTestEdge();
 	assert.equal((await enter(edge, { toString: 1 }, 'guess')).status, 422);
@@ -65,7 +111,7 @@ test('strangers take turns, and those who have signed in before need not wait', 
 	const ran: string[] = [];
 	const held: (() => void)[] = [];
 	const run = (address: string, account: string, holds = false): Promise<void> =>
-		attempts.run({ address, account }, async () => {
+		attempts.run({ address, account, exactAccount: account }, async () => {
 			ran.push(account);
 			if (holds) await new Promise<void>((resolve) => held.push(resolve));
 		});
@@ -90,7 +136,7 @@ test('an address with many accounts of its own does not keep others from signing
 	const ran: string[] = [];
 	const held: (() => void)[] = [];
 	const run = (address: string, account: string, holds = false): Promise<void> =>
-		attempts.run({ address, account }, async () => {
+		attempts.run({ address, account, exactAccount: account }, async () => {
 			ran.push(account);
 			if (holds) await new Promise<void>((resolve) => held.push(resolve));
 		});

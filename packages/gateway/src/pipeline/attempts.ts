@@ -11,6 +11,8 @@ export interface Attempt {
 	readonly address: string;
 	/** See `accountDigest`. */
 	readonly account: string;
+	/** A digest of the service and the exact name. A stranger may own the same name in another service or case. */
+	readonly exactAccount: string;
 }
 
 /**
@@ -43,10 +45,10 @@ export class Attempts {
 	 * @throws {FlotillaError} `FLOTILLA_RATE_LIMITED`: `details.retryAfterMs` says how long to wait.
 	 *   `FLOTILLA_OVERLOADED`: too many wait.
 	 */
-	async run<T>({ address, account }: Attempt, work: () => Promise<T>): Promise<T> {
-		const client = `${account} ${address}`;
+	async run<T>({ address, account, exactAccount }: Attempt, work: () => Promise<T>): Promise<T> {
+		const client = `${exactAccount} ${address}`;
 		const isKnown = this.#known.has(client);
-		if (isKnown) this.#take(this.#byAccount, client);
+		if (isKnown) this.#take(this.#byAccount, `${account} ${address}`);
 		else {
 			this.#take(this.#byAddress, address);
 			this.#take(this.#byAccount, account);

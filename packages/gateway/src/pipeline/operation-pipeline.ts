@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { type Contract, FlotillaError, type Principal } from 'flotilla';
 import type { Operation, TraceContext } from 'flotilla/edge';
 import type { CallOrigin, Fleet } from 'flotilla/run';
@@ -128,15 +129,21 @@ export class OperationPipeline {
 		const accountField = operation.http?.limitAttemptsBy;
 		const answer = await (accountField === undefined
 			? call()
-			: this.#attempt(await accountIn(input, operation, accountField), admission, call));
+			: this.#attempt(operation, await accountIn(input, operation, accountField), admission, call));
 		const wait = this.#outcomeWaits.get(operation);
 		if (wait === undefined || admission.hasExpired) return answer;
 		const { waitMs = wait.condition.waitMs } = admission.request;
 		return awaitOutcome(this.#fleet, wait, answer, caller, waitMs);
 	}
 
-	#attempt<T>(name: unknown, { request }: Admission, call: () => Promise<T>): Promise<T> {
-		const attempt = { address: request.address, account: accountDigest(name) };
+	#attempt<T>(
+		{ service }: Operation,
+		name: unknown,
+		{ request }: Admission,
+		call: () => Promise<T>,
+	): Promise<T> {
+		const exactAccount = hash('sha256', `${service} ${name}`);
+		const attempt = { address: request.address, account: accountDigest(name), exactAccount };
 		request.record.attempt = attempt;
 		return this.#attempts.run(attempt, call);
 	}

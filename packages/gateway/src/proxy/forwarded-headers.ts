@@ -48,8 +48,7 @@ export function requestHeaders(
 	const { principal, from, ownCookies } = client;
 	const headers = passedOn(given, (name) => tellsClient.test(name));
 	if (typeof headers.cookie === 'string' && ownCookies.size > 0) {
-		const isForeign = (pair: string): boolean => !ownCookies.has(pair.split('=', 1)[0] ?? '');
-		headers.cookie = headers.cookie.split(/; */).filter(isForeign).join('; ');
+		headers.cookie = foreignCookies(headers.cookie.split(/; */), ownCookies).join('; ');
 		if (headers.cookie === '') delete headers.cookie;
 	}
 	if (principal !== undefined) {
@@ -68,6 +67,11 @@ export function requestHeaders(
 	for (const name of drop) delete headers[name.toLowerCase()];
 	for (const [name, value] of Object.entries(add)) headers[name.toLowerCase()] = value;
 	return headers;
+}
+
+/** Leaves out the cookies of operations, which a foreign service may neither read nor set. */
+export function foreignCookies(cookies: readonly string[], own: ReadonlySet<string>): string[] {
+	return cookies.filter((cookie) => !own.has(cookie.split('=', 1)[0]?.trim() ?? ''));
 }
 
 /** Headers that a route adds to requests and drops from them. */

@@ -11,7 +11,7 @@ import type { OperationPipeline } from '../pipeline/operation-pipeline.ts';
 import { tooLarge } from '../request-bodies.ts';
 import type { RequestContext } from '../request-context.ts';
 import { hasBody } from '../request-head.ts';
-import { requestHeaders, responseHeaders } from './forwarded-headers.ts';
+import { foreignCookies, requestHeaders, responseHeaders } from './forwarded-headers.ts';
 import { type ForwardedRequest, Forwarding } from './forwarding.ts';
 import { Mirror } from './mirror.ts';
 import type { ProxyRoute } from './proxy.ts';
@@ -119,7 +119,9 @@ export class ProxyHandler {
 			upstreams,
 			respond: (status, headers) => {
 				const locationOf = (location: string): string => this.#locationOf(location, origin);
-				context.response.writeHead(status, responseHeaders(headers, context.headers, locationOf));
+				const passed = responseHeaders(headers, context.headers, locationOf);
+				passed['set-cookie'] &&= foreignCookies([passed['set-cookie']].flat(), this.#ownCookies);
+				context.response.writeHead(status, passed);
 				// If a header is invalid, the reply still has to tell it.
 				reply.hijack();
 				holdEvents(headers['content-type'], context, this.#parts.pipeline);

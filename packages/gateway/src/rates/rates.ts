@@ -59,9 +59,11 @@ export class Rates {
 		sender: Sender | undefined,
 		record: RateRecord,
 	): Promise<void> {
+		// The thief of an old token must not use up the rates of valid ones.
+		const prefix = sender?.hasExpired ? 'expired ' : '';
 		for (const rate of this.#ofCallers) {
 			const client = clientOf(rate, operation, sender);
-			if (client !== undefined) await this.#count(rate, operation, client, record);
+			if (client !== undefined) await this.#count(rate, operation, prefix + client, record);
 		}
 	}
 

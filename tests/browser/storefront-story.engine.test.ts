@@ -271,6 +271,34 @@ suite('the storefront', { skip: noBrowser }, () => {
 		await visit.sees('You have not ordered anything yet.');
 	});
 
+	test('the page signs out only with the shop, and a late renewal does not sign it in again', async () => {
+		await using tab = await browser.open(shop.url, { losesRequests: true });
+		const { page } = tab;
+		const visit = new Visit(page);
+		await visit.comesAs(await registered(shop.url));
+		const renewed = Promise.withResolvers<void>();
+		const signedOut = Promise.withResolvers<void>();
+		await page.route('**/v1/sessions/renewal', async (route) => {
+			const response = await route.fetch();
+			renewed.resolve();
+			await signedOut.promise;
+			await route.fulfill({ response });
+		});
+		await page.goto(`${shop.url}/orders`);
+		await renewed.promise;
+
+		await page.route('**/v1/sessions', (route) => route.fulfill({ status: 500 }), { times: 1 });
+		await visit.press('Sign out');
+		await visit.sees('You are still signed in');
+		await visit.press('Sign out');
+		await page.getByRole('link', { name: 'Sign in' }).waitFor();
+		// The basket has waited for the token.
+		const next = page.waitForRequest('**/v1/basket');
+		signedOut.resolve();
+		assert.equal((await next).headers().authorization, undefined);
+		assert.equal(await page.evaluate("localStorage.getItem('session')"), null);
+	});
+
 	test('products and orders that are not there say so, and so do addresses', async () => {
 		await using tab = await browser.open(`${shop.url}/products/NOPE-001`);
 		const visit = new Visit(tab.page);

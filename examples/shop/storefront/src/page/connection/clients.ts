@@ -23,6 +23,8 @@ async function nextToken(): Promise<string | undefined> {
 	const current = session.peek();
 	if (current === undefined) return undefined;
 	const { token } = await users.renew({});
+	// The customer may have signed out meanwhile.
+	if (session.peek()?.email !== current.email) return undefined;
 	if (token === undefined) endSession({ hasExpired: true });
 	else beginSession({ ...current, token });
 	return token;

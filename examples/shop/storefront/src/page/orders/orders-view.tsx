@@ -1,4 +1,5 @@
 import type { Order } from '@shop/contracts';
+import { useState } from 'preact/hooks';
 import { endSession, session } from '../account/session.ts';
 import { orders, users } from '../connection/clients.ts';
 import { useLoaded } from '../connection/loaded.ts';
@@ -15,20 +16,29 @@ export function OrdersView() {
 		(signal) => loadList(length, (page) => orders.list(page, { signal, consistency: 'causal' })),
 		String(length),
 	);
-	const signOut = (): void => {
+	const [hasFailed, setHasFailed] = useState(false);
+	// Only the shop can remove the cookie, with which the next user of this browser would get tokens.
+	const signOut = async (): Promise<void> => {
+		await users.signOut({});
 		go('/');
 		endSession();
-		void users.signOut({});
 	};
 	return (
 		<Page title="Your orders" class="medium">
 			<p class="between">
 				<span>Signed in as {session.value?.email}</span>
 				<a href="/wallet">Your wallet</a>
-				<button type="button" class="button" onClick={signOut}>
+				<button
+					type="button"
+					class="button"
+					onClick={() => signOut().catch(() => setHasFailed(true))}
+				>
 					Sign out
 				</button>
 			</p>
+			{hasFailed && (
+				<FailureNotice failure={{ kind: 'broken', text: 'You are still signed in. Try again.' }} />
+			)}
 			<ul class="lines" aria-label="Your orders" aria-busy={list === undefined}>
 				{list?.items.map((order) => (
 					<OrderLine key={order.id} order={order} />

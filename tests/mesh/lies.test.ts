@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { after, test } from 'node:test';
 import { connect } from 'node:tls';
 import { connectingTls, type Mesh } from 'flotilla/engine';
@@ -13,6 +14,7 @@ import { controlClient } from '../../packages/mesh/src/control/control-client.ts
 import { PrincipalTokens } from '../../packages/mesh/src/identity/principal-tokens.ts';
 import { TrustStore } from '../../packages/mesh/src/identity/trust-store.ts';
 import { joinMesh } from '../../packages/mesh/src/member/join.ts';
+import { patienceMs } from '../../packages/mesh/src/member/member.ts';
 import { loopback, Orders, Products, TestMesh, until } from './testing-mesh.ts';
 
 const mesh = await TestMesh.open();
@@ -229,6 +231,12 @@ test('a removed process learns nothing more, and joins again with a new token', 
 	await snapshots.next();
 	await own.control.remove(self.name);
 	assert.equal((await start(used)).self.name, self.name);
+	// The machine stalls while the process asks whether it is still a member.
+	const stall = (): void => {
+		unsubscribe('undici:client:beforeConnect', stall);
+		setImmediate(Atomics.wait, new Int32Array(new SharedArrayBuffer(4)), 0, 0, patienceMs);
+	};
+	subscribe('undici:client:beforeConnect', stall);
 	assert.notEqual((await start(fresh)).self.name, self.name);
 	await assert.rejects(thief.status(), /was removed/);
 	await own.control.rotate();

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { FlotillaError } from 'flotilla';
+import { FlotillaError, isFlotillaError } from 'flotilla';
 import { httpClient } from 'flotilla/client';
 import { connectingTls, limits } from 'flotilla/engine';
 import type { TlsOptions } from 'flotilla/run';
@@ -15,22 +15,24 @@ export function controlClient(url: string, tls: TlsOptions): ControlClient {
 		allowH2: false,
 		connect: { ...secure, timeout: limits.connectMs } as never,
 	});
-	let failure: string | undefined;
+	let failure: NodeJS.ErrnoException | undefined;
 	const client = httpClient(Control, {
 		baseUrl: url,
 		attemptsMax: 1,
 		fetch: async (target, init) => {
 			failure = undefined;
 			return fetch(target, { ...(init as object), dispatcher }).catch((error: Error) => {
-				failure = ((error.cause ?? error) as Error).message;
+				failure = (error.cause ?? error) as Error;
 				throw error;
 			}) as never;
 		},
 	});
 	const explained = (cause: unknown): never => {
 		if (failure === undefined) throw cause;
-		const message = `The control plane at ${url} cannot be reached: ${failure}.`;
-		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message, { cause });
+		const message = `The control plane at ${url} cannot be reached: ${failure.message}.`;
+		const late = 'FLOTILLA_DEADLINE_EXCEEDED';
+		const isSilent = failure.code === 'UND_ERR_CONNECT_TIMEOUT' || isFlotillaError(cause, late);
+		throw new FlotillaError(isSilent ? late : 'FLOTILLA_UNAVAILABLE', message, { cause });
 	};
 	// The schemas of the contract check each value, but their types are not read-only.
 	return {

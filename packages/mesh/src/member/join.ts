@@ -8,7 +8,7 @@ import { newPrivateKey, publicKeyOf } from '../identity/certificates.ts';
 import { authoritiesIn } from '../identity/join-token.ts';
 import { StateFile } from '../state-file.ts';
 import { DataPlane } from './data-plane.ts';
-import { Member, patienceMs, type StoredMember } from './member.ts';
+import { Member, type StoredMember } from './member.ts';
 
 /** The way of a process into a mesh. */
 export interface JoinOptions {
@@ -95,9 +95,9 @@ async function isRefused(url: string, { tls }: DataPlane): Promise<boolean> {
 	const client = controlClient(url, tls);
 	const refused = client.status().then(
 		() => false,
-		() => true,
+		(error) => !isFlotillaError(error, 'FLOTILLA_DEADLINE_EXCEEDED'),
 	);
-	return Promise.race([refused, sleep(patienceMs, false, { ref: false })]).finally(client.close);
+	return refused.finally(client.close);
 }
 
 /**

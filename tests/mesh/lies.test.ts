@@ -234,7 +234,7 @@ test('a removed process learns nothing more, and joins again with a new token', 
 	// The machine stalls while the process asks whether it is still a member.
 	const stall = (): void => {
 		unsubscribe('undici:client:beforeConnect', stall);
-		setImmediate(Atomics.wait, new Int32Array(new SharedArrayBuffer(4)), 0, 0, patienceMs);
+		setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, patienceMs));
 	};
 	subscribe('undici:client:beforeConnect', stall);
 	assert.notEqual((await start(fresh)).self.name, self.name);

@@ -12,6 +12,9 @@ const LOOK_EVERY_MS = 100;
 /** How long a process may take to end and to be ready again. */
 const LATE_MS = 60_000;
 
+const WHEN_DOWN =
+	'The log of `flotilla up` says why a process is down. If it stays down, start `flotilla up` again.';
+
 /** A process that runs here, and its data folder. */
 export interface FleetProcess {
 	readonly processId: number;
@@ -41,7 +44,9 @@ export async function processesOf(
 		return wanted.map(({ port, processId }) => ({ processId, data: port.data, fleet }));
 	}
 	const known = [...new Set(running.flatMap(names))].toSorted().join(', ');
-	throw new UsageError(`No process here runs '${service}'. There are processes for: ${known}.`);
+	throw new UsageError(
+		`No process here runs '${service}'. There are processes for: ${known}. ${WHEN_DOWN}`,
+	);
 }
 
 /**
@@ -69,7 +74,7 @@ export async function replace(
 		}
 	}
 	throw new UsageError(
-		`The successor of process ${before} is not ready. Does \`flotilla up\` run? The other processes were left alone.`,
+		`The successor of process ${before} is not ready. The other processes were left alone. ${WHEN_DOWN}`,
 	);
 }
 

@@ -154,9 +154,9 @@ test('a database server that does not answer is one clear error', async () => {
 test('a token file that holds no token is one clear error', async () => {
 	await using folder = await temporaryFolder();
 	const args = ['--port', '0', '--data', folder.path];
-	await (await start(args))[Symbol.asyncDispose]();
 	await writeFile(join(folder.path, 'operator-token'), 'secret\n');
 	await refused(args, /^FLOTILLA_CONFIGURATION: .*operator-token/);
+	assert.deepEqual(await readdir(folder.path), ['operator-token'], 'no service has started');
 });
 
 test('settings come from the file, the environment and the arguments', async () => {

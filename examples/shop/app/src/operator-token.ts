@@ -1,7 +1,10 @@
 import { randomBytes } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { FlotillaError } from 'flotilla';
 import { type Fleet, readWhole, writeWhole } from 'flotilla/run';
+
+const name = 'operator-token';
 
 export interface OperatorToken {
 	readonly token: string;
@@ -20,7 +23,6 @@ export interface OperatorToken {
  */
 export async function operatorToken(fleet: Fleet, folder: string): Promise<OperatorToken> {
 	const { disk } = fleet.host;
-	const name = 'operator-token';
 	const path = join(folder, name);
 	const kept = (await readWhole(disk, folder, name))?.trim();
 	if (kept === undefined) {
@@ -28,9 +30,19 @@ export async function operatorToken(fleet: Fleet, folder: string): Promise<Opera
 		await writeWhole(disk, folder, name, `${token}\n`, 0o600);
 		return { token, path, fresh: true };
 	}
-	if (!/^[A-Za-z0-9_-]{43}$/.test(kept)) {
-		const message = `${path} does not hold an operator's token; without the file a new one is made.`;
-		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
-	}
+	check(kept, path);
 	return { token: kept, path, fresh: false };
+}
+
+/** Refuses a wrong file before the services start their work. They report a folder that cannot be read. */
+export async function checkOperatorToken(folder: string): Promise<void> {
+	const path = join(folder, name);
+	const kept = await readFile(path, 'utf8').catch(() => undefined);
+	if (kept !== undefined) check(kept.trim(), path);
+}
+
+function check(token: string, path: string): void {
+	if (/^[A-Za-z0-9_-]{43}$/.test(token)) return;
+	const message = `${path} does not hold an operator's token; without the file a new one is made.`;
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }

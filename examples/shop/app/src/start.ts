@@ -11,7 +11,7 @@ import { configuredShop } from './app.ts';
 import { customerTokens } from './customer-tokens.ts';
 import { links } from './links.ts';
 import { openMailCatcher } from './mail-catcher.ts';
-import { type OperatorToken, operatorToken } from './operator-token.ts';
+import { checkOperatorToken, type OperatorToken, operatorToken } from './operator-token.ts';
 import type { Settings } from './settings.ts';
 import { transforms } from './transforms.ts';
 
@@ -38,6 +38,7 @@ export interface OpenShop extends AsyncDisposable {
 export async function openShop(settings: Settings, processId: number): Promise<OpenShop> {
 	await using opened = new AsyncDisposableStack();
 	const folder = resolve(settings.data);
+	await checkOperatorToken(folder);
 	const listener = opened.use(await listenAt(settings));
 	const catcher = settings.mailUrl === undefined ? opened.use(await openMailCatcher()) : undefined;
 	const mailUrl = settings.mailUrl ?? catcher?.url;

@@ -1,13 +1,13 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { postgres } from '@flotilla/postgres';
 import { run, staticRegistry } from 'flotilla/run';
+import { freePorts } from '../../benchmarks/src/load/ports.ts';
 import app from './app.ts';
 import type { World } from './behaviours.ts';
 
@@ -37,8 +37,8 @@ export async function openProcesses(
 ): Promise<World> {
 	const folder = await mkdtemp(join(tmpdir(), 'behaviour-'));
 	opened.defer(() => rm(folder, { recursive: true, force: true }));
-	const ports: Record<string, readonly number[]> = {};
-	for (const service of services) ports[service] = await freePorts(instances);
+	const free = [...(await freePorts(services.length * instances))];
+	const ports = Object.fromEntries(services.map((name) => [name, free.splice(0, instances)]));
 	const children = new Map<string, readonly ChildProcess[]>();
 	const kill = async (service: string): Promise<void> => {
 		await Promise.all((children.get(service) ?? []).map(end));
@@ -107,18 +107,4 @@ async function end(child: ChildProcess): Promise<void> {
 	const ended = once(child, 'exit');
 	child.kill('SIGKILL');
 	await ended;
-}
-
-/** Binds all ports before it releases them, so that they differ. */
-async function freePorts(count: number): Promise<readonly number[]> {
-	const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-	await Promise.all(servers.map((server) => once(server, 'listening')));
-	const ports = servers.map((server) => (server.address() as { port: number }).port);
-	await Promise.all(
-		servers.map((server) => {
-			server.close();
-			return once(server, 'close');
-		}),
-	);
-	return ports;
 }

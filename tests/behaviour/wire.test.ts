@@ -3,12 +3,12 @@ import { execFile, fork, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { freePort } from '../../benchmarks/src/load/ports.ts';
 import type { ProcessOptions } from './testing-processes.ts';
 
 const page = fileURLToPath(new URL('../../docs/reference/wire.md', import.meta.url));
@@ -75,12 +75,4 @@ async function openClient(opened: AsyncDisposableStack): Promise<Ask> {
 
 function isGiven(key: string | undefined): key is string {
 	return key !== undefined;
-}
-
-async function freePort(): Promise<number> {
-	const server = createServer().listen(0, '127.0.0.1');
-	await once(server, 'listening');
-	const { port } = server.address() as { port: number };
-	await new Promise((resolve) => server.close(resolve));
-	return port;
 }

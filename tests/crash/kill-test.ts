@@ -3,10 +3,11 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
+import { freePort } from '../../benchmarks/src/load/ports.ts';
 import { type Order, type OrderPlan, planOrder, scarceStock, skus } from './order-plan.ts';
 import { type Answer, PersistentClient } from './persistent-client.ts';
 import { SeededRandom } from './seeded-random.ts';
-import { freePort, ShopProcess } from './shop-process.ts';
+import { ShopProcess } from './shop-process.ts';
 
 export interface KillTestOptions {
 	readonly seed: number;

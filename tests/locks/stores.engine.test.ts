@@ -10,9 +10,9 @@ import { lockSuite } from '@flotilla/conformance';
 import { etcd } from '@flotilla/etcd';
 import { nodeHost, SqlLocks } from 'flotilla/engine';
 import type { ReplicatedOptions } from 'flotilla/run';
+import { freePort } from '../../benchmarks/src/load/ports.ts';
 import { freeAddresses } from '../../packages/flotilla/src/consensus/testing-group.ts';
 import { testAuthority } from '../../packages/flotilla/src/node/testing-certificates.ts';
-import { freePort } from '../crash/shop-process.ts';
 import { optionsOf, type Site, serversOf, startInstance } from './testing-instance.ts';
 import { engines, etcdCommand, insist, LockServer, linkTo } from './testing-servers.ts';
 

@@ -2,6 +2,8 @@
 // runner count a file without tests, and one that calls process.exit(), as a passed test.
 import { resolve } from 'node:path';
 
+const LINES_KEPT = 30;
+
 function isFile({ nesting, name, file }) {
 	return nesting === 0 && file !== undefined && resolve(name) === file;
 }
@@ -48,9 +50,21 @@ function messageOf(event) {
 	}
 }
 
+/** Keeps the last error output of a file and its children. The dots hide it, but it often has the cause. */
+function keepLine(printed, { file = '', message }) {
+	const before = printed.get(resolve(file))?.slice(1 - LINES_KEPT) ?? [];
+	printed.set(resolve(file), [...before, `| ${message.trimEnd().slice(0, 300)}`]);
+}
+
 export default async function* report(source) {
+	const printed = new Map();
 	for await (const event of source) {
+		if (event.type === 'test:stderr') keepLine(printed, event.data);
 		const message = messageOf(event);
 		if (message) yield `${JSON.stringify(message)}\n`;
+	}
+	// Only now, because a run counts as alive while it writes events.
+	for (const [file, lines] of printed) {
+		yield `${JSON.stringify({ event: 'printed', file, lines })}\n`;
 	}
 }

@@ -76,7 +76,10 @@ function tally(messages, files, isolation, exit) {
 	for (const { event, file, name, reason, error, durationMs } of messages) {
 		if (durationMs !== undefined) durations.set(file, (durations.get(file) ?? 0) + durationMs);
 		if (event in counts) counts[event]++;
-		if (event === 'failed') failures.push(`${name}\n    ${file}\n    ${error}`);
+		if (event === 'failed') {
+			const printed = messages.find((one) => one.event === 'printed' && one.file === file);
+			failures.push([name, file, error, ...(printed?.lines ?? [])].join('\n    '));
+		}
 		if (event === 'skipped') reasons.push(reason);
 		if (event === 'started') open.set(`${file}: ${name}`, true);
 		if (event === 'ended') open.delete(`${file}: ${name}`);

@@ -17,6 +17,7 @@ const SAMPLES = {
 		test('bad', () => { throw new Error('on purpose'); });
 	});`,
 	good: "test('good', () => {});",
+	loud: "test('bad', () => { console.error('the port is in use'); throw new Error('it ended'); });",
 	empty: '',
 	broken: "throw new Error('on purpose');",
 	exits: "test('good', () => {}); test('leaves', () => process.exit(0)); test('never', () => {});",
@@ -44,6 +45,13 @@ for (const isolation of ['none', 'process'] as const) {
 		assert.deepEqual(reasons, ['no engine']);
 		assert.match(String(failures), /^bad\n.*mixed\.test\.mjs\n.*on purpose$/);
 	});
+
+	// Without isolation, the output goes straight to the terminal.
+	if (isolation === 'process') {
+		test('a failure has the last error output of its file', async () => {
+			assert.match(String((await run('loud', 'good')).failures), /it ended\n.*the port is in use/s);
+		});
+	}
 
 	test(`${isolation}: the time of each file is told`, async () => {
 		const { durations } = await run('good', 'slow');

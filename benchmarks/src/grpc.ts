@@ -25,7 +25,7 @@ export const bench: Bench = {
 	],
 	unit: 'requests/s',
 	concurrencies,
-	plan: { rounds: 9, roundMs: 1_000 },
+	plan: { rounds: 9, roundMs: 1_000, warmUpMs: 10_000 },
 	engines: ['grpc-peers'],
 	subjects: [
 		{

@@ -6,7 +6,7 @@ export const bench: Bench = {
 	url: import.meta.url,
 	about: [
 		'A function of the same process adds one. `guard` puts all policies around it that a request to a server outside of the fleet gets: a bulkhead, a time limit, retries under a budget, and a circuit breaker. Calls between services of one process pass none of these.',
-		'The budget is 0.1 us of CPU for each call.',
+		'The budget is 0.1 us of CPU for each call, about as much as the plain function needs. In a profile of the guard, the timer of the time limit takes a fifth, two reads of the clock an eighth, and the garbage collector a tenth.',
 	],
 	unit: 'calls/s',
 	concurrencies: [1],

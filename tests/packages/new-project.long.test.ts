@@ -29,13 +29,10 @@ for (const { name, path } of nodes) {
 	const skip = path === undefined && 'FLOTILLA_NODE_24 is not set: npm run test:all sets it';
 	const env = environmentOf(path ?? '');
 
-	// The tutorial runs the same commands under this Node.
-	if (path !== process.execPath) {
-		test(`a new project's tests and simulation pass, under ${name}`, { skip }, async () => {
-			assert.match(await must('npm test', folder, env), /pass 3/);
-			assert.match(await must('npm run sim', folder, env), /20 runs[\s\S]*Nothing found/);
-		});
-	}
+	test(`a new project's tests and simulation pass, under ${name}`, { skip }, async () => {
+		assert.match(await must('npm test', folder, env), /pass 3/);
+		assert.match(await must('npm run sim', folder, env), /20 runs[\s\S]*Nothing found/);
+	});
 
 	test(`a new project is called while it is developed, under ${name}`, { skip }, async () => {
 		await using dev = startInShell('npm run dev -- --port 0', folder, env);

@@ -9,3 +9,12 @@ export interface Principal {
 	/** The permissions of the caller. */
 	readonly scopes: readonly string[];
 }
+
+/**
+ * Text that is equal for two principals exactly if they are the same caller: the same subject of the same issuer, in
+ * the same tenant. Scopes do not count. Use it as the key of anything that is kept or counted for each caller.
+ */
+export function identityOf({ issuer, subject, tenant }: Principal): string {
+	// JSON is unambiguous, and well-formed whatever the token contains. Idempotency records store this form.
+	return JSON.stringify(tenant === undefined ? [issuer, subject] : [issuer, subject, tenant]);
+}

@@ -6,6 +6,8 @@ const principal = (subject: string, issuer = 'https://issuer.example') => ({
 	principal: { subject, issuer, scopes: [] },
 });
 
+const inTenant = (tenant: string) => ({ principal: { ...principal('ann').principal, tenant } });
+
 /** Tests idempotency keys. */
 export function idempotency(scenario: Register): void {
 	scopes(scenario);
@@ -15,7 +17,7 @@ export function idempotency(scenario: Register): void {
 }
 
 function scopes(scenario: Register): void {
-	scenario('a key belongs to one principal, issuer and operation', async (engine) => {
+	scenario('a key belongs to one principal, issuer, tenant and operation', async (engine) => {
 		let runs = 0;
 		await withTestService(
 			engine,
@@ -24,6 +26,8 @@ function scopes(scenario: Register): void {
 				const callers = [
 					{},
 					principal('ann'),
+					inTenant('acme'),
+					inTenant('globex'),
 					principal('bob'),
 					principal('ann', 'https://other.example'),
 					principal('ann"],["'),

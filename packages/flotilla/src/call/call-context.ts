@@ -11,7 +11,7 @@ import type { AtomicCalls, Branch } from './atomic-calls.ts';
 import { type ErrorMakersByName, errorMakers } from './error-makers.ts';
 import { type InnerCommand, InnerCommands } from './inner-commands.ts';
 import type { Logger } from './logger.ts';
-import { freshKey, madeKeys, sagaOf } from './made-keys.ts';
+import { freshKey, isUnique, madeKeys, sagaOf } from './made-keys.ts';
 
 /** The options of a call. */
 export interface InvokeOptions {
@@ -139,18 +139,28 @@ export class CallContext implements Context {
 		return this.operation.auth === 'public' || this.idempotencyKey.startsWith(madeKeys.belowGuests);
 	}
 
+	/**
+	 * The tenant within which the idempotency key counts. A unique key needs none, so jobs and saga steps that an
+	 * earlier release stored keep their records and ids.
+	 */
+	get tenantOfKey(): string | undefined {
+		const tenant = this.principal?.tenant;
+		return tenant === undefined || isUnique(this.idempotencyKey) ? undefined : tenant;
+	}
+
 	get commandId(): string {
 		if (this.command === undefined) return this.id;
-		const { issuer, subject } = this.principal ?? {};
-		const text = JSON.stringify([this.operation.address, issuer, subject]);
+		// All steps of a saga have the id of its command.
+		if (this.saga !== undefined) return this.saga.slice(this.service.length + 1);
+		const { principal, tenantOfKey: tenant } = this;
+		const parts = [this.operation.address, principal?.issuer, principal?.subject];
+		const text = JSON.stringify(tenant === undefined ? parts : [...parts, tenant]);
 		this.#commandId ??= uuidV8(this.#host.crypto.hmac(this.idempotencyKey, text));
 		return this.#commandId;
 	}
 
 	get cause(): Cause {
-		// All steps of a saga have the id of its command.
-		const id = this.saga?.slice(this.service.length + 1) ?? this.commandId;
-		return { address: this.operation.address, id };
+		return { address: this.operation.address, id: this.commandId };
 	}
 
 	/** The commands that the handler of this one calls. */

@@ -35,6 +35,16 @@ export function sagaOf(key: string): string | undefined {
 	return isInner ? key.split('@')[1] : undefined;
 }
 
+/**
+ * Whether only one command in the world has this key, among all callers. The key of any other inner command
+ * derives from a key that a client may have chosen.
+ */
+export function isUnique(key: string): boolean {
+	return (
+		key.startsWith(madeKeys.fresh) || key.startsWith(madeKeys.job) || sagaOf(key) !== undefined
+	);
+}
+
 /** When a fresh key was made, in milliseconds since 1970; `undefined` for any other key. */
 export function madeAtMs(key: string): number | undefined {
 	if (!key.startsWith(madeKeys.fresh)) return undefined;

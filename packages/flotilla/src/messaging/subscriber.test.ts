@@ -10,7 +10,7 @@ import { limits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { service } from '../service/service.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
-import { idempotencyMigration } from '../work/idempotency-store.ts';
+import { idempotencyMigrations } from '../work/idempotency-store.ts';
 import { UnitOfWork } from '../work/unit-of-work.ts';
 import type { StoredEvent } from './log.ts';
 import { subscriptionsOf } from './subscriber.ts';
@@ -50,7 +50,7 @@ async function openReader(
 	};
 	const host = { ...real, clock, logs };
 	const database = await host.databases.open('reader', { folder });
-	await migrate(database, { platform: [idempotencyMigration], service: [] }, host);
+	await migrate(database, { platform: idempotencyMigrations, service: [] }, host);
 	const telemetry = new Telemetry({ clock, logs });
 	const unit = new UnitOfWork({ contract: Reader, database, host, telemetry });
 	const subscriber = subscriptionsOf({

@@ -12,6 +12,7 @@ import { limits } from '../limits.ts';
 import { commandKey, keptUntilMs } from './idempotency-key.ts';
 import {
 	type IdempotencyRecord,
+	ofUnknownTenant,
 	type RecordKey,
 	signedIn,
 	wasErased,
@@ -375,6 +376,7 @@ function replay(call: CallContext, run: CommandRun, recorded: IdempotencyRecord)
 	if (recorded.outcome === signedIn) {
 		throw unauthenticated(call, 'The command was sent with a token before, and now without one.');
 	}
+	if (recorded.outcome === ofUnknownTenant) throw unknownTenant(call);
 	if (recorded.outcome === undone) {
 		const message = `${call.operation.address} was undone: ${recorded.value}`;
 		const details = { operation: call.operation.address };
@@ -407,6 +409,18 @@ function refuseOtherInput(call: CallContext, before: string, now: string): void 
 		`The idempotency key '${call.idempotencyKey}' was already used for ${address} with another input.`,
 		{ details: { operation: address } },
 	);
+}
+
+/** Running the command could repeat it, and replaying the response could show it to another tenant. */
+function unknownTenant({ idempotencyKey, operation: { address } }: CallContext): FlotillaError {
+	const message =
+		`${address} did not run now: this user sent it with the idempotency key '${idempotencyKey}' to an earlier ` +
+		'release of Flotilla, which did not record the tenant. Check whether it took effect in this tenant.';
+	const details = { operation: address };
+	return new FlotillaError('FLOTILLA_IDEMPOTENCY_KEY_REUSED', message, {
+		effect: 'unknown',
+		details,
+	});
 }
 
 /** Refuses a caller that cannot prove to be that of an earlier try, which may have taken effect. */

@@ -1,6 +1,7 @@
 import type { CallContext } from '../call/call-context.ts';
 import { isMade, madeAtMs, madeKeys, sagaOf } from '../call/made-keys.ts';
 import { hex } from '../context/hex.ts';
+import { identityOf } from '../context/principal.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
@@ -45,7 +46,7 @@ export function keptUntilMs(key: string, nowMs: number, { address }: Operation):
 }
 
 /**
- * The record key of a command, unique for its principal, contract, operation and idempotency key. It
+ * The record key of a command, unique for its caller and tenant, contract, operation and idempotency key. It
  * contains only a digest, so that readers of the table can neither use the key nor guess inputs.
  */
 export function commandKey(
@@ -53,22 +54,23 @@ export function commandKey(
 	inputDigest: string,
 	crypto: Cryptography,
 ): RecordKey {
-	const { issuer, subject } = call.principal ?? {};
-	// JSON is unambiguous, and well-formed whatever the token contains.
-	const who = JSON.stringify(subject === undefined ? [] : [issuer, subject]);
+	const { principal, idempotencyKey, tenantOfKey } = call;
 	const scopeOf = (caller: string): string => `call ${call.operation.address} ${caller}`;
-	const saga = sagaOf(call.idempotencyKey);
-	const digest = hex(crypto.digest(call.idempotencyKey));
-	const recordKey = {
-		scope: scopeOf(who),
-		key: saga === undefined ? digest : `${digest}${ofSaga}${saga}`,
-		untilSwept: isMade(call.idempotencyKey),
-	};
-	if (subject === undefined || !call.takesGuests) return recordKey;
-	// Keys from outside may be short, so a guest may have used the same one for something else.
-	const isUnique = call.idempotencyKey.startsWith(madeKeys.belowGuests);
+	const saga = sagaOf(idempotencyKey);
+	const digest = hex(crypto.digest(idempotencyKey));
+	const key = saga === undefined ? digest : `${digest}${ofSaga}${saga}`;
+	const untilSwept = isMade(idempotencyKey);
+	if (principal === undefined) return { scope: scopeOf('[]'), key, untilSwept };
+	const { issuer, subject } = principal;
+	const withoutTenant = scopeOf(identityOf({ issuer, subject }));
+	// Keys from outside may be short, so another caller may have used the same one for something else.
+	const isDerived = idempotencyKey.startsWith(madeKeys.belowGuests);
+	const asGuest = { scope: scopeOf('[]'), inputDigest: isDerived ? undefined : inputDigest };
+	const common = { key, untilSwept, asGuest: call.takesGuests ? asGuest : undefined };
+	if (tenantOfKey === undefined) return { ...common, scope: withoutTenant };
 	return {
-		...recordKey,
-		asGuest: { scope: scopeOf('[]'), inputDigest: isUnique ? undefined : inputDigest },
+		...common,
+		scope: scopeOf(identityOf(principal)),
+		beforeTenants: { scope: withoutTenant, inputDigest: untilSwept ? undefined : inputDigest },
 	};
 }

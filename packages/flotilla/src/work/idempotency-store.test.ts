@@ -9,7 +9,7 @@ import { limits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import {
 	findRecord,
-	idempotencyMigration,
+	idempotencyMigrations,
 	insertOnlyRecord,
 	insertRecord,
 	sweepRecords,
@@ -22,7 +22,7 @@ async function openOnce(): Promise<AsyncDisposable & { readonly database: Databa
 	const folder = await mkdtemp(join(tmpdir(), 'flotilla-once-'));
 	const host = nodeHost();
 	const database = await host.databases.open('once', { folder });
-	await migrate(database, { platform: [idempotencyMigration], service: [] }, host);
+	await migrate(database, { platform: idempotencyMigrations, service: [] }, host);
 	return {
 		database,
 		async [Symbol.asyncDispose]() {

@@ -1,7 +1,7 @@
 import { issue } from '../database/issue.ts';
 import type { Migration } from '../database/migration.ts';
 import { type Sql, sql } from '../database/sql.ts';
-import type { SqlSession } from '../host/database.ts';
+import type { SqlRow, SqlSession } from '../host/database.ts';
 import { limits } from '../limits.ts';
 
 /**
@@ -9,7 +9,7 @@ import { limits } from '../limits.ts';
  * scope and key takes effect once. It serves commands, whose answers are returned again, and delivered
  * events.
  */
-export const idempotencyMigration: Migration = {
+const tableMigration: Migration = {
 	name: 'flotilla-0001-once',
 	sql: `
 create table flotilla_once (
@@ -24,6 +24,19 @@ create table flotilla_once (
 create index flotilla_once_by_expiry on flotilla_once (expires_at_ms);
 `,
 };
+
+/**
+ * Tells records whose scope names the tenant of their caller, if it has one, from those of earlier releases, which
+ * have no version.
+ */
+const scopeVersion = sql`2`;
+
+const scopeVersionMigration: Migration = {
+	name: 'flotilla-0001-once-scope-version',
+	sql: 'alter table flotilla_once add column scope_version bigint;',
+};
+
+export const idempotencyMigrations: readonly Migration[] = [tableMigration, scopeVersionMigration];
 
 /** Stands in the keys of records that a saga needs until it ends, before the saga: `DIGEST saga trips/ID`. */
 export const ofSaga = ' saga ';
@@ -40,10 +53,22 @@ export interface RecordKey {
 	readonly untilSwept?: boolean;
 	/**
 	 * For a signed-in caller, when guests may send the same command: where its record is if the caller was a
-	 * guest on an earlier try. Only a record of that input counts; of any when absent.
+	 * guest on an earlier try.
 	 */
-	readonly asGuest?: { readonly scope: string; readonly inputDigest: string | undefined };
+	readonly asGuest?: OtherScope | undefined;
+	/** For a caller with a tenant: where its record is if a release that ignored tenants ran an earlier try. */
+	readonly beforeTenants?: OtherScope | undefined;
 }
+
+/** Another place where the record of a command may be. */
+interface OtherScope {
+	readonly scope: string;
+	/** Only a record of this input counts; `undefined` accepts any. */
+	readonly inputDigest: string | undefined;
+}
+
+/** The outcome of a record that does not say in which tenant its command ran. It is never stored. */
+export const ofUnknownTenant = 'of-unknown-tenant';
 
 /** The outcome in the scope of guests when the caller was signed in: only that caller gets the answer. */
 export const signedIn = 'signed-in';
@@ -63,25 +88,38 @@ export interface IdempotencyRecord {
 /** Reads a record; `undefined` when there is none or it has expired. */
 export async function findRecord(
 	session: SqlSession,
-	{ scope, key, asGuest, untilSwept }: RecordKey,
+	{ scope, key, asGuest, beforeTenants, untilSwept }: RecordKey,
 	nowMs: number,
 ): Promise<IdempotencyRecord | undefined> {
 	// SQLite builds a table for each `in`, which costs several times the look-up.
-	const scopes = asGuest ? sql`in (${scope}, ${asGuest.scope})` : sql`= ${scope}`;
+	const scopes =
+		asGuest || beforeTenants
+			? sql`in (${scope}, ${asGuest?.scope ?? scope}, ${beforeTenants?.scope ?? scope})`
+			: sql`= ${scope}`;
 	const { rows } = await session.query(sql`
-		select scope, input_digest, outcome, value from flotilla_once
+		select scope, scope_version, input_digest, outcome, value from flotilla_once
 		where scope ${scopes} and key = ${key}
 			and expires_at_ms >= ${untilSwept ? 0 : nowMs}`);
-	const ofGuest = rows.find(
-		({ outcome, input_digest }) =>
-			outcome !== signedIn && input_digest === (asGuest?.inputDigest ?? input_digest),
-	);
-	const row = rows.find((one) => one.scope === scope) ?? ofGuest;
-	if (row === undefined) return undefined;
+	const own = rows.find((row) => row.scope === scope);
+	if (own !== undefined) return recordOf(own);
+	const ofGuest = rows.find((row) => isIn(asGuest, row) && row.outcome !== signedIn);
+	if (ofGuest !== undefined) return recordOf(ofGuest);
+	const older = rows.find((row) => isIn(beforeTenants, row) && row.scope_version === null);
+	if (older === undefined) return undefined;
+	// The platform repeats its own calls, and the command that made this one has passed the same check.
+	if (untilSwept) return recordOf(older);
+	return { inputDigest: String(older.input_digest), outcome: ofUnknownTenant, value: undefined };
+}
+
+function isIn(other: OtherScope | undefined, { scope, input_digest }: SqlRow): boolean {
+	return scope === other?.scope && input_digest === (other?.inputDigest ?? input_digest);
+}
+
+function recordOf({ input_digest, outcome, value }: SqlRow): IdempotencyRecord {
 	return {
-		inputDigest: String(row.input_digest),
-		outcome: String(row.outcome),
-		value: row.value === '' ? undefined : JSON.parse(String(row.value)),
+		inputDigest: String(input_digest),
+		outcome: String(outcome),
+		value: value === '' ? undefined : JSON.parse(String(value)),
 	};
 }
 
@@ -108,17 +146,11 @@ export async function insertRecord(
 /** Gives a command the final record of its saga. */
 export async function replaceRecord(
 	session: SqlSession,
-	{ scope, key }: RecordKey,
+	key: RecordKey,
 	record: IdempotencyRecord,
 	expiresAtMs: number,
 ): Promise<void> {
-	const { inputDigest, outcome } = record;
-	const value = JSON.stringify(record.value) ?? '';
-	await session.query(sql`
-		insert into flotilla_once (scope, key, input_digest, outcome, value, expires_at_ms)
-		values (${scope}, ${key}, ${inputDigest}, ${outcome}, ${value}, ${expiresAtMs})
-		on conflict (scope, key) do update set input_digest = excluded.input_digest,
-			outcome = excluded.outcome, value = excluded.value, expires_at_ms = excluded.expires_at_ms`);
+	await session.query(sql`${insertion(key, record, { expiresAtMs })} excluded.expires_at_ms`);
 }
 
 /**
@@ -145,12 +177,14 @@ export function insertOnlyRecord(
 function insertion(
 	{ scope, key }: RecordKey,
 	{ inputDigest, outcome, value }: IdempotencyRecord,
-	{ expiresAtMs }: RecordTimes,
+	{ expiresAtMs }: Pick<RecordTimes, 'expiresAtMs'>,
 ): Sql {
 	return sql`
-		insert into flotilla_once (scope, key, input_digest, outcome, value, expires_at_ms)
-		values (${scope}, ${key}, ${inputDigest}, ${outcome}, ${JSON.stringify(value) ?? ''}, ${expiresAtMs})
-		on conflict (scope, key) do update set input_digest = excluded.input_digest,
+		insert into flotilla_once (scope, scope_version, key, input_digest, outcome, value, expires_at_ms)
+		values (${scope}, ${scopeVersion}, ${key}, ${inputDigest}, ${outcome}, ${JSON.stringify(value) ?? ''},
+			${expiresAtMs})
+		on conflict (scope, key) do update set scope_version = excluded.scope_version,
+			input_digest = excluded.input_digest,
 			outcome = excluded.outcome, value = excluded.value, expires_at_ms =`;
 }
 

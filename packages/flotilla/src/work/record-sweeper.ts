@@ -4,7 +4,7 @@ import type { Timer } from '../host/clock.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
-import { idempotencyMigration, sweepRecords } from './idempotency-store.ts';
+import { idempotencyMigrations, sweepRecords } from './idempotency-store.ts';
 import { sweepSagaRecords } from './saga-records.ts';
 import type { UnitOfWork } from './unit-of-work.ts';
 
@@ -18,7 +18,7 @@ export interface RecordSweeperParts {
 
 /** Deletes the expired idempotency records of all services. */
 export class RecordSweeper {
-	readonly migrations: readonly Migration[] = [idempotencyMigration];
+	readonly migrations: readonly Migration[] = idempotencyMigrations;
 	readonly #parts: RecordSweeperParts;
 	#timer: Timer | undefined;
 	#closed = false;

@@ -13,7 +13,7 @@ import { sql } from '../database/sql.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
-import { idempotencyMigration } from './idempotency-store.ts';
+import { idempotencyMigrations } from './idempotency-store.ts';
 import { UnitOfWork } from './unit-of-work.ts';
 
 const Notes = z.object({ text: z.string() });
@@ -25,7 +25,7 @@ async function openUnit(opened: AsyncDisposableStack, rerunShare = 0) {
 	const database = await host.databases.open('notes', { folder, rerunShare });
 	opened.defer(() => database.close());
 	const service = [{ name: '0001', sql: 'create table notes (text text primary key)' }];
-	await migrate(database, { platform: [idempotencyMigration], service }, host);
+	await migrate(database, { platform: idempotencyMigrations, service }, host);
 	const telemetry = new Telemetry(host);
 	const unit = new UnitOfWork({
 		contract: contract('notes', { version: 1 }),

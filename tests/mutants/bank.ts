@@ -5,6 +5,7 @@ import { lockBugs } from './lock-bugs.ts';
 import type { Mutant } from './mutant.ts';
 import { replicationBugs } from './replication-bugs.ts';
 import { runtimeBugs } from './runtime-bugs.ts';
+import { tenantBugs } from './tenant-bugs.ts';
 
 const fleet = 'customers order, pay and cancel';
 const choreography = 'the checkout is a choreography';
@@ -42,6 +43,7 @@ export const bank: readonly Mutant[] = [
 	...runtimeBugs,
 	...consistencyBugs,
 	...blindBugs,
+	...tenantBugs,
 	{
 		name: 'handler outside of the transaction',
 		story: 'The event is recorded as seen first, and handled in a transaction of its own.',

@@ -21,6 +21,7 @@ const files = [
 	'../../examples/shop/app/src/wallets.sim.ts',
 	'../simulation/bank.sim.ts',
 	'../simulation/charging.sim.ts',
+	'../simulation/contexts.sim.ts',
 	'../simulation/ledger.sim.ts',
 	'../simulation/guests.sim.ts',
 	'../simulation/levels.sim.ts',

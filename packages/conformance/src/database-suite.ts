@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { connect } from 'node:net';
 import { describe, type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -43,6 +44,7 @@ export function databaseSuite(name: string, open: () => Promise<DatabaseUnderTes
 		commits(scenario);
 		prepared(scenario);
 		isolation(scenario);
+		asyncContexts(scenario);
 		foreignWaits(scenario);
 		values(scenario);
 		failures(scenario);
@@ -349,6 +351,41 @@ function isolation(scenario: Register): void {
 			}
 		},
 	);
+}
+
+function asyncContexts(scenario: Register): void {
+	scenario('each function runs in the async context of its caller', async ({ database }) => {
+		await makeAccounts(database);
+		const callers = new AsyncLocalStorage<string>();
+		const wrong: string[] = [];
+		type Work = (t: SqlSession) => Promise<void>;
+		const callAs = (caller: string, start: (work: Work) => Promise<void>, use: Work) =>
+			callers.run(caller, start, async (t) => {
+				const before = callers.getStore();
+				await use(t);
+				const seen = [before, callers.getStore()];
+				if (seen.some((one) => one !== caller)) wrong.push(`${caller} ran as ${seen}`);
+			});
+		// All write one row, so they queue, share commits or retry, whichever the engine does.
+		const write: Work = async (t) => void (await deposit(t, 'ann', 1));
+		const read: Work = async (t) =>
+			void (await t.query({ strings: ['select * from accounts'], values: [] }));
+		const anyState = { atLeast: 0, saw: () => {} };
+		const { replica } = database;
+		const calls = Array.from({ length: 16 }, (_, number) => [
+			callAs(`writer ${number}`, (work) => database.transaction(work), write),
+			callAs(`reader ${number}`, (work) => database.snapshot(work), read),
+			replica && callAs(`replica ${number}`, (work) => replica.snapshot(work, anyState), read),
+		]);
+		const alone = [
+			callAs('exclusive', (work) => database.exclusive(work), read),
+			callAs('prepare', (work) => database.prepare('one', work), read).then(() =>
+				database.decide('one', 'abort'),
+			),
+		];
+		await Promise.all([...calls.flat(), ...alone]);
+		assert.deepEqual(wrong, []);
+	});
 }
 
 function foreignWaits(scenario: Register): void {

@@ -1,5 +1,6 @@
 import { describe, test } from 'node:test';
 import { commands } from './commands.ts';
+import { contexts } from './contexts.ts';
 import type { EngineUnderTest, Register } from './engine-under-test.ts';
 import { events } from './events.ts';
 import { idempotency } from './idempotency.ts';
@@ -7,7 +8,7 @@ import { migrations } from './migrations.ts';
 
 /**
  * Registers the tests for services, which every database must pass: migrations, commands,
- * idempotency keys and events. Each test gets its own engine.
+ * idempotency keys, events and async contexts. Each test gets its own engine.
  */
 export function serviceSuite(name: string, open: () => Promise<EngineUnderTest>): void {
 	const register: Register = (title, scenario) => {
@@ -25,5 +26,6 @@ export function serviceSuite(name: string, open: () => Promise<EngineUnderTest>)
 		commands(register);
 		idempotency(register);
 		events(register);
+		contexts(register);
 	});
 }

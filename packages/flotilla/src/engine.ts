@@ -88,6 +88,7 @@ export { eitherRegistry, serviceName } from './host/registry.ts';
 export { limits } from './limits.ts';
 export { NodeCryptography } from './node/cryptography.ts';
 export { NodeDatabases } from './node/databases.ts';
+export { inEmptyContext } from './node/empty-context.ts';
 export { endOfTurn } from './node/end-of-turn.ts';
 export { bindError } from './node/listener.ts';
 export { serviceOfRecord } from './node/log-line.ts';

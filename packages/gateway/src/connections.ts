@@ -130,7 +130,8 @@ export class Connections {
 		if (++queued.count >= fixedLimits.requestsPerConnection) socket.destroy();
 		response.once('socket', () => {
 			queued.count--;
-			if (socket.writable) serve();
+			// The response before it has ended in the async context of its own request.
+			if (socket.writable) this.#clock.detach(serve);
 		});
 	}
 

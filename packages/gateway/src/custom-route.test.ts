@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { contract, isFlotillaError } from 'flotilla';
@@ -157,4 +158,21 @@ test('the body of a response is cancelled when its client has left before it beg
 	await using edge = await openTestEdge({ routes: [late] });
 	await assert.rejects(edge.fetch('/late', { signal: leaving.signal }));
 	await cancelled.promise;
+});
+
+test('a request has neither the async context of the code that started the gateway, nor that of an earlier request', async () => {
+	const scopes = new AsyncLocalStorage<string>();
+	const look = route('GET /scope/{name}', { auth: 'public' }, ({ fields }) => {
+		const seen = scopes.getStore();
+		scopes.enterWith(`${fields.name}`);
+		return new Response(`${fields.name} saw ${seen};`);
+	});
+	await using edge = await scopes.run('the starter', () => openTestEdge({ routes: [look] }));
+	using connection = await edge.connect();
+	const request = (name: string): string => `GET /scope/${name} HTTP/1.1\r\nhost: a\r\n\r\n`;
+	connection.write(request('first') + request('pipelined'));
+	let text = await connection.until('pipelined saw');
+	connection.write(request('later'));
+	text += await connection.until('later saw');
+	assert.doesNotMatch(text, /saw (?!undefined)\w/);
 });

@@ -151,7 +151,7 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 	const fixed = { fleet, rates, authority: options.auth?.certificate?.authority };
 	const server = new EdgeServer({ fleet, limits, tls, grpc }, await loadRules(options, fixed));
 	await server.start();
-	listener.attach((socket) => server.connections.accept(socket));
+	listener.attach((socket) => fleet.host.clock.detach(() => server.connections.accept(socket)));
 	opened.move();
 	let lastChange = Promise.resolve();
 	let closed: Promise<void> | undefined;

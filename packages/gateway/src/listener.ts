@@ -1,5 +1,6 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { FlotillaError } from 'flotilla';
+import { inEmptyContext } from 'flotilla/engine';
 import { completeLimits, fixedLimits, type GatewayLimits } from './limits.ts';
 
 /** The address of a gateway that starts later. */
@@ -48,7 +49,10 @@ export async function listen(options: ListenOptions): Promise<EdgeListener> {
 	const bound = Promise.withResolvers<void>();
 	server.once('error', bound.reject);
 	try {
-		server.listen({ port, host, exclusive: true, reusePort: options.isShared }, bound.resolve);
+		// Every connection, and so every request, starts in the async context of this call.
+		inEmptyContext(() =>
+			server.listen({ port, host, exclusive: true, reusePort: options.isShared }, bound.resolve),
+		);
 		await bound.promise;
 	} catch (cause) {
 		throw addressError(cause as NodeJS.ErrnoException, host, port);

@@ -18,7 +18,7 @@ interface Job {
 	readonly sentAtMs: number;
 	/** Only in the answer for a single job. */
 	readonly input?: unknown;
-	readonly principal?: { readonly subject: string };
+	readonly principal?: { readonly subject: string; readonly tenant?: string };
 }
 
 export async function list(asked: AskedProcesses): Promise<void> {
@@ -72,6 +72,7 @@ function description(job: Job): string {
 		input: JSON.stringify(job.input),
 		from: job.service,
 		for: job.principal?.subject,
+		tenant: job.principal?.tenant,
 		key: job.key,
 		sent: new Date(job.sentAtMs).toISOString(),
 		state: stateOf(job),

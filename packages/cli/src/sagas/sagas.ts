@@ -15,7 +15,7 @@ interface Saga {
 	readonly changedAtMs: number;
 	/** Only in the answer for a single saga. */
 	readonly input?: unknown;
-	readonly principal?: { readonly subject: string };
+	readonly principal?: { readonly subject: string; readonly tenant?: string };
 	readonly steps?: readonly Step[];
 }
 
@@ -73,6 +73,7 @@ function description(saga: Saga): string {
 		input: JSON.stringify(input),
 		service,
 		for: principal?.subject,
+		tenant: principal?.tenant,
 		began: new Date(saga.beganAtMs).toISOString(),
 		state,
 		failures: String(attempts),

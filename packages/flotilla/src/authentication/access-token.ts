@@ -4,6 +4,7 @@ import { base64url } from './base64url.ts';
 export interface Claims {
 	readonly iss: string;
 	readonly sub: string;
+	readonly tenant?: string;
 	/** The granted scopes, separated by spaces. */
 	readonly scope: string;
 	readonly iat: number;

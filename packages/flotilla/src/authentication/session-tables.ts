@@ -23,3 +23,16 @@ export const sessionTables: Migration = {
 			created_at_ms bigint not null
 		);`,
 };
+
+/**
+ * The changes of those tables since their first release. The platform applies them, because the migrations of a
+ * service name only `sessionTables`.
+ */
+export const sessionTableChanges: readonly Migration[] = [
+	{ name: 'flotilla-sessions-0002', sql: 'alter table flotilla_sessions add column tenant text;' },
+];
+
+/** Whether the migrations of a service create the tables of `sessions`. */
+export function hasSessionTables(migrations: readonly Migration[] = []): boolean {
+	return migrations.some(({ name }) => name === sessionTables.name);
+}

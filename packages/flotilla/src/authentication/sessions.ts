@@ -4,16 +4,22 @@ import type { PublicKey } from '../host/cryptography.ts';
 /** The sessions of users, in the database of the service that signs them in. */
 export interface Sessions {
 	/**
-	 * Begins a session of 30 days. Check the password before. The 100 newest sessions of a user remain.
+	 * Begins a session of 30 days. Check the password before. The 100 newest sessions of a user in a tenant remain.
 	 *
 	 * @param user.subject The id of the user, which becomes the `subject` of the principal.
 	 * @param user.scopes What the user may do: the values that `auth` has in contracts. They stay the same for the
 	 *   whole session, so end the sessions of a user whose scopes change.
-	 * @throws {TypeError} A scope contains a space.
+	 * @param user.tenant The tenant for which the user works in this session: the claim `tenant` of its tokens. Check
+	 *   that the user belongs to it. A user who switches to another tenant begins another session.
+	 * @throws {TypeError} A scope contains a space, or the tenant is not a string of 1 to 255 characters.
 	 */
 	begin(
 		t: Writer,
-		user: { readonly subject: string; readonly scopes: readonly string[] },
+		user: {
+			readonly subject: string;
+			readonly tenant?: string | undefined;
+			readonly scopes: readonly string[];
+		},
 	): Promise<SessionTokens>;
 
 	/**
@@ -31,8 +37,16 @@ export interface Sessions {
 	 */
 	end(t: Writer, refreshToken: string | undefined): Promise<void>;
 
-	/** Ends all sessions of a user, as after a change of the password; with the same delay as `end`. */
-	endAll(t: Writer, subject: string): Promise<void>;
+	/**
+	 * Ends all sessions of a user, as after a change of the password; with the same delay as `end`.
+	 *
+	 * @param options.tenant Ends only those in this tenant, as when the user leaves it. By default, those in all tenants.
+	 */
+	endAll(
+		t: Writer,
+		subject: string,
+		options?: { readonly tenant?: string | undefined },
+	): Promise<void>;
 
 	/** Returns the public keys that verify the access tokens; none before the first session or `prepareKeys`. */
 	keys(t: Reader): Promise<KeySet>;

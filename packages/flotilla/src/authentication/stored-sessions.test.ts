@@ -14,7 +14,7 @@ import { sessionTables } from './session-tables.ts';
 
 const Tokens = z.object({ token: z.string().optional(), refreshToken: z.string().optional() });
 const Refresh = z.object({ refreshToken: z.string().optional() });
-const Subject = z.object({ subject: z.string() });
+const Subject = z.object({ subject: z.string(), tenant: z.string().optional() });
 const Keys = z.object({ keys: z.array(z.record(z.string(), z.string())) });
 const Desk = contract('desk', {
 	version: 1,
@@ -43,11 +43,11 @@ const desk = service(Desk, { migrations: [sessionTables] }, ({ tx, read, session
 			}),
 		},
 		commands: {
-			begin: ({ subject, scope }) =>
-				tx((t) => signedIn.begin(t, { subject, scopes: ['user', scope] })),
+			begin: ({ subject, tenant, scope }) =>
+				tx((t) => signedIn.begin(t, { subject, tenant, scopes: ['user', scope] })),
 			renew: ({ refreshToken }) => tx((t) => signedIn.renew(t, refreshToken)),
 			end: ({ refreshToken }) => tx((t) => signedIn.end(t, refreshToken)),
-			endAll: ({ subject }) => tx((t) => signedIn.endAll(t, subject)),
+			endAll: ({ subject, tenant }) => tx((t) => signedIn.endAll(t, subject, { tenant })),
 			prepareKeys: () => tx((t) => signedIn.prepareKeys(t)) as never,
 		},
 	};
@@ -110,6 +110,34 @@ test('a session has signed tokens that name its user, and others when it is rene
 	assert.ok(Number(renewed.iat) >= Number(exp));
 	assert.notEqual(second.refreshToken, first.refreshToken);
 	assert.ok((await desk.renew(second)).token);
+});
+
+test('the tokens of a session keep its tenant', async () => {
+	await using desk = await openDesk();
+	const first = await desk.begin({ ...ann, tenant: 'acme' });
+	assert.equal((await desk.opened(first.token)).tenant, 'acme');
+	desk.later(700_000);
+	assert.equal((await desk.opened((await desk.renew(first)).token)).tenant, 'acme');
+	for (const tenant of ['', 't'.repeat(256)]) {
+		await assert.rejects(desk.begin({ ...ann, tenant }), { code: 'FLOTILLA_HANDLER_FAILED' });
+	}
+});
+
+test('sessions in one tenant neither end with those in another nor push them out', async () => {
+	await using desk = await openDesk();
+	const [acme, globex] = [
+		{ ...ann, tenant: 'acme' },
+		{ ...ann, tenant: 'globex' },
+	];
+	const inAcme = await desk.begin(acme);
+	desk.later(1_000);
+	await Promise.all(Array.from({ length: limits.sessionsOfUser }, () => desk.begin(globex)));
+	const inGlobex = await desk.begin(globex);
+	await desk.endAll(globex);
+	assert.deepEqual(await desk.renew(inGlobex), {});
+	assert.ok((await desk.renew(inAcme)).token);
+	await desk.endAll(ann);
+	assert.deepEqual(await desk.renew(inAcme), {});
 });
 
 test('a refresh token that comes again soon gets the same successor, also at the same time', async () => {

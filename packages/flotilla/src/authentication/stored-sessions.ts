@@ -1,5 +1,7 @@
 import type { Logger } from '../call/logger.ts';
+import { isTenant, tenantLengthMax } from '../context/principal.ts';
 import type { Reader, Writer } from '../database/session.ts';
+import { sql } from '../database/sql.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import { signedToken } from './access-token.ts';
@@ -11,11 +13,19 @@ import { renewedKeys, signingKey, storedKeys, verificationKey } from './signing-
 const Session = columns({
 	id: 'string',
 	subject: 'string',
+	/** Empty for none. */
+	tenant: 'string',
 	scope: 'string',
 	seed: 'string',
 	turn: 'number',
 	renewedAtMs: 'number',
 });
+
+/** A user in a tenant, which is empty for none. */
+interface User {
+	readonly subject: string;
+	readonly tenant: string;
+}
 
 /**
  * A refresh token is `FAMILY.PROOF`. The family stays the same for the whole session, and the database has only its
@@ -39,29 +49,36 @@ export class StoredSessions implements Sessions {
 
 	async begin(
 		t: Writer,
-		{ subject, scopes }: { readonly subject: string; readonly scopes: readonly string[] },
+		{ subject, tenant, scopes }: Parameters<Sessions['begin']>[1],
 	): Promise<SessionTokens> {
 		// A token separates scopes by spaces, so the name of a team could grant another scope.
 		if (scopes.some((scope) => scope.includes(' '))) {
 			throw new TypeError('A scope of a session must not contain a space. No session has begun.');
 		}
+		if (tenant !== undefined && !isTenant(tenant)) {
+			throw new TypeError(
+				`The tenant of a session must be a string of 1 to ${tenantLengthMax} characters. No session has begun.`,
+			);
+		}
+		const user = { subject, tenant: tenant ?? '' };
 		const nowMs = this.#nowMs();
-		await this.#sweep(t, subject, nowMs);
+		await this.#sweep(t, user, nowMs);
 		const [family, seed] = [this.#secret(), this.#secret()];
 		const scope = scopes.join(' ');
 		await t.run`
-			insert into flotilla_sessions (id, subject, scope, seed, turn, renewed_at_ms, expires_at_ms)
-			values (${this.#idOf(family)}, ${subject}, ${scope}, ${seed}, 1, ${nowMs}, ${nowMs + limits.sessionMs})`;
+			insert into flotilla_sessions (id, subject, tenant, scope, seed, turn, renewed_at_ms, expires_at_ms)
+			values (${this.#idOf(family)}, ${subject}, ${tenant ?? null}, ${scope}, ${seed}, 1, ${nowMs},
+				${nowMs + limits.sessionMs})`;
 		const refreshToken = `${family}.${this.#proof(family, seed, 1)}`;
-		return { token: await this.#sign(t, { subject, scope }, nowMs), refreshToken };
+		return { token: await this.#sign(t, { ...user, scope }, nowMs), refreshToken };
 	}
 
 	async renew(t: Writer, refreshToken = ''): Promise<Partial<SessionTokens>> {
 		const nowMs = this.#nowMs();
 		const [family = '', given = ''] = refreshToken.split('.');
 		const session = await t.first(Session)`
-			select id, subject, scope, seed, turn, renewed_at_ms from flotilla_sessions
-			where id = ${this.#idOf(family)} and expires_at_ms > ${nowMs}`;
+			select id, subject, coalesce(tenant, '') as tenant, scope, seed, turn, renewed_at_ms
+			from flotilla_sessions where id = ${this.#idOf(family)} and expires_at_ms > ${nowMs}`;
 		if (session === undefined) return {};
 		const { id, subject, seed, turn, renewedAtMs } = session;
 		const isOfTurn = (number: number): boolean =>
@@ -88,8 +105,13 @@ export class StoredSessions implements Sessions {
 		await t.run`delete from flotilla_sessions where id = ${this.#idOf(family)}`;
 	}
 
-	async endAll(t: Writer, subject: string): Promise<void> {
-		await t.run`delete from flotilla_sessions where subject = ${subject}`;
+	async endAll(
+		t: Writer,
+		subject: string,
+		{ tenant }: Parameters<Sessions['endAll']>[2] = {},
+	): Promise<void> {
+		const inTenant = tenant === undefined ? sql`` : sql`and tenant = ${tenant}`;
+		await t.run`delete from flotilla_sessions where subject = ${subject} ${inTenant}`;
 	}
 
 	async keys(t: Reader): Promise<KeySet> {
@@ -103,7 +125,7 @@ export class StoredSessions implements Sessions {
 
 	async #sign(
 		t: Writer,
-		{ subject, scope }: { readonly subject: string; readonly scope: string },
+		{ subject, tenant, scope }: User & { readonly scope: string },
 		nowMs: number,
 	): Promise<string> {
 		const { crypto } = this.#host;
@@ -112,20 +134,27 @@ export class StoredSessions implements Sessions {
 		const { kid, x, d } = key;
 		const iat = Math.floor(nowMs / 1_000);
 		const exp = iat + limits.accessTokenMs / 1_000;
-		const claims = { iss: this.#issuer, sub: subject, scope, iat, exp };
+		const claims = {
+			iss: this.#issuer,
+			sub: subject,
+			...(tenant !== '' && { tenant }),
+			scope,
+			iat,
+			exp,
+		};
 		return signedToken(claims, kid, (data) =>
 			crypto.sign({ kty: 'OKP', crv: 'Ed25519', x, d }, data),
 		);
 	}
 
 	/** Deletes some expired sessions, and the oldest of a user who has too many. */
-	async #sweep(t: Writer, subject: string, nowMs: number): Promise<void> {
+	async #sweep(t: Writer, { subject, tenant }: User, nowMs: number): Promise<void> {
 		await t.run`
 			delete from flotilla_sessions where id in (
 				select id from flotilla_sessions where expires_at_ms <= ${nowMs} limit ${limits.sessionsSweptAtOnce})`;
 		await t.run`
 			delete from flotilla_sessions where id in (
-				select id from flotilla_sessions where subject = ${subject}
+				select id from flotilla_sessions where subject = ${subject} and coalesce(tenant, '') = ${tenant}
 				order by expires_at_ms desc limit ${limits.sessionsSweptAtOnce} offset ${limits.sessionsOfUser - 1})`;
 	}
 

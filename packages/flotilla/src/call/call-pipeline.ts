@@ -1,3 +1,4 @@
+import { captureAsyncContext } from '../context/async-context.ts';
 import { Cancellation } from '../context/cancellation.ts';
 import { isConsistency } from '../context/consistency.ts';
 import type { Context } from '../context/context.ts';
@@ -145,16 +146,17 @@ export class CallPipeline {
 
 	/** Calls an operation with a streaming result. */
 	stream(operation: Operation, input: unknown, options?: InvokeOptions): AsyncIterable<unknown> {
-		const parent = currentContext();
-		return { [Symbol.asyncIterator]: () => this.#openStream(operation, parent, input, options) };
+		const asCaller = captureAsyncContext();
+		const open = (): StreamingResult => this.#openStream(operation, input, options);
+		return { [Symbol.asyncIterator]: () => asCaller(open) };
 	}
 
 	#openStream(
 		operation: Operation,
-		parent: Context | undefined,
 		input: unknown,
 		options: InvokeOptions | undefined,
 	): StreamingResult {
+		const parent = currentContext();
 		const target = this.#targetOf(operation);
 		const startMs = this.#host.clock.monotonicMs();
 		const opened =
@@ -167,6 +169,7 @@ export class CallPipeline {
 		this.#streams++;
 		const result = new StreamingResult({
 			call: opened.call,
+			asCaller: captureAsyncContext(),
 			wire: opened.wire,
 			deadlines: this.#deadlines,
 			run: whileAllowed(target?.isRemote ? undefined : this.mesh, (target as Registered).run),

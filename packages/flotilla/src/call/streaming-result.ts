@@ -1,3 +1,4 @@
+import type { InAsyncContext } from '../context/async-context.ts';
 import { runInContext } from '../context/current.ts';
 import type { Checked, WireSchema } from '../contract/schema.ts';
 import { wireForm } from '../contract/wire-form.ts';
@@ -9,6 +10,8 @@ import { failureOf, invalid } from './failure.ts';
 
 export interface StreamingParts {
 	readonly call: CallContext;
+	/** Enters the async context of the caller. The code that reads or ends the stream may have another. */
+	readonly asCaller: InAsyncContext;
 	/** Whether the values are returned in wire form. */
 	readonly wire: boolean;
 	readonly deadlines: Deadlines;
@@ -104,9 +107,8 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 	}
 
 	async #next(values: AsyncIterator<unknown>): Promise<IteratorResult<unknown>> {
-		const { call } = this.#parts;
 		try {
-			const next = await runInContext(call, () => values.next(), undefined, undefined);
+			const next = await this.#inCall(() => values.next());
 			if (next.done) this.#values = undefined;
 			return next;
 		} catch (error) {
@@ -125,8 +127,8 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 			return undefined;
 		}
 		if (this.#ended) return undefined;
-		const values = await runInContext(call, run, checked.value as never, call as never);
-		return (values as AsyncIterable<unknown>)[Symbol.asyncIterator]();
+		const values = await this.#inCall(() => run(checked.value as never, call as never));
+		return this.#inCall(() => (values as AsyncIterable<unknown>)[Symbol.asyncIterator]());
 	}
 
 	async #deliver(value: unknown): Promise<void> {
@@ -174,6 +176,11 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 		const leave = async (): Promise<void> => {
 			await values?.return?.();
 		};
-		runInContext(this.#parts.call, leave, undefined, undefined).catch(() => {});
+		this.#inCall(leave).catch(() => {});
+	}
+
+	#inCall<T>(work: () => T): T {
+		const { asCaller, call } = this.#parts;
+		return asCaller(() => runInContext(call, work, undefined, undefined));
 	}
 }

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../host/clock.ts';
+import { inEmptyContext } from '../node/empty-context.ts';
 
 interface Waiting {
 	readonly dueMs: number;
@@ -42,6 +43,10 @@ export class ManualClock implements Clock {
 	defer(callback: () => void): void {
 		// Not in `advance`, which runs one callback after the other without the microtasks between them.
 		setImmediate(callback);
+	}
+
+	detach<T>(work: () => T): T {
+		return inEmptyContext(work);
 	}
 
 	/** Advances the time and fires the due timers in order. */

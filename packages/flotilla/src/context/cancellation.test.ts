@@ -9,7 +9,7 @@ import { currentContext, runInContext } from './current.ts';
 const reason = new FlotillaError('FLOTILLA_CANCELLED', 'Enough.');
 const later = new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', 'Too late.');
 
-function inContext<T>(context: Context | undefined, work: () => T): T {
+function inContext<T>(context: Context, work: () => T): T {
 	return runInContext(context, work, undefined, undefined);
 }
 

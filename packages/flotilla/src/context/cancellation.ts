@@ -1,5 +1,5 @@
-import { AsyncResource } from 'node:async_hooks';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { captureAsyncContext, type InAsyncContext } from './async-context.ts';
 
 /**
  * A request to stop some work. It spreads from a caller to everything that it called. Work that
@@ -11,8 +11,8 @@ export class Cancellation {
 	#first: ((reason: FlotillaError) => void) | undefined;
 	#listeners: Set<(reason: FlotillaError) => void> | undefined;
 	#controller: AbortController | undefined;
-	/** The context of the code that first read `signal`. It costs a fraction of `AsyncLocalStorage.snapshot()`. */
-	#reader: AsyncResource | undefined;
+	/** The context of the code that first read `signal`. */
+	#asReader: InAsyncContext | undefined;
 
 	/** The reason, once cancelled. */
 	get reason(): FlotillaError | undefined {
@@ -53,7 +53,7 @@ export class Cancellation {
 	get signal(): AbortSignal {
 		if (this.#controller === undefined) {
 			this.#controller = new AbortController();
-			this.#reader = new AsyncResource('Cancellation');
+			this.#asReader = captureAsyncContext();
 			if (this.#reason !== undefined) this.#controller.abort(this.#reason);
 		}
 		return this.#controller.signal;
@@ -66,7 +66,7 @@ export class Cancellation {
 	#abort(reason: FlotillaError): void {
 		const controller = this.#controller;
 		if (controller === undefined) return;
-		this.#reader?.runInAsyncScope(() => controller.abort(reason));
+		this.#asReader?.(() => controller.abort(reason));
 	}
 
 	/** Creates a cancellation that follows the first of some others, until it is disposed. */

@@ -14,6 +14,8 @@ export interface Context {
 	readonly deadlineMs: number;
 	readonly priority: Priority;
 	readonly principal: Principal | undefined;
+	/** In a projection, which has no principal: the tenant of the event that it applies. */
+	readonly tenant?: string | undefined;
 	/** The calling service, authenticated by the transport. */
 	readonly peer: string | undefined;
 	readonly cancellation: Cancellation;

@@ -9,13 +9,13 @@ export function currentContext(): Context | undefined {
 	return storage.getStore();
 }
 
-/** Runs `work`, with everything that it awaits, in `context`; `undefined` means outside any call. */
-export function runInContext<A, B, R>(
-	context: Context | undefined,
-	work: (a: A, b: B) => R,
-	a: A,
-	b: B,
-): R {
-	// The type declaration excludes `undefined`, although it is the initial store.
-	return storage.run(context as Context, work, a, b);
+/** The tenant for which the running code works; `undefined` if there is none. */
+export function currentTenant(): string | undefined {
+	const context = storage.getStore();
+	return context?.principal?.tenant ?? context?.tenant;
+}
+
+/** Runs `work`, with everything that it awaits, in `context`. `Clock.detach` leaves it. */
+export function runInContext<A, B, R>(context: Context, work: (a: A, b: B) => R, a: A, b: B): R {
+	return storage.run(context, work, a, b);
 }

@@ -31,3 +31,9 @@ export function readOrigin(json: string): {
 	const { traceparent, tracestate, principal, cause } = JSON.parse(json) as Origin;
 	return { trace: TraceContext.parse(traceparent, tracestate), principal, cause };
 }
+
+/** The tenant of an origin. */
+export function tenantOf(json: string): string | undefined {
+	// Readers ask for every event of a log, and most apps have no tenants.
+	return json.includes('"tenant"') ? (JSON.parse(json) as Origin).principal?.tenant : undefined;
+}

@@ -36,6 +36,8 @@ export interface PendingMigration {
 export interface MigrationPlan {
 	readonly platform: readonly Migration[];
 	readonly service: readonly Migration[];
+	/** Migrations of the platform that change tables which those of the service create. */
+	readonly afterService?: readonly Migration[];
 }
 
 /**
@@ -98,6 +100,7 @@ function stepsOfPlan(database: Database, plan: MigrationPlan, crypto: Cryptograp
 	return [
 		...stepsOf('flotilla', plan.platform, database, crypto),
 		...stepsOf('service', plan.service, database, crypto),
+		...stepsOf('flotilla', plan.afterService ?? [], database, crypto),
 	];
 }
 

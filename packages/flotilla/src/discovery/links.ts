@@ -1,4 +1,3 @@
-import { runInContext } from '../context/current.ts';
 import { type FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { ClientConnection, type ConnectParts } from '../fabric/client-connection.ts';
 import type { Timer } from '../host/clock.ts';
@@ -70,7 +69,7 @@ export class Links {
 		const isPaused = this.#parts.host.clock.monotonicMs() < link.pausedUntilMs;
 		if (this.#closed || (isPaused && !isNeeded)) return undefined;
 		// The connection outlives the call that needed it first.
-		link.connecting = runInContext(undefined, () => this.#open(link), undefined, undefined);
+		link.connecting = this.#parts.host.clock.detach(() => this.#open(link));
 		link.connecting.catch(() => {});
 		return link.connecting;
 	}

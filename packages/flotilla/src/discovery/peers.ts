@@ -1,4 +1,3 @@
-import { runInContext } from '../context/current.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { ask } from '../fabric/ask.ts';
 import type { ClientConnection } from '../fabric/client-connection.ts';
@@ -244,7 +243,7 @@ export class Peers {
 		const request = new IncomingRequest(caller, 0);
 		const handle = (): void =>
 			handleRequest({ instance, handlers: this.#handlers }, name, copyOf(body), request);
-		runInContext(undefined, handle, undefined, undefined);
+		this.#parts.host.clock.detach(handle);
 	}
 
 	async #connectionTo({ service, instance }: PeerAddress): Promise<ClientConnection> {

@@ -1,4 +1,3 @@
-import { runInContext } from '../context/current.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Timer } from '../host/clock.ts';
 import type { Host } from '../host/host.ts';
@@ -221,12 +220,12 @@ export class ClientConnection {
 		});
 		this.#opening = { resolve, reject, timer, expectedProof: undefined, greeted: false };
 		// Frames for others must not arrive in the context of the call that happens to connect.
-		runInContext(undefined, () => this.#start(), undefined, undefined);
+		this.#parts.host.clock.detach(() => this.#start());
 	}
 
 	#start(): void {
 		this.#stream.start({
-			data: (bytes) => runInContext(undefined, () => this.#data(bytes), undefined, undefined),
+			data: (bytes) => this.#parts.host.clock.detach(() => this.#data(bytes)),
 			drain: () => this.#outgoing.drained(),
 			closed: () => {
 				this.#refuse(

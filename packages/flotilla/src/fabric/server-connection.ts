@@ -1,4 +1,3 @@
-import { runInContext } from '../context/current.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Timer } from '../host/clock.ts';
 import type { Host } from '../host/host.ts';
@@ -58,7 +57,7 @@ export class ServerConnection implements AnswerSink {
 		this.#nonce = freshNonce(crypto);
 		this.#entering = clock.setTimer(limits.connectMs, () => this.#fail());
 		stream.start({
-			data: (bytes) => runInContext(undefined, () => this.#data(bytes), undefined, undefined),
+			data: (bytes) => clock.detach(() => this.#data(bytes)),
 			drain: () => this.#drained(),
 			closed: () => {
 				this.#lingering?.cancel();

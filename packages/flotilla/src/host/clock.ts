@@ -1,6 +1,6 @@
 /**
- * The clock. Durations are in milliseconds and may have a fraction. Callbacks run outside any call;
- * the caller restores its context.
+ * The clock. Durations are in milliseconds and may have a fraction. Callbacks run in an empty async
+ * context, as with `detach`.
  */
 export interface Clock {
 	/** Milliseconds since 1970-01-01T00:00Z. May jump in both directions: never measure with it. */
@@ -22,6 +22,12 @@ export interface Clock {
 	 * queue. Code that is still pending then waits for something outside.
 	 */
 	defer(callback: () => void): void;
+
+	/**
+	 * Calls `work` now, in an empty async context: outside of any call, and without the stores that any
+	 * `AsyncLocalStorage` has for the calling code. Start all work with it that outlives its caller or serves others.
+	 */
+	detach<T>(work: () => T): T;
 }
 
 /** A pending timer keeps its process alive, unless `keepAlive(false)` was called. */

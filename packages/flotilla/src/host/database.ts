@@ -2,6 +2,9 @@
  * The database of a service, on any engine. Transactions are serializable, and durable once
  * `transaction` resolves. Every implementation passes the suite of `@flotilla/conformance`.
  *
+ * Every run of a function has the async context of the code that passed it, also if it waits in a queue or shares a
+ * commit: an `AsyncLocalStorage` never shows it the store of another caller.
+ *
  * Errors: `FLOTILLA_DATABASE_CONSTRAINT` (a constraint refused the statement),
  * `FLOTILLA_DATABASE_STATEMENT` (the engine refused the SQL), `FLOTILLA_DATABASE_CONTENTION` (too
  * many conflicts, or a lock that stays), `FLOTILLA_DATABASE_UNAVAILABLE` (connection lost before COMMIT),

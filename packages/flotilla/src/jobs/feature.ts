@@ -1,4 +1,3 @@
-import { runInContext } from '../context/current.ts';
 import { uuidV7 } from '../context/identifiers.ts';
 import { readOrigin } from '../context/origin.ts';
 import type { Operation } from '../contract/compile-operations.ts';
@@ -129,7 +128,7 @@ export class Jobs implements Feature {
 			const input = job.input === '' ? undefined : JSON.parse(job.input);
 			const call = () => this.#parts.calls.invoke(command, input, options);
 			// A job belongs to no call, not even to the one whose commit has woken the dispatcher.
-			await runInContext(undefined, call, undefined, undefined);
+			await this.#parts.host.clock.detach(call);
 			return 'answered';
 		} catch (error) {
 			const isRefusal = isDeclaredError(error) && error.operation === job.operation;

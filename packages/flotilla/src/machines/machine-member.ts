@@ -112,7 +112,8 @@ export class MachineMember {
 
 	#send(letter: PartyMessage): void {
 		const to = memberOf(letter.to);
-		if (to === this.#network.member) this.#receive(letter);
+		// The handlers run the commands of all callers.
+		if (to === this.#network.member) this.#network.host.clock.detach(() => this.#receive(letter));
 		else this.#network.tell(to, 'pbft', this.#keyring.seal(letter));
 	}
 

@@ -356,6 +356,7 @@ function hastyClock(clock: Clock, wrongMs: () => number): Clock {
 	return {
 		wallMs: () => Math.floor(fast(clock.wallMs(), wallMs)) + wrongMs(),
 		monotonicMs: () => fast(clock.monotonicMs(), monotonicMs),
+		detach: (work) => clock.detach(work),
 		defer: (callback) => clock.defer(callback),
 		setTimer: (delayMs, callback): Timer =>
 			clock.setTimer(delayMs > limits.deliveryRetryMaxMs ? delayMs : 0, callback),

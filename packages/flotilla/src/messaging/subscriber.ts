@@ -107,7 +107,8 @@ function subscriberOf(
 		service,
 		deliver: async (event) => {
 			const one = subscribed.get(event.event) as Subscribed;
-			const run = (): Promise<void> => deliver(parts, parts.unit as UnitOfWork, one, event);
+			const run = (): Promise<void> =>
+				parts.host.clock.detach(() => deliver(parts, parts.unit as UnitOfWork, one, event));
 			if (one.type.reach === 'durable') return run();
 			// No emitter waits for these, so nothing else bounds them.
 			if (broadcastsUnderWay >= limits.broadcastsUnderWay) {

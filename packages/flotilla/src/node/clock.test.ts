@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { test } from 'node:test';
 import { NodeClock } from './clock.ts';
 
@@ -93,4 +94,20 @@ test('both clocks run, and the monotonic one does not go back', () => {
 		assert.ok(now >= last);
 		last = now;
 	}
+});
+
+test('callbacks and detached work have an empty async context, also if a request loaded the module', async () => {
+	const requests = new AsyncLocalStorage<string>();
+	const seen = () => requests.getStore();
+	const stores = await requests.run('a request', async () => {
+		const lazy = await import(`${import.meta.resolve('./empty-context.ts')}?lazily`);
+		return Promise.all([
+			new Promise((resolve) => clock.setTimer(0, () => resolve(seen()))),
+			new Promise((resolve) => clock.defer(() => resolve(seen()))),
+			clock.detach(seen),
+			lazy.inEmptyContext(seen),
+			seen(),
+		]);
+	});
+	assert.deepEqual(stores, [undefined, undefined, undefined, undefined, 'a request']);
 });

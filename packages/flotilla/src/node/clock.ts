@@ -1,5 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import type { Clock, Timer } from '../host/clock.ts';
+import { inEmptyContext } from './empty-context.ts';
 
 /** Above this delay, Node.js fires immediately. */
 const delayMsMax = 2_147_483_647;
@@ -19,11 +20,15 @@ export class NodeClock implements Clock {
 		if (!(delayMs <= delayMsMax)) {
 			throw new TypeError(`A timer waits at most ${delayMsMax} ms, not ${delayMs}.`);
 		}
-		return new NodeTimer(delayMs, callback);
+		return inEmptyContext(() => new NodeTimer(delayMs, callback));
 	}
 
 	defer(callback: () => void): void {
-		setImmediate(callback);
+		inEmptyContext(() => setImmediate(callback));
+	}
+
+	detach<T>(work: () => T): T {
+		return inEmptyContext(work);
 	}
 }
 

@@ -115,17 +115,25 @@ export class GenerationWriter {
 	/** Validates events, which may await anything, and returns the work of their transaction, which may not. */
 	async #batchOf(events: readonly PageEvent[]): Promise<(session: SqlSession) => Promise<void>> {
 		const { projection, host } = this.#view;
+		const context = {
+			...backgroundContext(TraceContext.root(host.random)),
+			inTransaction: true,
+			tenant: undefined as string | undefined,
+		};
 		const steps: ((t: Projecting['t']) => unknown)[] = [];
 		for (const event of events) {
 			const { type, apply } = projection.handlers.get(event.event) as ProjectionHandler;
-			const { id, position, emittedAtMs } = event;
+			const { id, position, emittedAtMs, tenant } = event;
 			const data = await readData(type, event);
-			steps.push((t) => apply(data, { t, tables: this.#tables, id, position, emittedAtMs }));
+			steps.push((t) => {
+				// The events share a transaction, and run one after another.
+				context.tenant = tenant;
+				return apply(data, { t, tables: this.#tables, id, position, emittedAtMs, tenant });
+			});
 		}
 		const applyAll = async (t: Projecting['t']): Promise<void> => {
 			await pipelined(t, steps);
 		};
-		const context = { ...backgroundContext(TraceContext.root(host.random)), inTransaction: true };
 		return (session) => runInContext(context, applyAll, writer(session), undefined);
 	}
 

@@ -65,6 +65,10 @@ class AdjustableClock implements Clock {
 		this.#clock.defer(callback);
 	}
 
+	detach<T>(work: () => T) {
+		return this.#clock.detach(work);
+	}
+
 	setTimer(delayMs: number, callback: () => void) {
 		if (delayMs !== limits.recordsSweepEveryMs) return this.#clock.setTimer(delayMs, callback);
 		this.sweep = callback;

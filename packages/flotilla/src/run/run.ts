@@ -1,3 +1,4 @@
+import { hasSessionTables, sessionTableChanges } from '../authentication/session-tables.ts';
 import { checkMigrations, type MigrationPlan, migrate } from '../database/migrate.ts';
 import type { FabricOptions } from '../discovery/peers.ts';
 import { checkPolicies, type Policy } from '../discovery/policy.ts';
@@ -92,6 +93,11 @@ export interface RunOptions {
  */
 export async function run(app: App, options: RunOptions): Promise<Fleet> {
 	const host = options.host ?? nodeHost();
+	// Listeners, connections and loops keep the async context in which they start.
+	return host.clock.detach(() => start(app, options, host));
+}
+
+async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> {
 	const { services, settings, rerunShare } = await checked(app, options, host);
 	const { policies = {}, around } = options;
 	const [group, engine] = isReplicated(options.databases)
@@ -251,5 +257,7 @@ export function planOf(
 	platform: MigrationPlan['platform'],
 ): readonly { readonly database: Database; readonly plan: MigrationPlan }[] {
 	const database = databases.get(contract.name);
-	return database === undefined ? [] : [{ database, plan: { platform, service: migrations } }];
+	if (database === undefined) return [];
+	const afterService = hasSessionTables(migrations) ? sessionTableChanges : [];
+	return [{ database, plan: { platform, service: migrations, afterService } }];
 }

@@ -192,7 +192,7 @@ export class RunningFleet implements Fleet {
 	}
 
 	close(): Promise<void> {
-		this.#closing ??= this.#close();
+		this.#closing ??= this.host.clock.detach(() => this.#close());
 		return this.#closing;
 	}
 

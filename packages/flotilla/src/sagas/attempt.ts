@@ -1,3 +1,4 @@
+import { bindAsyncContext } from '../context/async-context.ts';
 import { type DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
 import { storableText } from '../errors/error-text.ts';
 import type { Clock, Timer } from '../host/clock.ts';
@@ -101,7 +102,7 @@ export class Attempt {
 		const step = this.#stepOf(name);
 		const isUndoable = undo !== undefined;
 		if (isUndoable) {
-			this.#undos.set(step, async (result) => {
+			this.#onUndo(step, async (result) => {
 				await within(`${step} undo`, () => undo(result));
 				this.#journal.note(this.#undone(step));
 				await this.#write();
@@ -126,7 +127,7 @@ export class Attempt {
 		const step = this.#stepOf(name);
 		const isUndoable = undo !== undefined;
 		if (isUndoable) {
-			this.#undos.set(step, (result) =>
+			this.#onUndo(step, (result) =>
 				this.#transact(
 					`${step} undo`,
 					(t) => undo(result, t),
@@ -149,6 +150,11 @@ export class Attempt {
 
 	sleep(forMs: number): Promise<unknown> {
 		return this.#wait('sleep', { signal: undefined, forMs, problemOf: async () => undefined });
+	}
+
+	/** Registers the compensation of a step, which runs in the same async context as the step. */
+	#onUndo(step: string, undo: (result: unknown) => Promise<unknown>): void {
+		this.#undos.set(step, bindAsyncContext(undo));
 	}
 
 	#wait(name: string, wait: Wait): Promise<unknown> {

@@ -84,7 +84,7 @@ export class SagaRecorder {
 				const isBlocked = decision.next === 'block';
 				const error = storableText(describe(decision.error).slice(0, limits.sagaErrorLength));
 				const message = isBlocked ? 'a saga is blocked' : 'a saga failed and will go on';
-				// A later try runs in the context of the saga that woke the keeper, which has another trace.
+				// The log line belongs to the trace of the saga.
 				runInContext(
 					calls.call,
 					() => this.#log(message, saga, decision.error),

@@ -118,6 +118,11 @@ export class SagaRunner {
 
 	/** Runs a saga that this instance has just begun or taken over. Without room, it is taken over again later. */
 	run(saga: OwnedSaga, entries: readonly Entry[]): void {
+		// The first attempt has no more of its caller's context than one after a restart.
+		this.#parts.host.clock.detach(() => this.#run(saga, entries));
+	}
+
+	#run(saga: OwnedSaga, entries: readonly Entry[]): void {
 		const { id, depth, operation } = saga;
 		const command = this.#parts.commands.get(operation);
 		if (this.#isClosed || this.#running.has(id) || command === undefined) return;

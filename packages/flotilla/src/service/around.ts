@@ -1,4 +1,5 @@
 import type { CallContext } from '../call/call-context.ts';
+import { bindIterable } from '../context/async-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { bareMessage } from '../fabric/error-body.ts';
@@ -14,7 +15,8 @@ export function surround(features: readonly Feature[], operation: Operation, run
 	);
 }
 
-function wrap(feature: Feature, operation: Operation, run: Run): Run {
+function wrap(feature: Feature, operation: Operation, inner: Run): Run {
+	const run = operation.streaming ? streamingInContext(inner) : inner;
 	return async (input, call: CallContext) => {
 		let answer: Promise<unknown> | undefined;
 		const next = (): Promise<unknown> => {
@@ -35,6 +37,11 @@ function wrap(feature: Feature, operation: Operation, run: Run): Run {
 			`'around' of a feature neither called 'next' for ${address} nor threw an error.`,
 		);
 	};
+}
+
+/** The values of a stream are produced after `next` has returned, but belong to the context that `around` gave it. */
+function streamingInContext(run: Run): Run {
+	return async (input, call) => bindIterable((await run(input, call)) as AsyncIterable<unknown>);
 }
 
 /** An error of the platform, in the name of the operation, which has not run. Without that it would count as a bug. */

@@ -116,6 +116,13 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 	 */
 	lock(name: string, options?: LockOptions): Promise<HeldLock>;
 
+	/**
+	 * Returns the tenant for which the running code works: that of the caller in a handler, and that of the command
+	 * that caused the work in a subscriber, a job, a saga or a projection. Returns `undefined` for a caller without a
+	 * tenant, and in schedules, elections, `start` and `stop`.
+	 */
+	currentTenant(): string | undefined;
+
 	/** Keys, signatures and password hashes. */
 	readonly crypto: Cryptography;
 

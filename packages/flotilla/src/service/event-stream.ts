@@ -43,6 +43,8 @@ export interface StreamedEvent<Name = string, Data = unknown> {
 	readonly token: string;
 	/** The time of emission, in milliseconds since 1970. */
 	readonly emittedAtMs: number;
+	/** The tenant of the emitting command; `undefined` if its caller had none. A stream has the events of all tenants. */
+	readonly tenant: string | undefined;
 }
 
 /** A service whose log can be read. */

@@ -23,6 +23,8 @@ export interface Projecting<Table extends string = string> {
 	readonly position: number;
 	/** The time of emission, in milliseconds since 1970. */
 	readonly emittedAtMs: number;
+	/** The tenant of the emitting command; `undefined` if its caller had none. */
+	readonly tenant: string | undefined;
 }
 
 /** The tables of a view, and how events change them. */

@@ -1,10 +1,11 @@
-import { sessionTables } from '../authentication/session-tables.ts';
+import { hasSessionTables } from '../authentication/session-tables.ts';
 import type { SessionOptions } from '../authentication/sessions.ts';
 import { StoredSessions } from '../authentication/stored-sessions.ts';
 import type { CallPipeline } from '../call/call-pipeline.ts';
 import { createClient, type Invoker } from '../call/client.ts';
 import { Guards } from '../call/guards.ts';
 import type { Logger } from '../call/logger.ts';
+import { currentTenant } from '../context/current.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { LogLevel } from '../host/logs.ts';
@@ -92,10 +93,11 @@ function environmentOf(
 		call,
 		settings,
 		crypto: cryptographyOfCalls(host.crypto),
+		currentTenant,
 		guard: guards.guard,
 		sessions: (options: SessionOptions) => {
-			const hasTables = service.migrations?.some((one) => one.name === sessionTables.name);
-			if (!hasTables) refuse(`'${name}' has sessions, but its migrations lack \`sessionTables\``);
+			if (!hasSessionTables(service.migrations))
+				refuse(`'${name}' has sessions, but its migrations lack \`sessionTables\``);
 			return new StoredSessions(options, { host, log });
 		},
 		log,

@@ -103,7 +103,7 @@ async function positionBefore(
 }
 
 async function streamed(type: EventType, event: PageEvent): Promise<StreamedEvent> {
-	const { id, position, orderingKey: key, emittedAtMs } = event;
+	const { id, position, orderingKey: key, emittedAtMs, tenant } = event;
 	const token = tokenText({ service: type.service, place: position });
 	return {
 		name: type.name,
@@ -113,6 +113,7 @@ async function streamed(type: EventType, event: PageEvent): Promise<StreamedEven
 		position,
 		token,
 		emittedAtMs,
+		tenant,
 	};
 }
 

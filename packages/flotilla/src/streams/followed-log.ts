@@ -124,5 +124,6 @@ function decodeEvent(fields: Fields): PageEvent {
 		orderingKey: text(fields, 'orderingKey'),
 		data: text(fields, 'data'),
 		emittedAtMs: number(fields, 'emittedAtMs'),
+		tenant: optional(fields, 'tenant', text),
 	};
 }

@@ -1,3 +1,4 @@
+import { tenantOf } from '../context/origin.ts';
 import { sql } from '../database/sql.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import type { SqlSession } from '../host/database.ts';
@@ -20,7 +21,10 @@ export interface PageRequest {
 export type PageEvent = Pick<
 	StoredEvent,
 	'position' | 'id' | 'event' | 'orderingKey' | 'data' | 'emittedAtMs'
->;
+> & {
+	/** The tenant of the emitting command. */
+	readonly tenant: string | undefined;
+};
 
 /** A part of a log. */
 export interface Page {
@@ -72,6 +76,7 @@ function forReaders({
 	orderingKey,
 	data,
 	emittedAtMs,
+	context,
 }: StoredEvent): PageEvent {
-	return { position, id, event, orderingKey, data, emittedAtMs };
+	return { position, id, event, orderingKey, data, emittedAtMs, tenant: tenantOf(context) };
 }

@@ -109,7 +109,7 @@ export class UnitOfWork {
 		work: (t: Writer) => Promise<T> | T,
 		{ branch, isolation }: Ending = {},
 	): Promise<Outcome<T>> {
-		const { database } = this.#parts;
+		const { database, host } = this.#parts;
 		return this.#recorded(context, this.#writes, async () => {
 			let parts: readonly TransactionRun[] = [];
 			const run = async (session: SqlSession): Promise<Outcome<T>> => {
@@ -120,9 +120,11 @@ export class UnitOfWork {
 				parts = ran.parts;
 				return ran.outcome;
 			};
-			const committed = (wasPrepared: boolean): void => {
-				for (const part of parts) part.committed(wasPrepared);
-			};
+			// This wakes dispatchers, which work for all callers.
+			const committed = (wasPrepared: boolean): void =>
+				host.clock.detach(() => {
+					for (const part of parts) part.committed(wasPrepared);
+				});
 			try {
 				if (branch === undefined) {
 					const outcome = await database.transaction(run, isolation);

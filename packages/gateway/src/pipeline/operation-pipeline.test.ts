@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Operation } from 'flotilla/edge';
 import { TraceContext } from 'flotilla/edge';
+import { nodeHost } from 'flotilla/engine';
 import { apiKeys } from '../credentials/api-keys.ts';
 import { Credentials } from '../credentials/credentials.ts';
 import { completeLimits } from '../limits.ts';
@@ -73,7 +74,11 @@ for (const [change, find, ends] of [
 			timers.add(fire);
 			return { cancel: () => void timers.delete(fire), keepAlive: () => {} };
 		};
-		const clock = { wallMs: () => 0, monotonicMs: () => 0, defer: setImmediate, setTimer };
+		const clock = Object.assign(nodeHost().clock, {
+			wallMs: () => 0,
+			monotonicMs: () => 0,
+			setTimer,
+		});
 		const { contracts, host } = edge.fleet;
 		const rates = new Rates([], new LocalRateCounter(clock));
 		const own = new OperationPipeline({

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from 'flotilla/engine';
-import type { Kernel, SimulatedProcess } from './kernel.ts';
+import { type Kernel, runAs, type SimulatedProcess } from './kernel.ts';
 import { MICROSECOND_MS } from './scheduler.ts';
 
 /** Makes the clock of a simulated process: virtual time with the error of its machine. */
@@ -20,5 +20,6 @@ export function clockOf(kernel: Kernel, process: SimulatedProcess): Clock {
 			const waitMs = lastDeferMs - kernel.nowMs;
 			kernel.after(waitMs, process, 'turn', process.incarnation, callback);
 		},
+		detach: (work) => runAs(process, work),
 	};
 }

@@ -1,3 +1,4 @@
+import { bindAsyncContext } from '../../context/async-context.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import type {
@@ -108,12 +109,13 @@ export class SqliteDatabase implements Database {
 	transaction<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T> {
 		const refusal = this.#refusal(this.#commits.waiting) ?? this.#options.lost?.();
 		if (refusal !== undefined) return Promise.reject(refusal);
-		return this.#commits.transaction(work, isolation === 'read-committed');
+		return this.#commits.transaction(bindAsyncContext(work), isolation === 'read-committed');
 	}
 
 	prepare<T>(id: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
 		const refusal = this.#refusal(this.#commits.waiting) ?? this.#options.lost?.();
-		return refusal === undefined ? this.#commits.prepare(id, work) : Promise.reject(refusal);
+		if (refusal !== undefined) return Promise.reject(refusal);
+		return this.#commits.prepare(id, bindAsyncContext(work));
 	}
 
 	decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
@@ -130,12 +132,14 @@ export class SqliteDatabase implements Database {
 
 	snapshot<T>(work: (session: SqlSession) => Promise<T>): Promise<T> {
 		const refusal = this.#refusal(this.#snapshots.waiting);
-		return refusal === undefined ? this.#snapshots.snapshot(work) : Promise.reject(refusal);
+		if (refusal !== undefined) return Promise.reject(refusal);
+		return this.#snapshots.snapshot(bindAsyncContext(work));
 	}
 
 	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T> {
 		const refusal = this.#refusal(0);
-		return refusal === undefined ? this.#commits.exclusive(work) : Promise.reject(refusal);
+		if (refusal !== undefined) return Promise.reject(refusal);
+		return this.#commits.exclusive(bindAsyncContext(work));
 	}
 
 	/** Runs `use` while nothing else uses the writing connection. */

@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { z } from 'zod';
+import { madeKeys } from '../call/made-keys.ts';
+import { contract } from '../contract/contract.ts';
+import { run } from '../run/run.ts';
+import { app } from '../service/app.ts';
+import { service } from '../service/service.ts';
+
+const Month = z.object({ month: z.string() });
+const Closed = z.object({ id: z.string(), tenant: z.string().optional() });
+const Books = contract('books', {
+	version: 1,
+	commands: {
+		close: { input: Month, output: Closed },
+		closeLater: { input: Month, output: Closed },
+		forgetVersions: { idempotent: true },
+	},
+});
+
+const books = service(Books, { migrations: [] }, ({ tx, saga, currentTenant }) => ({
+	commands: {
+		close: (_, { commandId }) => tx(() => ({ id: commandId, tenant: currentTenant() })),
+		closeLater: (_, { commandId }) =>
+			saga((s) => s.step('close', () => ({ id: commandId, tenant: `${currentTenant()}` }))),
+		// Earlier releases stored the records of all tenants like those of a caller without one, and without a version.
+		forgetVersions: () =>
+			tx(async (t) => void (await t.run`update flotilla_once set scope_version = null`)),
+	},
+}));
+
+async function openBooks() {
+	await using opened = new AsyncDisposableStack();
+	const data = opened.use(await mkdtempDisposable(join(tmpdir(), 'keys-')));
+	const fleet = opened.use(
+		await run(app('books', [books]), { dataDir: data.path, logLevel: 'error' }),
+	);
+	const ada = { issuer: 'test', subject: 'ada', scopes: [] };
+	const close = opened.move();
+	return {
+		in: (tenant?: string) =>
+			fleet.client(Books, { principal: tenant === undefined ? ada : { ...ada, tenant } }),
+		[Symbol.asyncDispose]: () => close.disposeAsync(),
+	};
+}
+
+const november = { month: '2026-11' };
+
+for (const command of ['close', 'closeLater'] as const) {
+	test(`one key of one user gives each tenant its own ${command} and command id`, async () => {
+		await using desk = await openBooks();
+		const send = (tenant: string) => desk.in(tenant)[command](november, { idempotencyKey: 'k' });
+		const [acme, globex, again] = await Promise.all([send('acme'), send('globex'), send('acme')]);
+		assert.deepEqual([acme.tenant, globex.tenant], ['acme', 'globex']);
+		assert.notEqual(acme.id, globex.id);
+		assert.deepEqual(again, acme);
+	});
+}
+
+test('a record from before tenants counted is neither replayed to a tenant nor run again', async () => {
+	await using desk = await openBooks();
+	const key = { idempotencyKey: 'k' };
+	const first = await desk.in().close(november, key);
+	await desk.in().forgetVersions();
+	await assert.rejects(desk.in('acme').close(november, key), {
+		code: 'FLOTILLA_IDEMPOTENCY_KEY_REUSED',
+		effect: 'unknown',
+	});
+	assert.deepEqual(await desk.in().close(november, key), first);
+	assert.equal((await desk.in('acme').close({ month: '2026-12' }, key)).tenant, 'acme');
+});
+
+for (const kind of ['job', 'belowMembers'] as const) {
+	test(`the platform finds such a record when it retries a call with a key of the kind ${kind}`, async () => {
+		await using desk = await openBooks();
+		const key = { idempotencyKey: `${madeKeys[kind]}1` };
+		const first = await desk.in().close(november, key);
+		await desk.in().forgetVersions();
+		assert.deepEqual(await desk.in('acme').close(november, key), first);
+	});
+}

@@ -1,0 +1,35 @@
+import type { Mutant } from './mutant.ts';
+
+const folder = 'packages/flotilla/src';
+const simulations = ['tenants share a process'];
+
+/** Bugs that mix up callers. */
+export const tenantBugs: readonly Mutant[] = [
+	{
+		name: 'queued transaction loses its async context',
+		story:
+			'The platform restores its own context, so the function may run wherever the queue does.',
+		file: `${folder}/database/sqlite/sqlite-database.ts`,
+		changes: [['#commits.transaction(bindAsyncContext(work),', '#commits.transaction(work,']],
+		simulations,
+	},
+	{
+		name: 'saga inherits an async context',
+		story: 'A saga has a call of its own, so it does not matter which code starts it.',
+		file: `${folder}/sagas/saga-runner.ts`,
+		changes: [
+			[
+				'this.#parts.host.clock.detach(() => this.#run(saga, entries));',
+				'this.#run(saga, entries);',
+			],
+		],
+		simulations,
+	},
+	{
+		name: 'tenants share idempotency keys',
+		story: 'Issuer and subject identify a caller.',
+		file: `${folder}/context/principal.ts`,
+		changes: [['[issuer, subject, tenant]', '[issuer, subject]']],
+		simulations,
+	},
+];

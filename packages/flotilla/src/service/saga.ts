@@ -5,14 +5,16 @@ import type { Needs, Transaction } from './transaction.ts';
  * The handle of a saga. Everything with an effect happens in its steps: the code between them runs again after
  * a crash, and the journal answers the steps that have ended.
  *
- * A name identifies a step, so steps may be added, removed and moved while sagas are under way.
+ * A name identifies a step, and sleeps are numbered. After an update, the new code replays the journals of sagas in
+ * flight, so most changes to their steps are unsafe: put such a change into a new command.
  */
 export interface Saga<C, N extends Needs> {
 	/**
 	 * Runs `run`, which may call services and the outside. Calls of services take effect once. Other effects may
 	 * happen again after a crash, unless the other side knows a key such as `call.commandId`.
 	 *
-	 * Only a declared error rejects the step. After any other one it runs again, until its outcome is known. A
+	 * Only a declared error rejects the step. After any other one it runs again: without a limit if the platform
+	 * reports an outage, otherwise until five failures, such as those of `fetch`, block the saga. It has no timeout. A
 	 * declared error after another call has taken effect is a bug: make one call with an effect in each step.
 	 *
 	 * @param run Its result is stored as JSON, at most 256 KiB.

@@ -124,7 +124,10 @@ export interface CommandDefinition extends OperationDefinition {
 	 * Required for services without a database, and for answers that must not be stored, such as tokens.
 	 */
 	readonly idempotent?: boolean;
-	/** How many jobs of this command a sending service runs at once, 1 to 64; 32 when absent. */
+	/**
+	 * How many jobs of this command a sending service runs at once, 1 to 64; 32 when absent. A job stops counting at its
+	 * timeout, even if its handler still runs, and when its saga has begun.
+	 */
 	readonly concurrent?: number;
 	/**
 	 * How many jobs of this command a sending service starts in a second, 0.001 to 1_000; no limit when absent. For

@@ -6,7 +6,7 @@ import type { NextTime } from './timing.ts';
 
 /**
  * A command that runs at certain times. It is a job that never ends: after each run it waits for its next
- * time, so that runs neither pile up nor overlap. The idempotency key of a run contains its time.
+ * time, so that runs do not pile up. The idempotency key of a run contains its time.
  */
 export interface Schedule {
 	/** The id of its job: `every/closeDay`. */

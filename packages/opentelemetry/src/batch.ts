@@ -1,5 +1,6 @@
 import { limits } from './limits.ts';
 import type { LogLine, Span } from './queries.ts';
+import { repairedKey, repairedText } from './repair.ts';
 
 export type Attributes = Span['attributes'];
 
@@ -109,14 +110,14 @@ export function bytesOf({ shapes, shapeOf, ids, times }: Spans): number {
 	return JSON.stringify(shapes).length + shapeOf.byteLength + ids.byteLength + times.byteLength;
 }
 
-/** Cuts values to the limits. Nested ones become JSON. */
+/** Cuts values to the limits, and repairs them. Nested ones become JSON. */
 export function boundedAttributes(entries: readonly (readonly [string, unknown])[]): Attributes {
 	return Object.fromEntries(
 		entries
 			.filter(([, value]) => value !== undefined)
 			.slice(0, limits.attributes)
 			.map(([name, value]) => [
-				boundedName(name),
+				repairedKey(boundedName(name)),
 				typeof value === 'boolean' || Number.isFinite(value)
 					? (value as boolean | number)
 					: boundedText(value),
@@ -139,5 +140,5 @@ export function boundedText(value: unknown): string {
 
 /** Copies, because a slice would keep the whole text in memory. */
 function cut(text: string, length: number): string {
-	return text.length <= length ? text : Buffer.from(text.slice(0, length)).toString();
+	return repairedText(text.length <= length ? text : Buffer.from(text.slice(0, length)).toString());
 }

@@ -114,9 +114,13 @@ export class Recording {
 				this.#originMs + (times[index * 2] as number) - (times[index * 2 + 1] as number);
 		}
 		const distinct = [...places.keys()].map((shape) => ({
-			...shape,
-			service: shape.service ?? this.#name,
+			name: boundedName(shape.name),
+			kind: shape.kind,
+			service: boundedName(shape.service ?? this.#name),
+			peer: shape.peer && boundedName(shape.peer),
+			outcome: boundedName(shape.outcome),
 			failed: hasFailed(shape),
+			attributes: boundedAttributes(Object.entries(shape.attributes)),
 		}));
 		return { shapes: distinct, shapeOf, ids, times };
 	}
@@ -127,9 +131,14 @@ export class Recording {
 			.read()
 			.map(({ series, ...metric }) => ({
 				...metric,
+				name: boundedName(metric.name),
 				isDelta: false,
 				points: series.flatMap(({ labels, value }) => {
-					const point = { labels, timeMs, startMs: performance.timeOrigin };
+					const point = {
+						labels: boundedAttributes(Object.entries(labels)),
+						timeMs,
+						startMs: performance.timeOrigin,
+					};
 					if (!('counts' in value)) return [{ ...point, sum: value.value, count: 0 }];
 					const { sumMs, count, counts } = value;
 					return count === 0 ? [] : [{ ...point, sum: sumMs / 1_000, count, buckets: [...counts] }];

@@ -1,4 +1,4 @@
-import type { Attributes } from '../batch.ts';
+import { type Attributes, boundedName } from '../batch.ts';
 import { limits } from '../limits.ts';
 import type { Figures, Input, Output } from '../queries.ts';
 import type { Edge } from './edges.ts';
@@ -27,7 +27,7 @@ export async function map(search: Search, input: Input<'map'>): Promise<Output<'
 		kinds.set(name, run === null ? 'foreign' : name === 'edge' ? 'gateway' : 'service');
 	};
 	for (const { id, services } of period.processes.values()) {
-		for (const name of JSON.parse(services)) {
+		for (const name of JSON.parse(services).map(boundedName)) {
 			if (kinds.has(name) || kinds.size < limits.seriesPerMetric) runsIn(name, id);
 		}
 	}

@@ -2,6 +2,7 @@ import { renameSync, rmSync, statfsSync, statSync } from 'node:fs';
 import type { Batch } from '../batch.ts';
 import { limits } from '../limits.ts';
 import type { Input, Mark, Output, QueryName } from '../queries.ts';
+import { repairedResult } from '../repair.ts';
 import { alerts, objectives, postAlerts, reviewAlerts } from './alerts.ts';
 import { gaps, history, map, metric, metrics, operations } from './figures.ts';
 import { logs } from './logs.ts';
@@ -84,7 +85,8 @@ export class SqliteStore {
 		const { nowMs, searchMs, readOnly } = this.#parts;
 		const tables = this.#tables;
 		try {
-			return await this.#answers[name](new Search(tables, nowMs(), searchMs), input);
+			const search = new Search(tables, nowMs(), searchMs);
+			return repairedResult(await this.#answers[name](search, input));
 		} catch (error) {
 			if (tables === this.#tables && isBroken(error) && !readOnly) this.#replace(error);
 			if (tables === this.#tables) throw error;

@@ -1,29 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Principal } from 'flotilla';
 import type { ForwardedFrom } from '../client-address.ts';
-
-/** Headers that belong to one connection (RFC 9110, 7.6.1), and those that the client of the next one sets itself. */
-const ofConnection: ReadonlySet<string> = new Set([
-	'connection',
-	'expect',
-	'host',
-	'http2-settings',
-	'keep-alive',
-	'proxy-authenticate',
-	'proxy-authorization',
-	'proxy-connection',
-	'te',
-	'trailer',
-	'transfer-encoding',
-	'upgrade',
-]);
-
-/**
- * Headers by which servers behind a proxy learn the client. Servers of CGI and its successors read `_` as `-`, so that
- * `X_Forwarded_User` would count too. They take `Proxy` as the proxy for their own requests (httpoxy).
- */
-const tellsClient =
-	/^:|_|^(?:proxy|forwarded|x-forwarded(?:-.*)?|x-real-ip|x-client-(?:ip|cert.*)|x-cluster-client-ip|true-client-ip|cf-connecting-ip|x-original-.*|x-rewrite-url|x?-?ssl-.*|remote-(?:user|addr|name|email|groups)|x-(?:remote|webauth|auth-request)-.*)$/;
+import { endToEndHeaders, forwardableHeaders } from './header-filter.ts';
 
 /** The facts about a request that the gateway tells the foreign service. */
 export interface ForwardedClient {
@@ -43,10 +21,13 @@ export interface ForwardedClient {
 export function requestHeaders(
 	given: IncomingHttpHeaders,
 	client: ForwardedClient,
-	{ add = {}, drop = [] }: HeaderChanges = {},
+	{ add = {}, drop = [], keep = [] }: HeaderChanges = {},
 ): Record<string, string | string[]> {
 	const { principal, from, ownCookies } = client;
-	const headers = passedOn(given, (name) => tellsClient.test(name));
+	const headers = forwardableHeaders(given, (name) =>
+		keep.some((one) => one.toLowerCase() === name),
+	);
+	delete headers.host;
 	if (typeof headers.cookie === 'string' && ownCookies.size > 0) {
 		headers.cookie = foreignCookies(headers.cookie.split(/; */), ownCookies).join('; ');
 		if (headers.cookie === '') delete headers.cookie;
@@ -57,7 +38,10 @@ export function requestHeaders(
 		delete headers['x-api-key'];
 		headers['x-forwarded-user'] = printable(principal.subject);
 		headers['x-forwarded-issuer'] = printable(principal.issuer);
-		headers['x-forwarded-scopes'] = printable(principal.scopes.join(' '));
+		headers['x-forwarded-scopes'] = principal.scopes
+			.map((scope) => printable(scope).replaceAll(' ', '%20'))
+			.join(' ');
+		if (principal.tenant !== undefined) headers['x-forwarded-tenant'] = printable(principal.tenant);
 	}
 	headers['x-forwarded-for'] = from.address;
 	headers['x-forwarded-proto'] = from.protocol;
@@ -80,6 +64,11 @@ export interface HeaderChanges {
 	readonly add?: Readonly<Record<string, string>>;
 	/** Headers that do not reach the service, such as `cookie`. */
 	readonly drop?: readonly string[];
+	/**
+	 * Headers of the client that reach the service although they claim an identity or a method, such as `X-Tenant-Id`.
+	 * The service has to verify them. Names have only letters, digits and `-`, and do not begin with `X-Forwarded-`.
+	 */
+	readonly keep?: readonly string[];
 }
 
 /**
@@ -94,7 +83,7 @@ export function responseHeaders(
 	locationOf: (location: string) => string,
 ): Record<string, string | string[]> {
 	// The gateway answers preflights, so its rules for other origins are the ones that count.
-	const headers = passedOn(given, (name) => name.startsWith('access-control-'));
+	const headers = endToEndHeaders(given, (name) => !name.startsWith('access-control-'));
 	const { vary, location } = headers;
 	Object.assign(headers, own);
 	if (vary !== undefined && own.vary !== undefined) headers.vary = [own.vary, vary].flat();
@@ -110,25 +99,9 @@ export function responseHeaders(
 	return length === undefined ? headers : { ...others, 'content-length': length };
 }
 
-function passedOn(
-	given: IncomingHttpHeaders,
-	isDropped: (name: string) => boolean,
-): Record<string, string | string[]> {
-	const headers: Record<string, string | string[]> = {};
-	const named = String(given.connection ?? '').toLowerCase();
-	const alsoOfConnection =
-		named === '' || named === 'keep-alive' ? [] : named.split(',').map((name) => name.trim());
-	for (const name of Object.keys(given)) {
-		const value = given[name];
-		if (value === undefined || ofConnection.has(name) || isDropped(name)) continue;
-		if (!alsoOfConnection.includes(name)) headers[name] = value;
-	}
-	return headers;
-}
-
-/** Other characters than those of ASCII are percent-encoded. */
+/** Percent-encodes all but printable ASCII, `%` itself, and a space at either end, which HTTP would strip. */
 function printable(text: string): string {
 	return text
 		.toWellFormed()
-		.replaceAll(/[^\x20-\x7e]|%/gu, (character) => encodeURIComponent(character));
+		.replaceAll(/[^\x20-\x7e]|%|^ | $/gu, (character) => encodeURIComponent(character));
 }

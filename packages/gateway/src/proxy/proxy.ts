@@ -83,5 +83,12 @@ export function proxy(path: string, options: ProxyOptions): ProxyRoute {
 			refuse(`the header '${name}' or its value is invalid`);
 		}
 	}
+	for (const name of headers?.keep ?? []) {
+		if (!/^(?!x-forwarded-)[a-z0-9-]+$/i.test(name)) {
+			refuse(
+				`'${name}' cannot be kept: a name has only letters, digits and -, and only the gateway sets X-Forwarded-*`,
+			);
+		}
+	}
 	return { ...options, type: 'proxy', address: path, to: targets, timeoutMs };
 }

@@ -1,0 +1,63 @@
+import type { IncomingHttpHeaders } from 'node:http';
+
+const HOP_BY_HOP =
+	/^(?:connection|expect|http2-settings|keep-alive|proxy(?:-.*)?|te|trailer|transfer-encoding|upgrade)$/;
+
+/**
+ * CGI servers and their successors replace `-` with `_`, and some replace `.` or every other mark too. Among names
+ * of letters, digits and `-`, no two become the same variable.
+ */
+const UNAMBIGUOUS = /^[a-z0-9-]+$/;
+
+/** Headers that servers believe because they expect a proxy to have set them. */
+const CLAIMS = new RegExp(
+	`^(?:${[
+		// The client and its connection.
+		'forwarded(?:-.*)?|x-forwarded(?:-.*)?|x-(?:real|cluster-client|originating)-ip|cf-connecting-ip',
+		'(?:x-|true-|fastly-)?client-ip|(?:x-)?client-(?:cert.*|dn|verify)|x?-?ssl-.*',
+		// The user and the tenant.
+		'remote-(?:user|addr|name|email|groups)|x-(?:remote|webauth|auth-request|authenticated|consumer)-.*',
+		'x-(?:auth-)?(?:user|tenant)(?:-?(?:id|name|email|roles?|groups|scopes))?|flotilla-peer',
+		'x-ms-client-principal.*|x-goog-(?:authenticated-user|iap)-.*|x-amzn-oidc-.*|cf-access-authenticated-.*',
+		// Another method or path than the one that the proxy has checked.
+		'x-original-.*|x-rewrite-url|x-envoy-.*|x-http-method|x-(?:http-)?method-override',
+	].join('|')})$`,
+);
+
+/**
+ * The headers of a request or response that a proxy may pass to the next hop: all but those of one connection
+ * (RFC 9110, 7.6.1), and `Proxy`, which CGI programs take as the proxy for their own requests (httpoxy).
+ *
+ * @param isAllowed Restricts them further. It gets each name in lower case.
+ */
+export function endToEndHeaders(
+	given: IncomingHttpHeaders,
+	isAllowed: (name: string) => boolean,
+): Record<string, string | string[]> {
+	const headers: Record<string, string | string[]> = {};
+	const named = String(given.connection ?? '').toLowerCase();
+	const ofConnection = named === '' || named === 'keep-alive' ? [] : named.split(/\s*,\s*/);
+	for (const name of Object.keys(given)) {
+		const value = given[name];
+		if (value === undefined || HOP_BY_HOP.test(name) || !isAllowed(name)) continue;
+		// Without its length, a body could pass for the next request.
+		if (name === 'content-length' || !ofConnection.includes(name)) headers[name] = value;
+	}
+	return headers;
+}
+
+/**
+ * The headers of a request that a proxy may pass to a foreign service: the end-to-end headers whose names have only
+ * letters, digits and `-`, and that claim no identity, address, method or path, as `X-Forwarded-User` does.
+ *
+ * @param isTrusted Whether the sender may make the claim with this name, which is in lower case.
+ */
+export function forwardableHeaders(
+	given: IncomingHttpHeaders,
+	isTrusted: (name: string) => boolean,
+): Record<string, string | string[]> {
+	return endToEndHeaders(
+		given,
+		(name) => UNAMBIGUOUS.test(name) && (!CLAIMS.test(name) || isTrusted(name)),
+	);
+}

@@ -43,5 +43,6 @@ export {
 export { wireForm } from './contract/wire-form.ts';
 export { isErrorCode } from './errors/error-table.ts';
 export { nearest } from './errors/nearest.ts';
+export { Ejections } from './resilience/ejections.ts';
 export { type Rate, RateLimiter } from './resilience/rate-limiter.ts';
 export type { SpanShape } from './telemetry/spans.ts';

@@ -421,8 +421,14 @@ export const limits = {
 	keysKept: 256,
 	/** Keys that one rate limiter remembers. Beyond it, the least recently used starts afresh. */
 	rateLimitedKeys: 100_000,
+	/** How long a proxy avoids a target that it could not reach. Then one request probes the target. */
+	ejectionMs: 5_000,
+	/** Ejected targets that a proxy remembers. Beyond it, the one that failed longest ago gets requests again. */
+	ejectedTargets: 1_000,
 	/** Time for the check of one part of a process, such as a database. */
 	healthCheckMs: 5_000,
+	/** How long the result of a health check serves readiness probes, which anybody can send. */
+	healthCacheMs: 1_000,
 	/** Free bytes on the disk of an embedded database, below which its process is not ready. */
 	diskFreeBytes: 1_048_576,
 	/** Connections to the operations port of a process; beyond it, the oldest is closed. */

@@ -52,7 +52,7 @@ export class EdgeServer {
 			pipeline: new OperationPipeline({ ...options, ...rules }),
 			bodies: new RequestBodies(limits.bodiesBytes),
 			responses: new JsonResponses(),
-			upstreams: new Upstreams(fleet.host.clock),
+			upstreams: new Upstreams(fleet),
 			isClosing: () => this.#closing,
 		};
 		this.#router = new EdgeRouter({ ...rules, ...this.#parts });

@@ -180,6 +180,8 @@ export const fixedLimits = {
 	proxyConnections: 256,
 	/** Requests that wait for a connection to one foreign service; further ones get 503. */
 	proxyWaiting: 2_000,
+	/** How long a request waits for a connection to a foreign service before it goes to another target, if there is one. At most half of its remaining time. */
+	proxyConnectMs: 2_000,
 	/** How long a foreign service may pause within a response before it counts as broken off. */
 	proxyPauseMs: 300_000,
 	/** Copies of requests for a mirror that are under way; further ones are dropped. */

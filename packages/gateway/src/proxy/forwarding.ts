@@ -25,11 +25,16 @@ interface ForwardingParts extends Pick<LastingParts, 'limits' | 'upstreams'> {
 	readonly origin: string;
 	/** How long the service may take until its response begins, from now or from the last part of the body. */
 	readonly timeoutMs: number;
+	/** How long to wait for a connection; as long as for the response when absent. */
+	readonly connectMs: number | undefined;
 	/** Called once, before anything is written to the response. */
 	readonly respond: (status: number, headers: IncomingHttpHeaders) => void;
 }
 
 const SMALL_BYTES = 16_384;
+
+/** The errors by which undici rejects a request itself. They say nothing about the target. */
+const INVALID_REQUEST = /^UND_ERR_(?:INVALID_ARG|NOT_SUPPORTED|REQ_CONTENT_LENGTH_MISMATCH)$/;
 
 /** One try to get a response from a foreign service. Passes it on as it arrives, as fast as the client reads. */
 export class Forwarding implements Dispatcher.DispatchHandler {
@@ -37,6 +42,7 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 	readonly #response = Promise.withResolvers<void>();
 	#controller: Dispatcher.DispatchController | undefined;
 	#timer: Timer | undefined;
+	#connectTimer: Timer | undefined;
 	#hasBegun = false;
 	/** A small part at the beginning of the body, which may be all of it. */
 	#first: Buffer | undefined;
@@ -56,10 +62,18 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 			throw this.#failed('FLOTILLA_OVERLOADED', 'has too many requests that wait for a connection');
 		}
 		this.#waitAnew();
-		response.on('close', () => {
-			if (!this.#hasEnded) this.#stop(cancelled());
-		});
+		const { clock, connectMs } = parts;
+		if (connectMs !== undefined) {
+			this.#connectTimer = clock.setTimer(connectMs, () =>
+				this.#stop(this.#unreachable(`no connection within ${connectMs} ms`)),
+			);
+		}
+		response.on('close', this.#onClose);
 	}
+
+	readonly #onClose = (): void => {
+		if (!this.#hasEnded) this.#stop(cancelled());
+	};
 
 	/**
 	 * Resolves when the response begins, or when the client has left.
@@ -72,6 +86,8 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 
 	/** The body of the request, as it arrives. */
 	async *bodyOf(request: IncomingMessage, bytesMax: number): AsyncGenerator<Buffer> {
+		// undici begins to read even for a try that has failed, whose body belongs to the next one.
+		if (this.#failure !== undefined) throw this.#failure;
 		let bytes = 0;
 		// A destroyed request could not be answered any more.
 		for await (const chunk of request.iterator({ destroyOnReturn: false })) {
@@ -85,6 +101,8 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 
 	onRequestStart(controller: Dispatcher.DispatchController): void {
 		this.#stopWaiting();
+		this.#connectTimer?.cancel();
+		this.#parts.upstreams.reached(this.#parts.origin);
 		this.#controller = controller;
 		if (this.#failure !== undefined) controller.abort(this.#failure);
 	}
@@ -170,7 +188,7 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 		const { context, origin } = this.#parts;
 		const error = this.#failure ?? this.#failureOf(cause);
 		if (!this.#hasBegun) {
-			this.#response.reject(error);
+			this.#reject(error);
 			return;
 		}
 		if (context.response.destroyed) return;
@@ -182,9 +200,24 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 
 	#failureOf(cause: Error): Error {
 		if (cause instanceof FlotillaError) return cause;
-		const isSent = this.#controller !== undefined;
-		const what = isSent ? 'broke off before it responded' : 'cannot be reached';
-		return this.#failed('FLOTILLA_UPSTREAM_FAILED', `${what}: ${cause.message}`);
+		if (this.#controller !== undefined) {
+			return this.#failed(
+				'FLOTILLA_UPSTREAM_FAILED',
+				`broke off before it responded: ${cause.message}`,
+			);
+		}
+		if (INVALID_REQUEST.test(String((cause as NodeJS.ErrnoException).code))) {
+			return this.#failed(
+				'FLOTILLA_UPSTREAM_FAILED',
+				`cannot be sent this request: ${cause.message}`,
+			);
+		}
+		return this.#unreachable(cause.message);
+	}
+
+	#unreachable(reason: string): FlotillaError {
+		this.#parts.upstreams.unreachable(this.#parts.origin, reason);
+		return this.#failed('FLOTILLA_UPSTREAM_FAILED', `cannot be reached: ${reason}`);
 	}
 
 	#stopWaiting(): void {
@@ -194,6 +227,7 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 
 	#settle(): void {
 		this.#isSettled = true;
+		this.#connectTimer?.cancel();
 		this.#timer?.cancel();
 	}
 
@@ -219,9 +253,14 @@ export class Forwarding implements Dispatcher.DispatchHandler {
 	/** Ends the request, also while it waits for a connection. */
 	#stop(error: Error): void {
 		this.#settle();
-		this.#failure = error;
-		this.#response.reject(error);
+		this.#reject(error);
 		this.#controller?.abort(error);
+	}
+
+	#reject(error: Error): void {
+		this.#failure = error;
+		this.#parts.context.response.off('close', this.#onClose);
+		this.#response.reject(error);
 	}
 }
 

@@ -1,9 +1,11 @@
+import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import type { FastifyReply } from 'fastify';
 import { isFlotillaError } from 'flotilla';
 import { refuseForged } from '../cross-origin.ts';
 import type { HandlerParts } from '../handler-parts.ts';
 import { holdEvents, holdResponse } from '../held-response.ts';
+import { fixedLimits } from '../limits.ts';
 import { cookieNames } from '../operation-cookie.ts';
 import { tooLarge } from '../request-bodies.ts';
 import type { RequestContext } from '../request-context.ts';
@@ -18,6 +20,15 @@ import { TargetTurns } from './target-turns.ts';
 interface Exchange {
 	readonly context: RequestContext;
 	readonly reply: FastifyReply;
+}
+
+/** One try of a request. */
+interface Try {
+	readonly origin: string;
+	readonly timeoutMs: number;
+	readonly connectMs: number | undefined;
+	/** The body, if all of it has arrived. */
+	readonly wholeBody: Buffer | undefined;
 }
 
 /** Passes the requests of one route on to a foreign service. */
@@ -44,25 +55,48 @@ export class ProxyHandler {
 		const { request } = exchange.context;
 		if (Number(request.headers['content-length']) > this.#bodyBytes)
 			throw tooLarge(this.#bodyBytes);
-		const { clock } = this.#parts.fleet.host;
-		const { timeoutMs } = this.#route;
-		const endMs = clock.monotonicMs() + timeoutMs;
+		const endMs = this.#parts.fleet.host.clock.monotonicMs() + this.#route.timeoutMs;
 		const forwarded = this.#requestOf(exchange.context);
 		await this.#parts.upstreams.afterReads();
 		if (forwarded.upgrade !== null) await this.#admitWebSocket(exchange.context);
-		else if (!hasBody(request)) this.#mirror?.copy(forwarded);
-		const origin = this.#turns.next();
-		try {
-			await this.#forward(forwarded, exchange, { origin, timeoutMs });
-		} catch (error) {
-			const isRead = request.method === 'GET' || request.method === 'HEAD';
-			if (!isRead || !isFlotillaError(error, 'FLOTILLA_UPSTREAM_FAILED')) throw error;
-			// The only target may just have closed an idle connection.
-			const isStale = error.effect !== 'none' && !this.#parts.upstreams.waiting.isFull(origin);
-			const other = this.#turns.otherThan(origin) ?? (isStale ? origin : undefined);
-			if (other === undefined) throw error;
-			const leftMs = endMs - clock.monotonicMs();
-			await this.#forward(forwarded, exchange, { origin: other, timeoutMs: leftMs });
+		await this.#tryTargets(forwarded, exchange, endMs);
+	}
+
+	/** Tries one target after another while nothing has been sent. Only a read is sent a second time. */
+	async #tryTargets(forwarded: ForwardedRequest, exchange: Exchange, endMs: number): Promise<void> {
+		const { request } = exchange.context;
+		const { upstreams, fleet } = this.#parts;
+		const wholeBody = takeWholeBody(request);
+		const isComplete = wholeBody !== undefined || !hasBody(request);
+		if (isComplete && forwarded.upgrade === null) this.#mirror?.copy(forwarded, wholeBody);
+		let mayRepeat = isComplete && (request.method === 'GET' || request.method === 'HEAD');
+		let untried = this.#turns.origins;
+		for (;;) {
+			const origin = upstreams.choose(this.#turns, untried);
+			untried = untried.filter((other) => other !== origin);
+			const timeoutMs = Math.max(1, Math.ceil(endMs - fleet.host.clock.monotonicMs()));
+			const connectMs =
+				untried.length > 0 ? Math.min(fixedLimits.proxyConnectMs, timeoutMs / 2) : undefined;
+			try {
+				return await this.#forward(forwarded, exchange, {
+					origin,
+					timeoutMs,
+					connectMs,
+					wholeBody,
+				});
+			} catch (error) {
+				const isOfTarget =
+					isFlotillaError(error, 'FLOTILLA_UPSTREAM_FAILED') ||
+					isFlotillaError(error, 'FLOTILLA_OVERLOADED');
+				if (!isOfTarget) throw error;
+				if (error.effect !== 'none') {
+					if (!mayRepeat) throw error;
+					mayRepeat = false;
+					// The last target may just have closed an idle connection.
+					if (untried.length === 0 && !upstreams.waiting.isFull(origin)) untried = [origin];
+				}
+				if (untried.length === 0) throw error;
+			}
 		}
 	}
 
@@ -93,13 +127,13 @@ export class ProxyHandler {
 	#forward(
 		forwarded: ForwardedRequest,
 		{ context, reply }: Exchange,
-		target: { readonly origin: string; readonly timeoutMs: number },
+		{ origin, timeoutMs, connectMs, wholeBody }: Try,
 	): Promise<void> {
 		const { fleet, limits, upstreams } = this.#parts;
-		const { origin, timeoutMs } = target;
 		const forwarding = new Forwarding({
 			origin,
 			timeoutMs,
+			connectMs,
 			context,
 			clock: fleet.host.clock,
 			limits,
@@ -108,26 +142,26 @@ export class ProxyHandler {
 				const locationOf = (location: string): string => this.#locationOf(location, origin);
 				const passed = responseHeaders(headers, context.headers, locationOf);
 				passed['set-cookie'] &&= foreignCookies([passed['set-cookie']].flat(), this.#ownCookies);
+				if (context.admission?.principal !== undefined) {
+					// The service varies by X-Forwarded-User or -Tenant, which no cache in front of the gateway sees.
+					passed.vary = [passed.vary ?? [], 'authorization', 'x-api-key'].flat().join(', ');
+				}
 				context.response.writeHead(status, passed);
+				// An earlier try may have left the reason of its failure.
+				context.hiddenCause = undefined;
 				// If a header is invalid, the reply still has to tell it.
 				reply.hijack();
 				holdEvents(headers['content-type'], context, this.#parts.pipeline);
 			},
 		});
-		const body = hasBody(context.request) ? this.#bodyOf(context, forwarding, forwarded) : null;
+		const body = wholeBody ?? this.#streamedBody(context, forwarding, forwarded);
 		const { method, path, headers, upgrade } = forwarded;
 		upstreams.agent.dispatch({ method, path, headers, upgrade, origin, body }, forwarding);
 		return forwarding.begun;
 	}
 
-	#bodyOf({ request }: RequestContext, forwarding: Forwarding, forwarded: ForwardedRequest) {
-		// A body that is here already needs no stream.
-		if (request.readableLength === Number(request.headers['content-length'])) {
-			const whole: Buffer = request.read(request.readableLength);
-			request.resume();
-			this.#mirror?.copy(forwarded, whole);
-			return whole;
-		}
+	#streamedBody({ request }: RequestContext, forwarding: Forwarding, forwarded: ForwardedRequest) {
+		if (!hasBody(request)) return null;
 		const parts = forwarding.bodyOf(request, this.#bodyBytes);
 		const copied = this.#mirror?.copyWith(forwarded, parts) ?? parts;
 		const body = Readable.from(copied, { objectMode: false });
@@ -149,6 +183,16 @@ export class ProxyHandler {
 		const isPath = /^\/(?!\/)/.test(path);
 		return this.#route.strip && isPath ? `${this.#prefix}${path}` : path;
 	}
+}
+
+/** Reads a body that has arrived completely, and so needs no stream. */
+function takeWholeBody(request: IncomingMessage): Buffer | undefined {
+	const { readableLength, headers } = request;
+	if (readableLength === 0 || readableLength !== Number(headers['content-length']))
+		return undefined;
+	const whole: Buffer = request.read(readableLength);
+	request.resume();
+	return whole;
 }
 
 /** A path without as many segments as the prefix has. The path may have encoded characters that the prefix has not. */

@@ -6,7 +6,8 @@ import type { HeaderChanges } from './forwarded-headers.ts';
 export interface ProxyOptions {
 	/**
 	 * The origin of the service, such as `http://10.0.0.9:3000`; or several with their weights, 0 to 1_000, in whose
-	 * proportion they get requests: `{ 'http://10.0.0.9:3000': 95, 'http://10.0.0.10:3000': 5 }`.
+	 * proportion they get requests: `{ 'http://10.0.0.9:3000': 95, 'http://10.0.0.10:3000': 5 }`. If a target
+	 * cannot be reached, the request goes to another one with a weight above 0, and the target is ejected for 5 seconds.
 	 */
 	readonly to: string | Readonly<Record<string, number>>;
 	/** `public`, or the scope that callers need. */

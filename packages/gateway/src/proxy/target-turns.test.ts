@@ -9,7 +9,11 @@ test('targets get turns in exact proportion to their weights, evenly spread', ()
 		assert.equal(chosen.filter((one) => one === 'new').length, 1);
 		assert.ok(!chosen.includes('off'));
 	}
-	assert.equal(turns.otherThan('new'), 'old');
-	assert.equal(turns.otherThan('old'), 'new');
-	assert.equal(new TargetTurns({ old: 1, off: 0 }).otherThan('old'), undefined);
+	assert.deepEqual(turns.origins, ['old', 'new']);
+});
+
+test('the candidates share the turns of the other targets by their weights', () => {
+	const turns = new TargetTurns({ down: 90, big: 3, small: 1 });
+	const chosen = Array.from({ length: 4 }, () => turns.next(['big', 'small']));
+	assert.deepEqual(chosen.toSorted(), ['big', 'big', 'big', 'small']);
 });

@@ -9,8 +9,9 @@ interface Target {
  * turns, never 5 in a row. nginx calls it smooth weighted round robin.
  */
 export class TargetTurns {
+	/** The origins with a weight above 0. */
+	readonly origins: readonly string[];
 	readonly #targets: readonly Target[];
-	readonly #total: number;
 
 	/** @param weights The weight of each origin, at least 0, not all 0. */
 	constructor(weights: Readonly<Record<string, number>>) {
@@ -18,21 +19,20 @@ export class TargetTurns {
 			.filter(([, weight]) => weight > 0)
 			.map(([origin, weight]) => ({ origin, weight, credit: 0 }))
 			.toSorted((a, b) => b.weight - a.weight);
-		this.#total = this.#targets.reduce((sum, { weight }) => sum + weight, 0);
+		this.origins = this.#targets.map(({ origin }) => origin);
 	}
 
-	next(): string {
-		let best = this.#targets[0] as Target;
-		for (const target of this.#targets) {
+	/** @param candidates At least one of `origins`. */
+	next(candidates: readonly string[] = this.origins): string {
+		const targets = this.#targets.filter(({ origin }) => candidates.includes(origin));
+		let best = targets[0] as Target;
+		let total = 0;
+		for (const target of targets) {
 			target.credit += target.weight;
+			total += target.weight;
 			if (target.credit > best.credit) best = target;
 		}
-		best.credit -= this.#total;
+		best.credit -= total;
 		return best.origin;
-	}
-
-	/** The heaviest other target, for a second try; `undefined` when there is none. */
-	otherThan(origin: string): string | undefined {
-		return this.#targets.find((target) => target.origin !== origin)?.origin;
 	}
 }

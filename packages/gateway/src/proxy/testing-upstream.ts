@@ -20,6 +20,11 @@ export class Upstream implements AsyncDisposable {
 		return new Upstream(server);
 	}
 
+	/** Listens again on the same port, after it was disposed. */
+	async restart(): Promise<void> {
+		await once(this.server.listen(Number(new URL(this.origin).port), '127.0.0.1'), 'listening');
+	}
+
 	async [Symbol.asyncDispose](): Promise<void> {
 		this.server.closeAllConnections();
 		if (!this.server.listening) return;

@@ -62,6 +62,13 @@ test('a WebSocket client reaches the service, and a closing gateway does not wai
 	assert.ok(chat.logs.some(({ fields }) => fields?.http_response_status_code === 101));
 });
 
+test('a WebSocket passes over targets that refuse connections', async () => {
+	await using chat = await openChat();
+	const to = { 'http://127.0.0.1:1': 9, 'http://127.0.0.1:2': 9, [chat.service.origin]: 1 };
+	await chat.edge.reconfigure({ routes: [proxy('/*', { to, auth: 'public', webSockets: true })] });
+	assert.equal((await chat.send(handshake('/a'))).status, 101);
+});
+
 test('a WebSocket needs the scope of its route, and passes all bytes until the service ends it', async () => {
 	await using chat = await openChat();
 	assert.equal((await chat.send(handshake('/staff/a'))).status, 401);

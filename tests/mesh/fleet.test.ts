@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
-import { createServer, get } from 'node:http';
+import { createServer, get, type RequestListener } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
@@ -221,6 +221,71 @@ test('a proxy speaks mutual TLS for a plain program, in both directions', async 
 	const { httpsPort } = liar.plane.snapshot.instances[0] ?? {};
 	await liar.register({ serves: ['payments'], host: '127.0.0.1', httpsPort });
 	await until(async () => /^503 .*altnames/.test(await post(`${edge}/payments/`)));
+});
+
+/** Starts a proxy, in front of a program if there is a port. Returns its URL for calls out. */
+async function proxyIn(mesh: TestMesh, service: string, port?: number): Promise<string> {
+	const to = port === undefined ? undefined : { ...loopback, port };
+	const options = { ...(await mesh.joining(service)), to, listen: loopback, localPort: 0 };
+	return mesh.use(await meshProxy(service, options)).localUrl;
+}
+
+async function programIn(mesh: TestMesh, listener: RequestListener): Promise<number> {
+	const program = mesh.use(createServer(listener));
+	await once(program.listen(loopback), 'listening');
+	return (program.address() as AddressInfo).port;
+}
+
+test('only the edge and a caller that vouches can name a user or a tenant to a program', async () => {
+	await using mesh = await TestMesh.open();
+	const rules = [
+		{ from: 'orders', to: 'erp' },
+		{ from: 'payments', to: 'erp', vouches: true },
+	] as const;
+	await mesh.change({ allow: [...policy.allow, ...rules] });
+	const port = await programIn(mesh, ({ headers }, response) => {
+		response.end(
+			Object.keys(headers)
+				.filter((name) => name.startsWith('x'))
+				.join(),
+		);
+	});
+	await proxyIn(mesh, 'erp', port);
+	const names = ['x-own', 'x-forwarded-tenant', 'x.forwarded.user', 'x_forwarded_user'];
+	const headers = Object.fromEntries(names.map((name) => [name, 'a']));
+	for (const [caller, expected] of [
+		['gateway', 'x-own,x-forwarded-tenant'],
+		['payments', 'x-own,x-forwarded-tenant'],
+		['orders', 'x-own'],
+	] as const) {
+		const url = `${await proxyIn(mesh, caller)}/erp/`;
+		assert.equal(await text((await once(get(url, { headers }), 'response'))[0]), expected, caller);
+	}
+});
+
+test('a proxy passes over instances whose proxy or program is down, and repeats nothing that arrived', async () => {
+	await using mesh = await TestMesh.open();
+	let calls = 0;
+	const port = await programIn(mesh, async (request, response) => {
+		calls++;
+		const body = await text(request);
+		// A program cannot pass for a proxy that has sent nothing.
+		if (body === 'lie') response.writeHead(503, { 'flotilla-unreachable': 'true' });
+		response.end(body);
+	});
+	await proxyIn(mesh, 'erp', port);
+	await proxyIn(mesh, 'erp', 1);
+	for (const httpsPort of [1, 2, 3, 4]) {
+		await (await mesh.member('erp')).register({ serves: ['erp'], host: '127.0.0.1', httpsPort });
+	}
+	const url = `${await proxyIn(mesh, 'gateway')}/erp/`;
+	const post = async (body: string): Promise<string> => {
+		const response = await fetch(url, { method: 'POST', body });
+		return `${response.status} ${await response.text()}`;
+	};
+	const responses = await Promise.all(Array.from({ length: 20 }, () => post('order')));
+	assert.deepEqual(new Set(responses), new Set(['200 order']));
+	assert.deepEqual([await post('lie'), calls], ['503 lie', 21]);
 });
 
 test('one address cannot take all connections of a proxy', async () => {

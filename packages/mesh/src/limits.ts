@@ -40,6 +40,10 @@ export const meshLimits = {
 	silenceMs: 30_000,
 	/** The connections on each port of a proxy; a quarter of them for one address in the mesh. Further ones are closed. */
 	proxyConnections: 1_000,
+	/** How long a proxy goes on to further instances for a request that has reached none. */
+	proxyFailoverMs: 9_000,
+	/** The largest body that a proxy keeps for another instance, in case the program behind the first one is down. */
+	proxyKeptBytes: 65_536,
 	/** A proxy ends a request after so long without a byte. */
 	proxyIdleMs: 60_000,
 } as const;

@@ -3,15 +3,19 @@ import * as http from 'node:http';
 import * as https from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { forwardableHeaders } from '@flotilla/gateway';
 import { FlotillaError } from 'flotilla';
 import { bindError, limits, listeningTls } from 'flotilla/engine';
-import type { Address, Endpoint, TlsOptions } from 'flotilla/run';
+import type { Address, TlsOptions } from 'flotilla/run';
 import { clientsOf } from '../identity/certified-clients.ts';
 import { meshLimits } from '../limits.ts';
 import type { DataPlane } from '../member/data-plane.ts';
 import { type JoinOptions, joinMesh } from '../member/join.ts';
 import { checkListed, endpointsIn, weighted } from '../member/registry.ts';
-import { connected, passedOn, peerHeader, relay } from './relay.ts';
+import { decideVouched } from '../policy/decide.ts';
+import { edgeName } from '../policy/policy.ts';
+import { Failover } from './failover.ts';
+import { connected, peerHeader, relay, send, unreachableHeader } from './relay.ts';
 
 /** The options of a proxy. */
 export interface MeshProxyOptions extends JoinOptions {
@@ -31,9 +35,6 @@ export interface MeshProxy extends AsyncDisposable {
 	/** The address for calls out: `URL/SERVICE/PATH`. */
 	readonly localUrl: string;
 }
-
-/** The instances that one request tries to connect to. */
-const CONNECT_ATTEMPTS = 3;
 
 /** Speaks mutual TLS for a program that speaks plain HTTP/1.1, and applies the rules. Throws like `runInMesh`. */
 export async function meshProxy(service: string, options: MeshProxyOptions): Promise<MeshProxy> {
@@ -62,7 +63,8 @@ function inbound(plane: DataPlane, service: string, to: Address): http.Server {
 	const clientOf = clientsOf(plane);
 	const server = https.createServer(
 		{ ...listeningTls(plane.tls), handshakeTimeout: limits.connectMs },
-		relay((request) => {
+		relay(async (exchange) => {
+			const { request, response } = exchange;
 			const from = plane.callerAmong(
 				clientOf(request.socket as TLSSocket)?.services ?? [],
 				service,
@@ -70,7 +72,13 @@ function inbound(plane: DataPlane, service: string, to: Address): http.Server {
 			);
 			const refusal = plane.refusal(from, service, '*');
 			if (refusal !== undefined) throw refusal;
-			const headers = { ...passedOn(request), [peerHeader]: from };
+			// As in calls, only the edge and a caller that vouches can name a user.
+			const mayClaim =
+				from === edgeName || decideVouched(plane.snapshot.policy, from, service, '*') !== 'refused';
+			const headers = {
+				...forwardableHeaders(request.headers, () => mayClaim),
+				[peerHeader]: from,
+			};
 			// A connection for each request: a program that reads one wrongly cannot mix up two callers.
 			const outgoing = http.request({
 				...to,
@@ -79,7 +87,11 @@ function inbound(plane: DataPlane, service: string, to: Address): http.Server {
 				headers,
 				agent: false,
 			});
-			return connected(outgoing, limits.connectMs);
+			await connected(outgoing, limits.connectMs).catch((error) => {
+				response.setHeader(unreachableHeader, 'true');
+				throw error;
+			});
+			return send(outgoing, exchange);
 		}),
 	);
 	plane.tls.onRenewal?.((renewed) => server.setSecureContext(listeningTls(renewed)));
@@ -111,8 +123,10 @@ function outbound(plane: DataPlane, opened: AsyncDisposableStack): http.Server {
 		endpoints = endpointsIn(plane.snapshot, 'httpsPort');
 	});
 	opened.defer(() => agent.destroy());
+	const failover = new Failover();
 	return http.createServer(
-		relay(async (request) => {
+		relay(async (exchange) => {
+			const { request } = exchange;
 			const refusal = refusalOfPages(request) ?? plane.self.lapse();
 			if (refusal !== undefined) throw refusal;
 			const [, service = '', rest = ''] = /^\/([^/?]*)\/?(.*)$/.exec(request.url ?? '') ?? [];
@@ -121,25 +135,14 @@ function outbound(plane: DataPlane, opened: AsyncDisposableStack): http.Server {
 			const head = {
 				method: request.method,
 				path: `/${rest}`,
-				headers: { ...passedOn(request), host: servername },
+				// The proxy of the callee decides which claims it believes.
+				headers: { ...forwardableHeaders(request.headers, () => true), host: servername },
 			};
-			let failure: unknown = new FlotillaError(
-				'FLOTILLA_UNAVAILABLE',
-				`The mesh lists no instance of '${service}'. Call /SERVICE/PATH.`,
-			);
-			for (const { host, port } of weightedSample(
-				weighted(policy, service, endpoints.get(service) ?? []),
-			)) {
-				try {
-					return await connected(
-						https.request({ ...head, host, port, servername, agent }),
-						limits.connectMs,
-					);
-				} catch (error) {
-					failure = error;
-				}
-			}
-			throw failure;
+			return failover.forward(exchange, {
+				service,
+				endpoints: weighted(policy, service, endpoints.get(service) ?? []),
+				open: ({ host, port }) => https.request({ ...head, host, port, servername, agent }),
+			});
 		}),
 	);
 }
@@ -165,15 +168,6 @@ function agentOf({ certificate: cert, privateKey: key, authority: ca }: TlsOptio
 		timeout: 4_000,
 		maxCachedSessions: 0,
 	});
-}
-
-/** A random sample by weight (Efraimidis and Spirakis, 2006). */
-function weightedSample(endpoints: readonly Endpoint[]): Endpoint[] {
-	return endpoints
-		.map((endpoint) => ({ endpoint, key: Math.random() ** (1 / (endpoint.weight ?? 1)) }))
-		.sort((one, other) => other.key - one.key)
-		.slice(0, CONNECT_ATTEMPTS)
-		.map(({ endpoint }) => endpoint);
 }
 
 async function bind(

@@ -1,54 +1,60 @@
-import type {
-	ClientRequest,
-	IncomingHttpHeaders,
-	IncomingMessage,
-	RequestListener,
-	ServerResponse,
-} from 'node:http';
+import type { ClientRequest, IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
+import { endToEndHeaders } from '@flotilla/gateway';
 import { errorTable, FlotillaError, isFlotillaError } from 'flotilla';
 import { meshLimits } from '../limits.ts';
 
 /** The header in which a program learns the calling service. */
 export const peerHeader = 'flotilla-peer';
 
-const HOP_BY_HOP =
-	/^(?:connection|keep-alive|proxy(?:-.*)?|te|trailer|transfer-encoding|upgrade|expect)$/;
+/** Marks the response of a proxy that could not reach its program, so that the program has seen nothing. */
+export const unreachableHeader = 'flotilla-unreachable';
 
-/** The headers for the next hop (RFC 9110, 7.6.1), without a claim of the peer in any spelling. */
-export function passedOn({ headers }: IncomingMessage): IncomingHttpHeaders {
-	const named = (headers.connection ?? '').toLowerCase().split(/\s*,\s*/);
-	const isKept = (name: string): boolean =>
-		name === 'content-length' ||
-		!(HOP_BY_HOP.test(name) || named.includes(name) || name.replace(/[^a-z]/g, '-') === peerHeader);
-	return Object.fromEntries(Object.entries(headers).filter(([name]) => isKept(name)));
+/** A request to a proxy, and the response to it. */
+export interface Exchange {
+	readonly request: IncomingMessage;
+	readonly response: ServerResponse;
 }
 
-/**
- * Passes each request to the one that `open` makes, and its response back. Answers errors as problems (RFC 9457).
- *
- * @param open Returns a request on an established connection, so that a failure before it has no effect.
- */
-export function relay(open: (request: IncomingMessage) => Promise<ClientRequest>): RequestListener {
+/** Passes back the response that `forward` gets for each request. Sends errors as problems (RFC 9457). */
+export function relay(forward: (exchange: Exchange) => Promise<IncomingMessage>): RequestListener {
 	return async (request, response) => {
 		try {
-			const outgoing = await open(request);
-			if (response.destroyed) return void outgoing.destroy();
-			response.once('close', () => outgoing.destroy());
-			outgoing.setTimeout(meshLimits.proxyIdleMs, () =>
-				outgoing.destroy(new Error('it was silent')),
-			);
-			// Node.js would send the body of a GET without a frame, where it could pass for another request.
-			if (request.headers['transfer-encoding']) outgoing.setHeader('transfer-encoding', 'chunked');
-			const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-				outgoing.once('close', () => reject(new Error('it closed the connection')));
-				request.pipe(outgoing.once('response', resolve).on('error', reject));
-			});
-			await pipeline(answer, response.writeHead(answer.statusCode ?? 502, passedOn(answer)));
+			const answer = await forward({ request, response });
+			const headers = endToEndHeaders(answer.headers, (name) => name !== unreachableHeader);
+			await pipeline(answer, response.writeHead(answer.statusCode ?? 502, headers));
 		} catch (error) {
 			refuse(response, error);
 		}
 	};
+}
+
+/**
+ * Sends the request of an exchange, and resolves when its response begins.
+ *
+ * @param outgoing A request on an established connection, so that a failure before it has no effect.
+ * @param body The body, if it has been read already.
+ */
+export function send(
+	outgoing: ClientRequest,
+	{ request, response }: Exchange,
+	body?: Buffer,
+): Promise<IncomingMessage> {
+	return new Promise((resolve, reject) => {
+		const cancel = (): void => void outgoing.destroy();
+		outgoing.once('response', resolve).on('error', reject);
+		outgoing.once('close', () => {
+			response.off('close', cancel);
+			reject(new Error('it closed the connection'));
+		});
+		if (response.destroyed) return cancel();
+		response.once('close', cancel);
+		outgoing.setTimeout(meshLimits.proxyIdleMs, () => outgoing.destroy(new Error('it was silent')));
+		// Node.js would send the body of a GET without a frame, where it could pass for another request.
+		if (request.headers['transfer-encoding']) outgoing.setHeader('transfer-encoding', 'chunked');
+		if (body === undefined) request.pipe(outgoing);
+		else outgoing.end(body);
+	});
 }
 
 /** Resolves when the request has a connection. Rejects with `FLOTILLA_UNAVAILABLE`, and nothing was sent. */
@@ -87,6 +93,8 @@ function refuse(response: ServerResponse, error: unknown): void {
 				{ effect: 'unknown' },
 			);
 	const { status } = errorTable[code];
-	response.writeHead(status, { 'content-type': 'application/problem+json', connection: 'close' });
+	// Closing with an unread body could reset the connection before the other proxy has read the mark.
+	if (!response.hasHeader(unreachableHeader)) response.setHeader('connection', 'close');
+	response.writeHead(status, { 'content-type': 'application/problem+json' });
 	response.end(JSON.stringify({ status, code, detail, effect }));
 }

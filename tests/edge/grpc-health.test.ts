@@ -30,6 +30,17 @@ test('watchers are limited, and learn that the gateway closes', async () => {
 	await assert.rejects(next(), { code: 14 });
 });
 
+test('checks share one look at the databases a second', async (t) => {
+	await using own = await openTestEdge({ grpc: true });
+	using client = await ReflectingClient.open(own.edge.url, [HEALTH]);
+	const { clock, disk } = own.fleet.host;
+	const nowMs = clock.monotonicMs();
+	t.mock.method(clock, 'monotonicMs', () => nowMs);
+	const { mock } = t.mock.method(disk, 'open');
+	for (let count = 0; count < 3; count++) await client.call(`${HEALTH}/Check`, { service: '' });
+	assert.equal(mock.callCount(), 1);
+});
+
 test('a service whose process has ended is not serving, while the others are', async () => {
 	await using opened = new AsyncDisposableStack();
 	const folder = opened.adopt(await mkdtemp(join(tmpdir(), 'health-')), (path) =>

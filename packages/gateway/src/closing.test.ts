@@ -134,7 +134,7 @@ test('it says that it is not ready as soon as it closes', async () => {
 	probe.write(get('/health/ready'));
 	const answer = await probe.answer();
 	assert.equal(answer.status, 503);
-	assert.match(answer.body, /\{"name":"gateway","ok":false\}/);
+	assert.match(answer.body, /^\{"ready":false\}$/);
 	edge.handlers.release('a');
 	await closing;
 });

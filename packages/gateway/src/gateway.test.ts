@@ -250,16 +250,25 @@ test('the document describes the operations', async () => {
 
 test('probes of health are answered', async () => {
 	assert.deepEqual(await answerOf('/health/live'), [200, { live: true }]);
-	assert.deepEqual(await answerOf('/health/ready'), [
-		200,
-		{
-			ready: true,
-			parts: [
-				{ name: 'database jobs', ok: true },
-				{ name: 'gateway', ok: true },
-			],
-		},
-	]);
+	assert.deepEqual(await answerOf('/health/ready'), [200, { ready: true }]);
+});
+
+test('readiness probes share one check a second', async (t) => {
+	await using own = await openTestEdge();
+	const { clock, disk } = own.fleet.host;
+	let nowMs = clock.monotonicMs();
+	t.mock.method(clock, 'monotonicMs', () => nowMs);
+	const { mock } = t.mock.method(disk, 'open');
+	const probe = async (): Promise<number> => {
+		assert.equal((await own.fetch('/health/ready')).status, 200);
+		return mock.callCount();
+	};
+	assert.deepEqual([await probe(), await probe()], [1, 1]);
+	nowMs += 1_000;
+	assert.equal(await probe(), 2);
+	const closed = own.fleet.close();
+	assert.equal((await own.fetch('/health/ready')).status, 503);
+	await closed;
 });
 
 test('the edge tells nobody its metrics', async () => {

@@ -49,10 +49,9 @@ export function addOwnRoutes(
 	own('/openapi.json', (reply) => options.responses.send(reply, document));
 	own('/health/live', (reply) => reply.send({ live: true }));
 	own('/health/ready', async (reply) => {
-		const health = await fleet.health();
-		const open = !isClosing();
-		const ready = health.ready && open;
-		const parts = [...health.parts, { name: 'gateway', ok: open }];
-		return reply.code(ready ? 200 : 503).send({ ready, parts });
+		// A drain shows at once, and also if it begins during the check.
+		const ready = !isClosing() && (await fleet.health({ cached: true })).ready && !isClosing();
+		// The parts name databases and services, so only the operations port shows them.
+		return reply.code(ready ? 200 : 503).send({ ready });
 	});
 }

@@ -53,8 +53,13 @@ export interface Fleet extends AsyncDisposable {
 	 */
 	ready(): Promise<void>;
 
-	/** Checks whether each part of the process works. */
-	health(): Promise<Health>;
+	/**
+	 * Checks whether each part of the process works, which writes to each database and to the disk.
+	 *
+	 * @param options.cached Reuses a check of the last second. Set it wherever strangers can ask. `ready` still tells at
+	 *   once that the process has started or is closing.
+	 */
+	health(options?: { readonly cached?: boolean }): Promise<Health>;
 
 	/** Refuses new calls, waits for those in progress, stops the delivery of events, and closes the databases. */
 	close(): Promise<void>;

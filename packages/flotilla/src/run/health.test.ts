@@ -76,6 +76,7 @@ test('a full disk makes a process unready', {
 		await fleet.ready();
 		const states = [];
 		const look = async () => {
+			await fleet.health(); // replaces the cached result
 			const response = await fetch(fleet.operationsUrl + '/health/ready');
 			states.push([response.status, (await response.json()).parts[0].reason]);
 		};

@@ -26,6 +26,7 @@ export class HealthCheck {
 	/** The services in other processes on which this one depends, such as `orders@1`. */
 	readonly #elsewhere: readonly string[];
 	#running: Promise<Health> | undefined;
+	#last: { readonly health: Health; readonly untilMs: number } | undefined;
 
 	constructor(parts: HealthCheckParts) {
 		this.#parts = parts;
@@ -45,10 +46,20 @@ export class HealthCheck {
 		return this.#running;
 	}
 
+	/** Like `run`, but reuses a recent result. */
+	async cached(): Promise<Health> {
+		const last = this.#last;
+		const isRecent = last !== undefined && this.#parts.host.clock.monotonicMs() < last.untilMs;
+		return isRecent ? last.health : this.run();
+	}
+
 	async #run(): Promise<Health> {
-		const { databases, peers, services } = this.#parts;
+		const { host, databases, peers, services } = this.#parts;
+		// All embedded databases are in the data folder, so one probe of its disk serves them all.
+		const embedded = databases.values().find(({ shared }) => !shared);
+		const disk = embedded && this.#fillDisk(embedded.name);
 		const [own, others] = await Promise.all([
-			Promise.all([...databases.values()].map((database) => this.#databaseHealth(database))),
+			Promise.all([...databases.values()].map((database) => this.#databaseHealth(database, disk))),
 			Promise.all(
 				this.#elsewhere.map((service) => this.#part(`service ${service}`, peers.reach(service))),
 			),
@@ -58,13 +69,14 @@ export class HealthCheck {
 			services.length > 0 || others.length === 0
 				? others.every(({ ok }) => ok)
 				: others.some(({ ok }) => ok);
-		return { ready: canCall && own.every(({ ok }) => ok), parts: [...own, ...others] };
+		const health = { ready: canCall && own.every(({ ok }) => ok), parts: [...own, ...others] };
+		this.#last = { health, untilMs: host.clock.monotonicMs() + limits.healthCacheMs };
+		return health;
 	}
 
-	async #databaseHealth(database: Database): Promise<Part> {
+	async #databaseHealth(database: Database, disk: Promise<void> | undefined): Promise<Part> {
 		const read = database.snapshot((session) => session.query(sql`select 1`));
-		const checks: Promise<unknown>[] = [read];
-		if (!database.shared) checks.push(this.#fillDisk(database.name));
+		const checks = database.shared ? [read] : [read, disk];
 		// A write may have to wait for others: a busy database is no broken one.
 		const [state, written] = await Promise.all([
 			this.#part(`database ${database.name}`, Promise.all(checks)),

@@ -9,6 +9,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { limits } from '../limits.ts';
 import { app } from '../service/app.ts';
 import type { FeatureFactory } from '../service/feature.ts';
+import { HealthCheck } from './health.ts';
 import { type RunOptions, run } from './run.ts';
 
 async function open(options: Partial<RunOptions> = {}, features: readonly FeatureFactory[] = []) {
@@ -35,6 +36,17 @@ test('a process without an edge tells its operators its health and metrics', asy
 	const unknown = await worker.ask('/metric');
 	assert.equal(unknown.status, 404);
 	assert.match(await unknown.text(), /GET \/metrics/);
+});
+
+test('readiness probes reuse a recent check, and a direct question does not', async (t) => {
+	await using worker = await open();
+	t.mock.method(worker.fleet.host.clock, 'monotonicMs', () => 0);
+	const { mock } = t.mock.method(HealthCheck.prototype, 'run');
+	await worker.fleet.health();
+	await worker.ask('/health/ready');
+	assert.equal(mock.callCount(), 1);
+	await worker.fleet.health();
+	assert.equal(mock.callCount(), 2);
 });
 
 const mailbox: FeatureFactory = () => {

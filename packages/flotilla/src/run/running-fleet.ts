@@ -132,7 +132,10 @@ export class RunningFleet implements Fleet {
 	async openOperations(at: Address): Promise<void> {
 		const { host, telemetry } = this;
 		this.#operations = await OperationsPort.open(at, {
-			...{ host, telemetry, folder: this.#folder.path, health: () => this.health() },
+			host,
+			telemetry,
+			folder: this.#folder.path,
+			health: () => this.health({ cached: true }),
 			routes: new Map(this.#features.flatMap(({ operations = {} }) => Object.entries(operations))),
 		});
 		telemetry.resource['flotilla.operations.url'] = this.#operations.url;
@@ -186,8 +189,8 @@ export class RunningFleet implements Fleet {
 		return this.#calls.stream(operation, input, { ...caller, wire: true, isOutside: !caller.peer });
 	}
 
-	async health(): Promise<Health> {
-		const { ready, parts } = await this.#health.run();
+	async health({ cached = false }: Parameters<Fleet['health']>[0] = {}): Promise<Health> {
+		const { ready, parts } = await (cached ? this.#health.cached() : this.#health.run());
 		return { ready: ready && this.#isReady && this.#closing === undefined, parts };
 	}
 

@@ -98,15 +98,15 @@ export class GrpcHealth {
 	#checkLater(): void {
 		if (this.#isClosing || this.#watchers.size === 0) return;
 		this.#timer ??= this.#fleet.host.clock.setTimer(fixedLimits.healthWatchMs, async () => {
-			const health = await this.#health();
+			const health = await this.#health({ cached: false });
 			for (const tell of this.#watchers) tell(health);
 			this.#timer = undefined;
 			this.#checkLater();
 		});
 	}
 
-	async #health(): Promise<Health> {
-		return this.#isClosing ? closing : this.#fleet.health();
+	async #health({ cached = true } = {}): Promise<Health> {
+		return this.#isClosing ? closing : this.#fleet.health({ cached });
 	}
 
 	#statusOf(service: string, { ready, parts }: Health): number {

@@ -41,7 +41,7 @@ export function serveGrpc(
 		})),
 		invoke: (...call) => fleet.invoke(...ofService(...call)),
 		stream: (...call) => fleet.stream(...ofService(...call)),
-		health: () => fleet.health(),
+		health: (options) => fleet.health(options),
 	};
 	const connectionMs = settleMs(plane.self.expiresAtMs - plane.self.issuedAtMs) / 2;
 	return gateway(inner, {

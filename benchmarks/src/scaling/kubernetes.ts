@@ -52,6 +52,8 @@ export async function kubernetes(storage: keyof typeof PROCESSES): Promise<void>
 		'visits:1',
 		'--storage',
 		storage,
+		'--trusted-proxies',
+		'10.0.0.0/8',
 		'--out',
 		folder,
 	]);

@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { test } from 'node:test';
 import { isFlotillaError } from 'flotilla';
 import { ClientAddresses } from './client-address.ts';
+import { openTestEdge } from './testing-edge.ts';
 
 const request = (remoteAddress: string, forwarded?: string): IncomingMessage =>
 	({
@@ -50,11 +51,46 @@ test('a connection has the address of its client, unless a proxy opened it', () 
 });
 
 test('a proxy that is no address is refused', () => {
-	for (const proxy of ['proxy.example', '10.0.0.0/40', '10.0.0.0/x', '']) {
+	for (const proxy of [
+		'proxy.example',
+		'10.0.0.0/40',
+		'10.0.0.0/x',
+		'10.0.0.0/',
+		'10.0.0.0/8/8',
+		'',
+	]) {
 		assert.throws(
 			() => new ClientAddresses([proxy]),
 			(error) => isFlotillaError(error, 'FLOTILLA_CONFIGURATION'),
 			proxy,
 		);
+	}
+});
+
+test('only an untrusted private address that forwards for others is reported', () => {
+	for (const [remote, forwarded, expected] of [
+		['192.168.0.9', '198.51.100.7', ['192.168.0.9']],
+		['::ffff:172.20.0.9', '198.51.100.7', ['172.20.0.9']],
+		['fd00::9', '198.51.100.7', ['fd00::9']],
+		['10.0.0.1', '198.51.100.7, 192.168.0.9', ['192.168.0.9']],
+		['10.0.0.1', '192.168.0.9', []],
+		['10.0.0.1', 'unknown', []],
+		['192.168.0.9', undefined, []],
+		['203.0.113.9', '198.51.100.7', []],
+	] as const) {
+		const reported: string[] = [];
+		const addresses = new ClientAddresses(['10.0.0.0/8'], (address) => reported.push(address));
+		addresses.of(request(remote, forwarded));
+		assert.deepEqual(reported, expected, `${remote} for ${forwarded}`);
+	}
+});
+
+test('the gateway warns once about a proxy that it does not trust', async () => {
+	await using edge = await openTestEdge();
+	for (const path of ['/health/live', '/v1/probe/a', '/v1/probe/b']) {
+		await edge.fetch(path, { headers: { 'x-forwarded-for': '198.51.100.7' } });
+		const warnings = edge.logs.filter(({ level }) => level === 'warn');
+		assert.equal(warnings.length, 1);
+		assert.match(JSON.stringify(warnings), /127\.0\.0\.1.*trustedProxies/);
 	}
 });

@@ -10,30 +10,37 @@ export interface ForwardedFrom {
 	readonly host: string;
 }
 
+/** Loopback, private, shared (RFC 6598) and link-local addresses: the places of a proxy in front of the gateway. */
+const PRIVATE = subnetsOf([
+	'127.0.0.0/8',
+	'10.0.0.0/8',
+	'172.16.0.0/12',
+	'192.168.0.0/16',
+	'100.64.0.0/10',
+	'169.254.0.0/16',
+	'::1',
+	'fc00::/7',
+	'fe80::/10',
+]);
+
 /**
  * Finds out from which address a request comes. Behind a proxy that is the last address in
  * `X-Forwarded-For` that is no trusted proxy: everything before it may be invented.
  */
 export class ClientAddresses {
-	readonly #proxies = new BlockList();
+	readonly #proxies: BlockList;
 	readonly #hasProxies: boolean;
+	#onUntrustedProxy: ((address: string) => void) | undefined;
 
 	/**
 	 * @param proxies Addresses and subnets, such as `10.0.0.0/8`.
+	 * @param onUntrustedProxy Called once, for the first other private address that forwards for a client.
 	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`
 	 */
-	constructor(proxies: readonly string[]) {
+	constructor(proxies: readonly string[], onUntrustedProxy?: (address: string) => void) {
+		this.#proxies = subnetsOf(proxies);
 		this.#hasProxies = proxies.length > 0;
-		for (const proxy of proxies) {
-			const [address = '', bits] = proxy.split('/');
-			const type = isIP(address) === 6 ? 'ipv6' : 'ipv4';
-			try {
-				if (bits === undefined) this.#proxies.addAddress(address, type);
-				else this.#proxies.addSubnet(address, Number(bits), type);
-			} catch (cause) {
-				refuseOptions(`'${proxy}' in trustedProxies is no address or subnet`, cause);
-			}
-		}
+		this.#onUntrustedProxy = onUntrustedProxy;
 	}
 
 	/** The address from which a request comes; for IPv6 its network, because a user may have all of it. */
@@ -64,8 +71,12 @@ export class ClientAddresses {
 		const forwarded = String(headers['x-forwarded-for']).split(',');
 		while (this.#isProxy(address)) {
 			const next = plain(forwarded.pop()?.trim() ?? '');
-			if (isIP(next) === 0) break;
+			if (isIP(next) === 0) return address;
 			address = next;
+		}
+		if (forwarded.length > 0 && this.#onUntrustedProxy && contains(PRIVATE, address)) {
+			this.#onUntrustedProxy(address);
+			this.#onUntrustedProxy = undefined;
 		}
 		return address;
 	}
@@ -77,8 +88,31 @@ export class ClientAddresses {
 	}
 
 	#isProxy(address: string): boolean {
-		return this.#hasProxies && this.#proxies.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4');
+		return this.#hasProxies && contains(this.#proxies, address);
 	}
+}
+
+function subnetsOf(entries: readonly string[]): BlockList {
+	const subnets = new BlockList();
+	for (const entry of entries) {
+		// An empty prefix length must not count as 0, which would trust every address.
+		const [, address = '', bits] = /^([^/]+)(?:\/(\d+))?$/.exec(entry) ?? [];
+		try {
+			if (bits === undefined) subnets.addAddress(address, familyOf(address));
+			else subnets.addSubnet(address, Number(bits), familyOf(address));
+		} catch (cause) {
+			refuseOptions(`'${entry}' in trustedProxies is no address or subnet`, cause);
+		}
+	}
+	return subnets;
+}
+
+function contains(subnets: BlockList, address: string): boolean {
+	return subnets.check(address, familyOf(address));
+}
+
+function familyOf(address: string): 'ipv4' | 'ipv6' {
+	return isIP(address) === 6 ? 'ipv6' : 'ipv4';
 }
 
 /** An IPv4 address stays as it is, also in its IPv6 form. */

@@ -68,7 +68,7 @@ export interface GatewayOptions {
 	/**
 	 * The proxies in front of the gateway, as addresses or subnets such as `10.0.0.0/8`; none when absent.
 	 * `X-Forwarded-For` counts only from them. Without it, all clients behind a proxy share the limits of one
-	 * address.
+	 * address; the gateway warns once if a private address that is not listed sends that header.
 	 */
 	readonly trustedProxies?: readonly string[];
 	/** How often operations may be called; any number of times when absent. Further calls get 429. */
@@ -197,10 +197,24 @@ async function loadRules(
 		crossOrigin: rules.cors && new CrossOrigin(rules.cors),
 		routes,
 		transforms: rules.transforms ?? [],
-		addresses: new ClientAddresses(rules.trustedProxies ?? []),
+		addresses: new ClientAddresses(rules.trustedProxies ?? [], (address) =>
+			warnOfProxy(fleet, address),
+		),
 		rates: rates.with(countedRates(rules.rates ?? [], fleet.contracts, routes)),
 		graphql: rules.graphql && (await loadGraphql(fleet, rules.graphql)),
 	};
+}
+
+function warnOfProxy({ telemetry }: Fleet, address: string): void {
+	telemetry.log(
+		'warn',
+		'an untrusted proxy forwards requests, so its clients share the limits of one address',
+		{
+			client_address: address,
+			remedy:
+				"if it is your proxy, name it in the option 'trustedProxies' or in FLOTILLA_TRUSTED_PROXIES",
+		},
+	);
 }
 
 async function openTls(

@@ -2,7 +2,6 @@ import { IncomingMessage, type ServerResponse } from 'node:http';
 import { isFlotillaError } from 'flotilla';
 import { type Operation, type SpanShape, TraceContext } from 'flotilla/edge';
 import type { Fleet } from 'flotilla/run';
-import type { ClientAddresses } from './client-address.ts';
 import { consistencyOf, sessionOf } from './consistency-headers.ts';
 import { Credentials } from './credentials/credentials.ts';
 import type { CrossOrigin } from './cross-origin.ts';
@@ -56,7 +55,7 @@ export class RequestContext implements RequestRecord {
 	/** The error behind a problem whose response hides it. */
 	hiddenCause: unknown = undefined;
 	readonly #startMs: number;
-	readonly #addresses: ClientAddresses;
+	readonly #address: string;
 	readonly #crossOrigin: CrossOrigin | undefined;
 	#gone: AbortController | undefined = undefined;
 
@@ -69,7 +68,7 @@ export class RequestContext implements RequestRecord {
 	) {
 		this.request = request;
 		this.response = response;
-		this.#addresses = addresses;
+		this.#address = addresses.of(request);
 		this.#crossOrigin = crossOrigin;
 		this.#startMs = host.clock.monotonicMs();
 		const { traceparent: given, tracestate: state } = request.headers;
@@ -108,7 +107,7 @@ export class RequestContext implements RequestRecord {
 		return {
 			...more,
 			credentials: credentialsOf(this.request, this.#crossOrigin),
-			address: this.#addresses.of(this.request),
+			address: this.#address,
 			trace: this.trace,
 			signal: this.gone,
 			consistency: consistencyOf(this.request),

@@ -42,6 +42,10 @@ export function addDeploy(program: Command): void {
 			like(`(?:\\*\\.)?${LABEL}(?:\\.${LABEL})*`, 'shop.example'),
 		)
 		.option(
+			'--trusted-proxies <LIST>',
+			'the subnets of the proxies in front of the edge; kubernetes requires them (default: as configured)',
+		)
+		.option(
 			'--prometheus <URL>',
 			'the Prometheus in the cluster: http://SERVICE.NAMESPACE:PORT',
 			like(`https?://${LABEL}(?:\\.${LABEL})+(?::\\d{1,4})?(?:/\\S*)?`, PROMETHEUS),
@@ -68,7 +72,7 @@ function like(pattern: string, example: string): (text: string) => string {
 
 const EXAMPLES = `
 Examples:
-  flotilla deploy kubernetes --image registry.example/shop:1.4.0 --out k8s
+  flotilla deploy kubernetes --image registry.example/shop:1.4.0 --out k8s --trusted-proxies 10.0.0.0/8
   flotilla deploy kubernetes --image registry.example/shop:1.4.0 --out k8s --check
   flotilla deploy github --image registry.example/shop:1.4.0 --out .github/workflows
   flotilla deploy compose --image shop:1.4.0 --storage postgres --out .

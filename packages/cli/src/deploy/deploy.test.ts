@@ -14,7 +14,8 @@ import { kubernetesFiles } from './kubernetes/manifests.ts';
 import { systemdFiles } from './systemd.ts';
 import { APART, releaseOn } from './testing-release.ts';
 
-const KUBERNETES = ['deploy', 'kubernetes', '--image', 'shop:1', '--out', 'k8s'];
+const WITHOUT_PROXIES = ['deploy', 'kubernetes', '--image', 'shop:1', '--out', 'k8s'];
+const KUBERNETES = [...WITHOUT_PROXIES, '--trusted-proxies', '10.0.0.0/8, fd00::1'];
 const CLUSTER = { namespace: 'a', gateway: 'a', prometheus: 'http://a.b', mesh: undefined };
 const CONFIG = `// processes: { back: { instances: 1 } }
 export default {
@@ -85,6 +86,27 @@ test('two runs make the same files, without secrets, and --check finds a change'
 		},
 	);
 });
+
+test('manifests with a route require valid trusted proxies, and pass them to the edge', () =>
+	inFolder({}, async (folder) => {
+		for (const [more, expected] of [
+			[[], /trustedProxies is not set.* FLOTILLA_TRUSTED_PROXIES/],
+			[['--trusted-proxies', '10.0.0.0/'], /is no address or subnet/],
+		] as const) {
+			const { code, stderr } = await flotilla(folder, ...WITHOUT_PROXIES, ...more);
+			assert.deepEqual([code, existsSync(join(folder, 'k8s'))], [2, false]);
+			assert.match(stderr, expected);
+		}
+		assert.equal((await flotilla(folder, ...KUBERNETES)).code, 0);
+		assert.match(
+			readFileSync(join(folder, 'k8s/processes/app.yaml'), 'utf8'),
+			/FLOTILLA_TRUSTED_PROXIES\s+value: "?10.0.0.0\/8,fd00::1/,
+		);
+		const release = { ...releaseOn('sqlite'), trustedProxies: ['10.0.0.1'] };
+		for (const files of [composeFiles(release), systemdFiles(release)]) {
+			assert.match(Object.values(files).join(), /FLOTILLA_TRUSTED_PROXIES\W+10.0.0.1/);
+		}
+	}));
 
 test('the file of a former process is removed, and files of the user and of other apps stay', () =>
 	inFolder({ 'own.yaml': 'own' }, async (out) => {

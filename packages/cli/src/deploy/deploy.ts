@@ -7,7 +7,7 @@ import { type OpenProject, openProject } from '../project/open-project.ts';
 import { requireOwn } from '../project/ownership.ts';
 import type { Storage } from '../project/process-groups.ts';
 import { moduleOf } from '../project/project.ts';
-import { configNamed } from '../project/settings-options.ts';
+import { configNamed, typedSettings } from '../project/settings-options.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
@@ -29,6 +29,7 @@ export interface DeployOptions {
 	readonly gateway: string;
 	readonly hostname?: string;
 	readonly prometheus: string;
+	readonly trustedProxies?: string;
 	readonly config?: string;
 	readonly check?: boolean;
 	readonly json?: boolean;
@@ -49,7 +50,10 @@ export async function deploy(
 	if (image === '' && target !== 'systemd') {
 		throw new UsageError(`${target} needs --image, such as registry.example/shop:1.4.0.`);
 	}
-	const opened = await openProject(path, config === undefined ? {} : { config });
+	const opened = await openProject(
+		path,
+		typedSettings({ config, trustedProxies: options.trustedProxies }),
+	);
 	const release = releaseOf(opened, {
 		image,
 		storage,
@@ -61,8 +65,11 @@ export async function deploy(
 		);
 	}
 	const makers = {
-		kubernetes: async (one: Release) =>
-			kubernetesFiles(one, { namespace: one.app, ...options, mesh: await meshOf(opened) }),
+		kubernetes: async (one: Release) => {
+			const mesh = await meshOf(opened);
+			requireTrustedProxies(one);
+			return kubernetesFiles(one, { namespace: one.app, ...options, mesh });
+		},
 		compose: composeFiles,
 		systemd: systemdFiles,
 		github: githubFiles,
@@ -77,6 +84,13 @@ export async function deploy(
 	if (!files.some(({ state }) => state === 'stale')) return exitCodes.ok;
 	console.error('Files are out of date. Run the command without --check.');
 	return exitCodes.found;
+}
+
+function requireTrustedProxies({ trustedProxies }: Release): void {
+	if (trustedProxies.length > 0) return;
+	throw new UsageError(
+		"The manifests put the edge behind a Gateway, but trustedProxies is not set, so nothing was written. All clients would share the rate limits and sign-in attempts of one address. Name the subnet of the Gateway's pods in the setting trustedProxies, in FLOTILLA_TRUSTED_PROXIES, or by --trusted-proxies 10.0.0.0/8.",
+	);
 }
 
 /** Imports the `mesh.ts` beside the configuration or the app, if there is one. */

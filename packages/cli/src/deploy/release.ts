@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import { limits } from 'flotilla/engine';
 import { fileRegistry } from 'flotilla/run';
 import type { OpenProject } from '../project/open-project.ts';
@@ -10,6 +11,8 @@ import {
 	serveOf,
 	WAYS_OUT,
 } from '../project/process-groups.ts';
+import { trustedProxiesOf } from '../project/settings.ts';
+import { UsageError } from '../usage-error.ts';
 
 /** Everything that the files of a deployment are made from. It holds no secret. */
 export interface Release {
@@ -21,6 +24,8 @@ export interface Release {
 	readonly arguments: readonly string[];
 	/** The services that other programs run, with their configured addresses. */
 	readonly elsewhere: Readonly<Record<string, readonly object[]>>;
+	/** The addresses and subnets of the proxies in front of the edge. They need no quotes. */
+	readonly trustedProxies: readonly string[];
 }
 
 /** The ports in a container. Each further worker takes the next `fabric` and `operations` port. */
@@ -63,7 +68,23 @@ export function releaseOf(
 		name,
 		known?.instancesOf(`${name}@${version}`) ?? [],
 	]);
-	return { ...given, app: app.name, storage, groups, elsewhere: Object.fromEntries(elsewhere) };
+	return {
+		...given,
+		app: app.name,
+		storage,
+		groups,
+		elsewhere: Object.fromEntries(elsewhere),
+		trustedProxies: trustedProxiesOf(settings).map(checkedProxy),
+	};
+}
+
+function checkedProxy(entry: string): string {
+	const [, address = '', bits = '0'] = /^([\da-f.:]+)(?:\/(\d+))?$/i.exec(entry) ?? [];
+	const version = isIP(address);
+	if (version !== 0 && Number(bits) <= (version === 4 ? 32 : 128)) return entry;
+	throw new UsageError(
+		`${JSON.stringify(entry)} in trustedProxies is no address or subnet, so nothing was written. Write one such as 10.0.0.0/8.`,
+	);
 }
 
 function checkAlone(group: ProcessGroup, refuse: Refuse): void {
@@ -143,6 +164,7 @@ export function variablesOf(
 	return {
 		...(serve && { FLOTILLA_SERVE: serve }),
 		...(group.hasEdge && { FLOTILLA_HOST: '0.0.0.0', FLOTILLA_PORT: `${PORTS.http}` }),
+		...(group.hasEdge && proxyVariables(release)),
 		// Telemetry then shows one deploy for each image, instead of one for each process.
 		FLOTILLA_RUN_ID: release.image,
 		FLOTILLA_CPUS: `${group.cpus}`,
@@ -151,6 +173,11 @@ export function variablesOf(
 		FLOTILLA_OPERATIONS: `0.0.0.0:${PORTS.operations}`,
 		...(registryOf(release) && { FLOTILLA_REGISTRY: REGISTRY_FILE }),
 	};
+}
+
+/** Returns the variable that names the trusted proxies, if there are any. */
+export function proxyVariables({ trustedProxies }: Release): Readonly<Record<string, string>> {
+	return trustedProxies.length > 0 ? { FLOTILLA_TRUSTED_PROXIES: trustedProxies.join() } : {};
 }
 
 export function commandOf(release: Release, verb: 'run' | 'migrate' | 'up'): readonly string[] {

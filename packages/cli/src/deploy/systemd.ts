@@ -1,5 +1,5 @@
 import type { Files } from './files.ts';
-import { commandOf, type Release, STOP_SECONDS, secretsOf } from './release.ts';
+import { commandOf, proxyVariables, type Release, STOP_SECONDS, secretsOf } from './release.ts';
 
 /** Describes one unit. If the app has several processes, `flotilla up` supervises and scales them in it. */
 export function systemdFiles(release: Release): Files {
@@ -8,6 +8,9 @@ export function systemdFiles(release: Release): Files {
 	const line = (verb: 'run' | 'migrate' | 'up'): string =>
 		['/usr/bin/env', ...commandOf(release, verb)].join(' ');
 	const migrate = `ExecStartPre=${line('migrate')}\nTimeoutStartSec=1h\n`;
+	const proxies = Object.entries(proxyVariables(release)).map(
+		([name, value]) => ` ${name}=${value}`,
+	);
 	return {
 		[`${app}.service`]: `[Unit]
 Description=${app}
@@ -19,7 +22,7 @@ After=network-online.target
 WorkingDirectory=/opt/${app}
 # Mode 0600, with ${secretsOf(release).join(' and ')}.
 EnvironmentFile=/etc/${app}.env
-Environment=NODE_ENV=production FLOTILLA_DATA=%S/${app}/data
+Environment=NODE_ENV=production FLOTILLA_DATA=%S/${app}/data${proxies.join('')}
 ${storage === 'postgres' ? migrate : ''}ExecStart=${instances === 1 ? `${line('run')} --cpus ${groups[0]?.cpus}` : line('up')}
 Restart=always
 RestartSec=1

@@ -19,7 +19,7 @@ import { partOf } from './part.ts';
 import { adviseOn } from './port-in-use.ts';
 import type { Project } from './project.ts';
 import { DEVELOPER_TOKEN_FILE, describeRunning, RUNNING_FILE } from './running-description.ts';
-import { addressOf, type Settings } from './settings.ts';
+import { addressOf, type Settings, trustedProxiesOf } from './settings.ts';
 import type { TypedSettings } from './settings-options.ts';
 import { telemetryOf } from './telemetry.ts';
 
@@ -153,12 +153,13 @@ async function rulesOf(
 	settings: Settings,
 	extra: Verifier | undefined,
 ): Promise<GatewayRules> {
-	const { pages, docs, cors, graphql, routes, transforms, rates, trustedProxies } = settings;
+	const { pages, docs, cors, graphql, routes, transforms, rates } = settings;
 	const auth = await verifierOf(fleet, settings, extra);
 	warnOfClosedOperations(fleet, auth);
 	return {
 		...(docs === false && { docs }),
-		...defined({ auth, pages, cors, graphql, routes, rates, transforms, trustedProxies }),
+		...defined({ auth, pages, cors, graphql, routes, rates, transforms }),
+		trustedProxies: trustedProxiesOf(settings),
 	};
 }
 

@@ -225,7 +225,11 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	trustedProxies: {
 		description: 'the proxies in front of the edge, whose X-Forwarded-For counts',
-		...inFile('a list of addresses and subnets', listOf(isText)),
+		placeholder: 'LIST',
+		...text(
+			'addresses and subnets, as a list or separated by commas',
+			(value) => isText(value) || listOf(isText)(value),
+		),
 	},
 	operations: {
 		description:
@@ -278,6 +282,12 @@ export function addressOf(text: string): Address | undefined {
 		/^(?:\[([\da-f:.]+)\]|([\w.-]+)):(\d{1,5})$/i.exec(text) ?? [];
 	if (host === undefined || Number(port) > 65_535) return undefined;
 	return { host, port: Number(port) };
+}
+
+/** Returns the setting `trustedProxies` as a list. A variable or an argument separates its entries by commas. */
+export function trustedProxiesOf({ trustedProxies = [] }: Settings): readonly string[] {
+	if (typeof trustedProxies !== 'string') return trustedProxies;
+	return trustedProxies.split(',').map((entry) => entry.trim());
 }
 
 function defaults(): Readonly<Record<string, unknown>> {

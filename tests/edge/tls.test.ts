@@ -25,7 +25,7 @@ import {
 } from '../../packages/flotilla/src/node/testing-certificates.ts';
 import { ReflectingClient } from './testing-grpc.ts';
 
-const Caller = z.object({ subject: z.string() });
+const Caller = z.object({ subject: z.string(), tenant: z.string().optional() });
 const Door = contract('door', {
 	version: 1,
 	queries: {
@@ -36,7 +36,10 @@ const Door = contract('door', {
 const door = service(Door, () => ({
 	queries: {
 		knock: (_, { principal }) => ({ subject: principal?.subject ?? 'nobody' }),
-		enter: (_, { principal }) => ({ subject: principal?.subject ?? 'nobody' }),
+		enter: (_, { principal }) => ({
+			subject: principal?.subject ?? 'nobody',
+			tenant: principal?.tenant,
+		}),
 	},
 }));
 
@@ -165,6 +168,14 @@ test('a certificate of a known client is a credential, and no other is', async (
 	const two = await ask(door, '/v1/knock', { client: warehouse, headers });
 	assert.equal(two.status, 401);
 	assert.match(two.body.detail ?? '', /more than one credential/);
+});
+
+test('a certificate can belong to a tenant', async () => {
+	const subject = 'spiffe://shop/warehouse';
+	const known = { scopes: { [subject]: ['stock'] }, tenants: { [subject]: 'acme' } };
+	await using door = await openEdge((authority) => clientCertificates({ ...known, authority }));
+	const { body } = await ask(door, '/v1/enter', { client: warehouse });
+	assert.deepEqual(body, { subject, tenant: 'acme' });
 });
 
 const knowsWarehouse = (authority: string) =>

@@ -25,7 +25,9 @@ export type FaultKind = z.infer<typeof FaultKind>;
 export const AuditEntry = z.object({
 	id: z.int(),
 	timeMs: z.number(),
-	subject: z.string().describe('The principal.'),
+	subject: z
+		.string()
+		.describe('The principal, with its tenant if it has one: `ada (tenant acme)`.'),
 	action: z.string(),
 	target: z.string(),
 	outcome: z.enum(['done', 'refused', 'unknown']).describe('A refusal has changed nothing.'),

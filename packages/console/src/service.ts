@@ -129,7 +129,7 @@ async function audited(
 ): Promise<AuditEntry> {
 	const target = thing === undefined ? process : `${thing} in ${process}`;
 	const entry = await audit.record(
-		{ commandId, subject: principal?.subject ?? '', action, target },
+		{ commandId, subject: nameOf(principal), action, target },
 		async () => {
 			const found = (await processes()).find(({ name }) => name === process);
 			return found === undefined ? `No process '${process}' runs on this machine.` : apply(found);
@@ -137,4 +137,9 @@ async function audited(
 	);
 	if (entry.outcome !== 'done') throw errors[entry.outcome](entry);
 	return entry;
+}
+
+function nameOf(principal: Principal | undefined): string {
+	const { subject = '', tenant } = principal ?? {};
+	return tenant === undefined ? subject : `${subject} (tenant ${tenant})`;
 }

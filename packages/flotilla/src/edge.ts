@@ -7,7 +7,7 @@
 
 export { isConsistency, Seen } from './context/consistency.ts';
 export { uuidV7 } from './context/identifiers.ts';
-export { identityOf } from './context/principal.ts';
+export { identityOf, isTenant, tenantLengthMax } from './context/principal.ts';
 export { TraceContext } from './context/trace-context.ts';
 export { asyncApiDocument } from './contract/asyncapi.ts';
 export {

@@ -22,7 +22,8 @@ export function identityOf({ issuer, subject, tenant }: Omit<Principal, 'scopes'
 /** The most characters of a tenant. */
 export const tenantLengthMax = 255;
 
-/** Whether a value can be the `tenant` of a principal. */
+/** Whether a value can be the `tenant` of a principal: a string that every header and database holds unchanged. */
 export function isTenant(value: unknown): value is string {
-	return typeof value === 'string' && value !== '' && value.length <= tenantLengthMax;
+	if (typeof value !== 'string' || value === '' || value.length > tenantLengthMax) return false;
+	return value.isWellFormed() && !value.includes('\0');
 }

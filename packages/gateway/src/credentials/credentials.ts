@@ -3,6 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { FlotillaError, isFlotillaError, type Principal } from 'flotilla';
+import { identityOf, isTenant, tenantLengthMax } from 'flotilla/edge';
 import { type CrossOrigin, refuseForged } from '../cross-origin.ts';
 import { fixedLimits } from '../limits.ts';
 import { unauthenticated } from '../refusals.ts';
@@ -58,10 +59,11 @@ export class Credentials {
 	}
 
 	/** Verifies the credentials again: whether they have lost their principal or one of its scopes. Not if nobody can tell. */
-	async haveLost({ scopes }: Principal, verify: Verifier | undefined): Promise<boolean> {
+	async haveLost(before: Principal, verify: Verifier | undefined): Promise<boolean> {
 		try {
 			const { principal } = (await this.#verified(verify)) ?? {};
-			return principal === undefined || scopes.some((scope) => !principal.scopes.includes(scope));
+			if (principal === undefined || identityOf(principal) !== identityOf(before)) return true;
+			return before.scopes.some((scope) => !principal.scopes.includes(scope));
 		} catch (error) {
 			return isFlotillaError(error, 'FLOTILLA_UNAUTHENTICATED');
 		}
@@ -118,6 +120,11 @@ function senderOf(
 	{ expiresAtMs = Infinity, ...principal }: Verified,
 	{ hasExpired = false, apiKey }: { readonly hasExpired?: boolean; readonly apiKey?: string },
 ): Sender {
+	if (principal.tenant !== undefined && !isTenant(principal.tenant)) {
+		unauthenticated(
+			`The tenant of the credentials must be a string of 1 to ${tenantLengthMax} characters.`,
+		);
+	}
 	return { principal, expiresAtMs, hasExpired, apiKey };
 }
 

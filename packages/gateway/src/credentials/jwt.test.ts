@@ -80,6 +80,20 @@ test('a good token stands for its subject, with its scopes and tenant', async ()
 	assert.deepEqual(none?.scopes, []);
 });
 
+test('the tenant comes from the claim `tenant`, unless another one is named', async () => {
+	const both = await token({ tenant: 'acme', org: 'globex' });
+	const options = { issuer, keys: standardKeys, clock: new TestClock() };
+	assert.equal((await jwt(options)(both))?.tenant, 'acme');
+	assert.equal((await jwt({ ...options, tenantClaim: 'org' })(both))?.tenant, 'globex');
+});
+
+test('a token with an unusable tenant is invalid, and one without the claim has no tenant', async () => {
+	for (const tenant of [7, '', null, true, ['t1'], { id: 't1' }, 't'.repeat(256)]) {
+		assert.equal(await verifier()(await token({ tenant })), undefined, JSON.stringify(tenant));
+	}
+	assert.ok(!('tenant' in ((await verifier()(await token({}))) ?? assert.fail())));
+});
+
 test('an issuer grants only the scopes that it may grant', async () => {
 	const verify = jwt({ issuer, keys: standardKeys, clock: new TestClock(), scopes: ['user'] });
 	for (const scope of ['user operator', ['operator', 'user']]) {

@@ -1,5 +1,6 @@
 import type { Principal } from 'flotilla';
 import { isFlotillaError } from 'flotilla';
+import { isTenant } from 'flotilla/edge';
 import { errors, type JSONWebKeySet, type JWTPayload, jwtVerify } from 'jose';
 import { KeySet } from './key-set.ts';
 import { checkProviderUrl, providerKeys } from './provider-keys.ts';
@@ -33,7 +34,10 @@ export interface JwtOptions {
 	 * that an issuer of customers cannot create operators.
 	 */
 	readonly scopes?: readonly string[];
-	/** The claim with the tenant; when absent, principals have no tenant. */
+	/**
+	 * The claim with the tenant; `tenant` when absent, as in the tokens of `sessions`. A token without the claim has no tenant. A token
+	 * is invalid if the claim is anything but a string of 1 to 255 characters.
+	 */
 	readonly tenantClaim?: string;
 	/** The tolerated difference to the issuer's clock in seconds, 0 to 300; 5 when absent. */
 	readonly clockToleranceSeconds?: number;
@@ -62,7 +66,13 @@ export type JwtAlgorithm =
  * most eleven minutes. When the issuer does not answer, its keys are used for up to an hour.
  */
 export function jwt(options: JwtOptions): Verifier {
-	const { issuer, audience, scopesClaim = 'scope', tenantClaim, clock = systemClock } = options;
+	const {
+		issuer,
+		audience,
+		scopesClaim = 'scope',
+		tenantClaim = 'tenant',
+		clock = systemClock,
+	} = options;
 	const tolerance = options.clockToleranceSeconds ?? 5;
 	if (!(tolerance >= 0 && tolerance <= 300)) {
 		throw new TypeError(`clockToleranceSeconds is ${tolerance}, but must be 0 to 300.`);
@@ -158,16 +168,14 @@ function isCanonical(part: string): boolean {
 function principalOf(
 	payload: JWTPayload,
 	issuer: string,
-	tenantClaim: string | undefined,
+	tenantClaim: string,
 ): Omit<Principal, 'scopes'> | undefined {
 	const { sub } = payload;
 	if (typeof sub !== 'string' || sub.length < 1 || sub.length > 255) return undefined;
-	const tenant = tenantClaim === undefined ? undefined : payload[tenantClaim];
-	return {
-		subject: sub,
-		issuer,
-		...(typeof tenant === 'string' ? { tenant } : {}),
-	};
+	const tenant = payload[tenantClaim];
+	if (tenant === undefined) return { subject: sub, issuer };
+	// Without its tenant, the caller would share an identity with callers of other tenants.
+	return isTenant(tenant) ? { subject: sub, issuer, tenant } : undefined;
 }
 
 /** The scopes in a claim that the issuer may grant. */

@@ -11,8 +11,10 @@ export interface Attempt {
 	readonly address: string;
 	/** See `accountDigest`. */
 	readonly account: string;
-	/** A digest of the service and the exact name. A stranger may own the same name in another service or case. */
+	/** A digest of service, tenant and exact name. A stranger may own the same name in another service, tenant or case. */
 	readonly exactAccount: string;
+	/** The tenant whose accounts are counted apart from those of others. */
+	readonly tenant?: string | undefined;
 }
 
 /**
@@ -45,7 +47,9 @@ export class Attempts {
 	 * @throws {FlotillaError} `FLOTILLA_RATE_LIMITED`: `details.retryAfterMs` says how long to wait.
 	 *   `FLOTILLA_OVERLOADED`: too many wait.
 	 */
-	async run<T>({ address, account, exactAccount }: Attempt, work: () => Promise<T>): Promise<T> {
+	async run<T>(attempt: Attempt, work: () => Promise<T>): Promise<T> {
+		const { address, exactAccount, tenant } = attempt;
+		const account = JSON.stringify([attempt.account, tenant]);
 		const client = `${exactAccount} ${address}`;
 		const isKnown = this.#known.has(client);
 		if (isKnown) this.#take(this.#byAccount, `${account} ${address}`);

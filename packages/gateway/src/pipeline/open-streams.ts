@@ -1,4 +1,5 @@
 import { FlotillaError, type Principal } from 'flotilla';
+import { identityOf } from 'flotilla/edge';
 import type { Clock, Timer } from 'flotilla/engine';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import { Shares } from '../shares.ts';
@@ -58,7 +59,7 @@ export class OpenStreams {
 
 	/** Takes a place from the shares of a client. Returns a function that gives it back. */
 	#admit({ principal, address }: StreamReader): () => void {
-		const name = principal && JSON.stringify([principal.issuer, principal.subject]);
+		const name = principal && identityOf(principal);
 		if (!this.#ofAddresses.take(address)) throw tooMany(`the address ${address}`);
 		if (name !== undefined && !this.#ofPrincipals.take(name)) {
 			this.#ofAddresses.release(address);

@@ -67,6 +67,7 @@ for (const [change, find, ends] of [
 	['cannot be verified', () => Promise.reject(new Error('away')), false],
 	['is withdrawn', async () => undefined, true],
 	['loses a scope', async () => ({ ...till, scopes: [] }), true],
+	['moves to another tenant', async () => ({ ...till, tenant: 'acme' }), true],
 ] as const) {
 	test(`a stream whose API key ${change} ${ends ? 'ends' : 'continues'}`, async () => {
 		const timers = new Set<() => void>();

@@ -138,13 +138,18 @@ export class OperationPipeline {
 	}
 
 	#attempt<T>(
-		{ service }: Operation,
+		{ service, auth }: Operation,
 		name: unknown,
-		{ request }: Admission,
+		{ request, principal }: Admission,
 		call: () => Promise<T>,
 	): Promise<T> {
-		const exactAccount = hash('sha256', `${service} ${name}`);
-		const attempt = { address: request.address, account: accountDigest(name), exactAccount };
+		const attempt = {
+			address: request.address,
+			account: accountDigest(name),
+			exactAccount: hash('sha256', JSON.stringify([service, principal?.tenant, String(name)])),
+			// The caller of a public operation could present any tenant that it has, each with new guesses.
+			tenant: auth === 'public' ? undefined : principal?.tenant,
+		};
 		request.record.attempt = attempt;
 		return this.#attempts.run(attempt, call);
 	}

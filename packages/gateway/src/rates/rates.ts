@@ -1,4 +1,5 @@
 import { FlotillaError } from 'flotilla';
+import { identityOf } from 'flotilla/edge';
 import type { Sender } from '../credentials/credentials.ts';
 import type { Reachable } from '../reachable.ts';
 import type { RateCounter, RateUse } from './rate-counter.ts';
@@ -97,7 +98,7 @@ function clientOf(
 ): string | undefined {
 	if (by === 'operation') return operation.address;
 	if (by === 'apiKey') return sender?.apiKey;
-	return sender && JSON.stringify([sender.principal.issuer, sender.principal.subject]);
+	return sender && identityOf(sender.principal);
 }
 
 /**

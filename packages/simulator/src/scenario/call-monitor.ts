@@ -1,5 +1,6 @@
 import type { App, Client, Contract, Principal, Result } from 'flotilla';
 import type { Operation } from 'flotilla/edge';
+import { identityOf } from 'flotilla/edge';
 import { isPromise } from '../kernel/assertions.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 
@@ -176,7 +177,7 @@ export class CallMonitor {
 	}
 
 	#question(address: string, input: unknown, principal: Principal | undefined): Question {
-		const key = JSON.stringify([address, principal?.subject, input]);
+		const key = JSON.stringify([address, principal && identityOf(principal), input]);
 		const make = (): Question => ({ answers: new Set(), asked: 0, handled: 0, unanswered: 0 });
 		return getOrAdd(this.#questions, key, make);
 	}

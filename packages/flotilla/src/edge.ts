@@ -22,12 +22,14 @@ export {
 	addFields,
 	type ContractsLock,
 	fieldNumbers,
+	type LockedAggregate,
 	type LockedContract,
 	type LockedEvent,
 	type LockedOperation,
 	lockContracts,
 } from './contract/compatibility/lock.ts';
 export { type ProtocolKind, protocolKind } from './contract/compatibility/protocol-kinds.ts';
+export type { LockedUpcasters } from './contract/compatibility/upcasters.ts';
 export type { HttpOperation, Operation } from './contract/compile-operations.ts';
 export type { ContractDocument, DocumentOptions } from './contract/document.ts';
 export { jsonSchemaDocument } from './contract/json-schema.ts';
@@ -43,6 +45,7 @@ export {
 export { wireForm } from './contract/wire-form.ts';
 export { isErrorCode } from './errors/error-table.ts';
 export { nearest } from './errors/nearest.ts';
+export { lockAggregates } from './eventsourcing/lock-aggregates.ts';
 export { Ejections } from './resilience/ejections.ts';
 export { type Rate, RateLimiter } from './resilience/rate-limiter.ts';
 export type { SpanShape } from './telemetry/spans.ts';

@@ -24,6 +24,7 @@ export {
 	type QueryDefinition,
 	type StreamOf,
 	stream,
+	type Upcaster,
 } from './contract/definition.ts';
 export type { InputOf, OutputOf, Schema } from './contract/schema.ts';
 

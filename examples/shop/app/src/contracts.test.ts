@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { compareLocks, lockContracts } from 'flotilla/edge';
+import { compareLocks, lockAggregates, lockContracts } from 'flotilla/edge';
 import shop from './app.ts';
 
 const lock = JSON.parse(readFileSync(new URL('../contracts.lock.json', import.meta.url), 'utf8'));
@@ -13,6 +13,7 @@ const contracts = shop.services.flatMap(({ contract, olderVersions = [] }) => [
 test('the lock is up to date', () => {
 	const remedy = 'run `npm run flotilla -- contract lock examples/shop/app`';
 	assert.deepEqual(lockContracts(contracts, lock), lock, remedy);
+	assert.deepEqual(lockAggregates(shop.services), lock.aggregates, remedy);
 });
 
 test('leaving out an older version breaks its clients', () => {

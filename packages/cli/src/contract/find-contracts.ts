@@ -13,6 +13,8 @@ export interface FoundContracts {
 	/** The name of the app; without an app, the names of the contracts. */
 	readonly name: string;
 	readonly contracts: readonly Contract[];
+	/** The exported services, also those of exported apps. */
+	readonly services: readonly Service[];
 	/** The folder of the project, which holds its lock. */
 	readonly folder: string;
 }
@@ -54,6 +56,10 @@ export async function findContracts(path: string | undefined): Promise<FoundCont
 	return {
 		name: apps[0]?.name ?? names.join(', '),
 		contracts: [...contracts.values()],
+		services: [
+			...apps.flatMap(({ services }) => services),
+			...Object.values(exported).filter((one) => hasBrand<Service>(one, 'service')),
+		],
 		folder: project.folder,
 	};
 }

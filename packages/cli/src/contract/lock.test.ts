@@ -62,6 +62,33 @@ test('a changed contract is judged against the lock, and locked anew', async () 
 	});
 });
 
+const bankWith = (event: string): string => `
+import { aggregate, app, contract, service } from 'flotilla';
+import { z } from 'zod';
+const events = { booked: ${event} };
+const Account = aggregate('account', { state: z.int(), initial: 0, events, evolve: { booked: (sum) => sum } });
+const accounts = service(contract('accounts', { version: 1 }), { migrations: [], aggregates: [Account] }, () => ({}));
+export default app('bank', [accounts]);
+`;
+
+test('a private event of an aggregate changes only with an upcaster', async () => {
+	const files = { 'app.ts': bankWith('z.object({ note: z.string().optional() })') };
+	await inFolder(files, async (folder) => {
+		await flotilla(folder, 'contract', 'lock');
+		const data = 'z.object({ memo: z.string().optional() })';
+		writeFileSync(join(folder, 'app.ts'), bankWith(data));
+		const { code, stdout } = await flotilla(folder, 'contract', 'diff');
+		assert.equal(code, 1);
+		assert.match(
+			stdout,
+			/breaking +accounts\/account booked\.data\.note +is gone \(stored events\)/,
+		);
+		const upcast = `{ data: ${data}, from: ({ note }) => ({ memo: note }) }`;
+		writeFileSync(join(folder, 'app.ts'), bankWith(upcast));
+		assert.equal((await flotilla(folder, 'contract', 'diff')).code, 0);
+	});
+});
+
 test('run refuses an app with a field that its lock lacks, and dev adds the field', async () => {
 	await inFolder(FILES, async (folder) => {
 		const path = join(folder, 'contracts.lock.json');

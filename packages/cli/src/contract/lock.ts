@@ -3,6 +3,7 @@ import {
 	type ContractChange,
 	type ContractsLock,
 	compareLocks,
+	lockAggregates,
 	lockContracts,
 	type Party,
 	parties,
@@ -13,7 +14,7 @@ import { printRows } from '../terminal/print-rows.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
-import { findContracts } from './find-contracts.ts';
+import { type FoundContracts, findContracts } from './find-contracts.ts';
 import { firstDifference } from './first-difference.ts';
 import { lockPath, parseLock, readLock, writeLock } from './lock-file.ts';
 
@@ -34,10 +35,10 @@ export async function lock(
 	app: string | undefined,
 	{ check, json }: LockArguments,
 ): Promise<number> {
-	const { contracts, folder } = await findContracts(app);
-	const path = lockPath(folder);
+	const found = await findContracts(app);
+	const path = lockPath(found.folder);
 	const old = readLock(path);
-	const now = lockContracts(contracts, old);
+	const now = lockOf(found, old);
 	const isCurrent = firstDifference(old, JSON.parse(JSON.stringify(now))) === undefined;
 	if (check && !isCurrent) {
 		console.error(
@@ -62,14 +63,26 @@ export async function diff(
 	let before = given;
 	if (now?.endsWith('.json')) after = await lockAt(now);
 	else {
-		const { contracts, folder } = await findContracts(now);
-		const own = readLock(lockPath(folder));
-		before ??= own ?? noLock(lockPath(folder));
-		after = lockContracts(contracts, own ?? before);
+		const found = await findContracts(now);
+		const own = readLock(lockPath(found.folder));
+		before ??= own ?? noLock(lockPath(found.folder));
+		after = lockOf(found, own ?? before);
 	}
 	const changes = compareLocks(before ?? noLock('contracts.lock.json'), after, absent);
 	show(changes, json);
 	return changes.some(({ verdict }) => verdict === 'breaking') ? exitCodes.found : exitCodes.ok;
+}
+
+function lockOf(
+	{ contracts, services }: FoundContracts,
+	earlier: ContractsLock | undefined,
+): ContractsLock {
+	const locked = lockContracts(contracts, earlier);
+	// A module that exports only contracts says nothing about aggregates.
+	if (services.length === 0) return locked;
+	const aggregates = lockAggregates(services);
+	const isUsed = Object.keys(aggregates).length > 0 || locked.aggregates !== undefined;
+	return isUsed ? { ...locked, aggregates } : locked;
 }
 
 function partyNamed(name: string): Party {

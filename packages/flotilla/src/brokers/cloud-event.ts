@@ -1,4 +1,5 @@
 // CloudEvents 1.0, with the extensions for partitioning and distributed tracing: https://github.com/cloudevents/spec
+// Our own extension `flotillaschema` has the schema version of the data.
 import type { Origin } from '../context/origin.ts';
 import { isObject } from '../fabric/fields.ts';
 import type { BrokerMessage, PublishedEvent } from '../host/broker.ts';
@@ -23,6 +24,7 @@ export function toCloudEvent(app: string, event: LogEvent): PublishedEvent {
 		// The specification forbids empty ones.
 		...(key !== '' && { subject: key, partitionkey: key }),
 		...{ traceparent, tracestate },
+		flotillaschema: event.schemaVersion,
 	});
 	return { id, type, key, json: `${attributes.slice(0, -1)},"data":${event.data}}` };
 }
@@ -44,11 +46,12 @@ export function fromCloudEvent({ headers, body }: BrokerMessage): ForeignEvent {
 		if (typeof value === 'string' && value !== '') return value;
 		throw new Error(`The CloudEvent lacks '${name}'.`);
 	};
-	const { traceparent = headers.traceparent } = attributes;
+	const { traceparent = headers.traceparent, flotillaschema } = attributes;
 	return {
 		type: required('type'),
 		id: JSON.stringify([required('source'), required('id')]),
 		...(typeof traceparent === 'string' && { traceparent }),
+		...(flotillaschema !== undefined && { schemaVersion: Number(flotillaschema) }),
 		// Parsed on demand: a type that the feed skips need not have JSON.
 		get data() {
 			return isBinary ? json() : attributes.data;

@@ -10,6 +10,8 @@ import { durableEvent, type EventName } from './relay.ts';
 export interface ForeignEvent {
 	readonly type: string;
 	readonly data: unknown;
+	/** The schema version of the data, from 1. The feed upcasts an older one, and waits at a newer one. Inferred if absent. */
+	readonly schemaVersion?: number;
 	/** Messages with the same id count once within 7 days. When absent, every stored message is another event. */
 	readonly id?: string;
 	/** The trace that subscribers continue (W3C Trace Context). */

@@ -11,7 +11,7 @@ import type { Emission } from '../messaging/emission.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { UnitOfWork } from '../work/unit-of-work.ts';
 import type { Feed } from './feed.ts';
-import { judge } from './judge.ts';
+import { judge, type Verdict } from './judge.ts';
 
 export interface InboxParts {
 	readonly feed: Feed;
@@ -21,6 +21,11 @@ export interface InboxParts {
 }
 
 type Outcome = 'emitted' | 'duplicate' | 'skipped' | 'rejected';
+
+interface Judged {
+	readonly message: BrokerMessage;
+	readonly verdict: Verdict;
+}
 
 /** The database of a feed. One transaction moves the cursor, records the ids and emits the events. */
 export class Inbox {
@@ -40,11 +45,22 @@ export class Inbox {
 	 * Takes the messages that follow a cursor; at least one.
 	 *
 	 * @returns Whether it did. Otherwise another instance has moved the cursor, and nothing has changed.
+	 * @throws {FlotillaError} `FLOTILLA_EVENT_UNREADABLE` at a newer schema version, after taking the messages before it.
 	 */
 	async take(after: string | undefined, messages: readonly BrokerMessage[]): Promise<boolean> {
+		const judged = this.#judge(messages);
+		for (const [index, { verdict }] of judged.entries()) {
+			if (verdict.kind !== 'rejected' || !verdict.isNewer) continue;
+			if (index > 0) await this.#advance(after, judged.slice(0, index));
+			throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', verdict.error);
+		}
+		return this.#advance(after, judged);
+	}
+
+	async #advance(after: string | undefined, judged: readonly Judged[]): Promise<boolean> {
 		const { feed, host } = this.#parts;
-		const { cursor } = messages.at(-1) as BrokerMessage;
-		const outcomes = await this.#enter(messages, async (t) => {
+		const { cursor } = (judged.at(-1) as Judged).message;
+		const outcomes = await this.#enter(judged, async (t) => {
 			const { changes } = await t.run`
 				insert into feed_cursors (topic, place) values (${feed.topic}, ${cursor})
 				on conflict (topic) do update set place = ${cursor} where feed_cursors.place = ${after ?? ''}`;
@@ -75,7 +91,7 @@ export class Inbox {
 			select place, head, body from feed_rejected where place in (${list(cursors)}) order by entry`);
 		// The command asks each instance, and another one has been faster.
 		if (rows.length < cursors.length) return [];
-		return this.#enter(rows.map(messageOf), (t) => forget(t, cursors));
+		return this.#enter(this.#judge(rows.map(messageOf)), (t) => forget(t, cursors));
 	}
 
 	async drop(cursors: readonly string[]): Promise<readonly 'dropped'[]> {
@@ -83,16 +99,19 @@ export class Inbox {
 		return cursors.map(() => 'dropped');
 	}
 
+	#judge(messages: readonly BrokerMessage[]): readonly Judged[] {
+		return messages.map((message) => ({ message, verdict: judge(this.#parts.feed, message) }));
+	}
+
 	/** Enters messages in one transaction, if `claim` agrees in it. */
 	async #enter(
-		messages: readonly BrokerMessage[],
+		judged: readonly Judged[],
 		claim: (t: Writer) => Promise<boolean>,
 	): Promise<readonly Outcome[]> {
-		const { feed, unit, host } = this.#parts;
+		const { unit, host } = this.#parts;
 		const root = TraceContext.root(host.random);
 		const context = { ...backgroundContext(root) };
-		const enterOne = async (t: Writer, message: BrokerMessage): Promise<Outcome> => {
-			const verdict = judge(feed, message);
+		const enterOne = async (t: Writer, { message, verdict }: Judged): Promise<Outcome> => {
 			if (verdict.kind === 'rejected') await this.#reject(t, message, verdict.error);
 			if (verdict.kind !== 'accepted') return verdict.kind;
 			const { changes } = await t.run`
@@ -109,7 +128,7 @@ export class Inbox {
 		await unit.transaction(context, undefined, async (t) => {
 			outcomes = [];
 			if (!(await claim(t))) return;
-			for (const message of messages) outcomes.push(await enterOne(t, message));
+			for (const one of judged) outcomes.push(await enterOne(t, one));
 		});
 		this.#report(outcomes);
 		return outcomes;

@@ -1,14 +1,22 @@
+import type { EventType } from '../contract/compile-events.ts';
 import { storedJson } from '../contract/stored-json.ts';
+import { isSchemaVersion, schemaVersionOf, type Upcast, upcast } from '../contract/upcast.ts';
 import { errorText } from '../errors/error-text.ts';
 import type { BrokerMessage } from '../host/broker.ts';
 import { limits } from '../limits.ts';
+import { upcastUnversioned } from '../messaging/unversioned.ts';
 import { fromCloudEvent } from './cloud-event.ts';
-import type { Feed } from './feed.ts';
+import type { Feed, ForeignEvent } from './feed.ts';
 
-/** The fate of a message. `t.emit` and every database take an accepted one, so no message can block its feed. */
+/** The fate of a message. `t.emit` and every database take an accepted one, so no invalid message can block its feed. */
 export type Verdict =
 	| { readonly kind: 'skipped' }
-	| { readonly kind: 'rejected'; readonly error: string }
+	| {
+			readonly kind: 'rejected';
+			readonly error: string;
+			/** Whether its schema version is newer than the contract, so that the feed should wait for an update. */
+			readonly isNewer?: boolean;
+	  }
 	| {
 			readonly kind: 'accepted';
 			/** The name of the event. */
@@ -26,7 +34,13 @@ export function judge({ types, decode = fromCloudEvent }: Feed, message: BrokerM
 		if (typeof foreign.type !== 'string') throw new Error("'decode' returned no type.");
 		const type = types.get(foreign.type);
 		if (type === undefined) return { kind: 'skipped' };
-		const { data, id, traceparent } = foreign;
+		const { id, traceparent } = foreign;
+		const current = upcastForeign(type, foreign);
+		if ('problem' in current) {
+			const error = printable(`The message for ${type.address} ${current.problem}.`);
+			return { kind: 'rejected', error, isNewer: current.cause === 'newer' };
+		}
+		const data = current.value;
 		const stored = storedJson(type.data, data, limits.eventLength);
 		if ('problem' in stored) throw new Error(`It is no ${type.address}: ${stored.problem}.`);
 		checkKey(data, type.key);
@@ -34,9 +48,20 @@ export function judge({ types, decode = fromCloudEvent }: Feed, message: BrokerM
 		const identity = id === undefined ? `at ${message.cursor}` : `id ${id}`;
 		return { kind: 'accepted', name: type.name, data, identity, traceparent };
 	} catch (error) {
-		// Errors of parsers quote their input, which must reach neither a database nor a terminal as it is.
-		return { kind: 'rejected', error: errorText(error).replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ') };
+		return { kind: 'rejected', error: printable(errorText(error)) };
 	}
+}
+
+function upcastForeign(type: EventType, { data, schemaVersion }: ForeignEvent): Upcast {
+	if (isSchemaVersion(schemaVersion)) return upcast(type, data, schemaVersion);
+	if (schemaVersion !== undefined) throw new Error('Its schema version is not a positive integer.');
+	if (type.upcasters.length === 0) return { value: data };
+	return upcastUnversioned(type, JSON.stringify(data ?? null), schemaVersionOf(type));
+}
+
+/** Errors of parsers quote their input, which must reach neither a database nor a terminal as it is. */
+function printable(text: string): string {
+	return text.replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ');
 }
 
 /** Checks a field that the log stores in a column of its own. */

@@ -79,3 +79,42 @@ for (const older of ['emitter', 'relay']) {
 		assert.deepEqual(JSON.parse(await published.promise).data, { id: '7' });
 	});
 }
+
+test('a renamed personal field never reaches a broker under its old name', async () => {
+	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
+	const Renamed = contract('users', {
+		version: 1,
+		events: {
+			joined: {
+				data: z.object({ id: z.string(), mail: z.string().optional() }),
+				key: 'id',
+				personal: { of: 'id', fields: ['mail'] },
+				from: (old) => ({ ...old, mail: old.email }),
+			},
+		},
+	});
+	const out = relay('out', { topic: 'users', from: { Renamed }, events: { Renamed: ['joined'] } });
+	const published = Promise.withResolvers<string>();
+	const client: Omit<BrokerClient, 'follow'> = {
+		publish: async (_, { json }) => published.resolve(json),
+		close: async () => {},
+	};
+	const fabric = { listen: { host: '127.0.0.1', port: 0 }, token: 'the token of this test' };
+	let endpoints: readonly Endpoint[] = [];
+	await using emitter = await run(app('shop', [users]), {
+		dataDir: join(folder.path, 'users'),
+		logLevel: 'error',
+		fabric: { ...fabric, registry: { instancesOf: () => endpoints } },
+	});
+	await using relaying = await run(app('shop', [out], { elsewhere: [Renamed] }), {
+		dataDir: join(folder.path, 'out'),
+		logLevel: 'error',
+		broker: { open: () => client as BrokerClient },
+		fabric: { ...fabric, registry: { instancesOf: () => [emitter.address as Endpoint] } },
+	});
+	endpoints = [relaying.address as Endpoint];
+	await relaying.ready();
+	await emitter.client(Users).join({ id: '7', email: 'ada@example.com' });
+	const { data, flotillaschema } = JSON.parse(await published.promise);
+	assert.deepEqual([data, flotillaschema], [{ id: '7' }, 2]);
+});

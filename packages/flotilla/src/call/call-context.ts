@@ -12,6 +12,7 @@ import { type ErrorMakersByName, errorMakers } from './error-makers.ts';
 import { type InnerCommand, InnerCommands } from './inner-commands.ts';
 import type { Logger } from './logger.ts';
 import { freshKey, isUnique, madeKeys, sagaOf } from './made-keys.ts';
+import type { SentInput } from './sent-input.ts';
 
 /** The options of a call. */
 export interface InvokeOptions {
@@ -21,6 +22,8 @@ export interface InvokeOptions {
 	readonly consistency?: Consistency | undefined;
 	/** The session of a caller from outside or from another instance. A calling context has its own. */
 	readonly seen?: Seen | undefined;
+	/** Set only for a job and for a call from another instance: the schema version of the input. */
+	readonly schemaVersion?: number | undefined;
 	/** Set only by a gateway: the command must have an answer already, and does not run. */
 	readonly onlyRecorded?: boolean | undefined;
 	/** Called before the answer, or the declared error, when it was recorded for an earlier try. */
@@ -64,8 +67,10 @@ export class CallContext implements Context {
 	readonly depth: number;
 	/** The name of the service that runs this call, which is the peer of the calls that it makes. */
 	readonly service: string;
-	/** The input as the caller gave it, before validation. */
+	/** The input in the schema version of `operation`, before validation. */
 	readonly input: unknown;
+	/** The input as the caller gave it. Digests use it, so that a retry after an update is still the same command. */
+	readonly sent: SentInput;
 	/** Whether the idempotency key is made here, so that no earlier try can have used it. */
 	readonly hasNewKey: boolean;
 	/** Whether the caller may only get the answer of an earlier try, because its token has expired. */
@@ -100,6 +105,7 @@ export class CallContext implements Context {
 		this.depth = parts.depth;
 		this.service = parts.operation.service;
 		this.input = parts.input;
+		this.sent = parts.sent;
 		this.onlyRecorded = parts.onlyRecorded;
 		this.inner = parts.inner;
 		this.branch = parts.branch;
@@ -165,7 +171,8 @@ export class CallContext implements Context {
 
 	/** The commands that the handler of this one calls. */
 	get innerCommands(): InnerCommands {
-		const { operation, idempotencyKey, input, takesGuests } = this;
+		const { operation, idempotencyKey, takesGuests } = this;
+		const { input } = this.sent;
 		this.#innerCommands ??= new InnerCommands(
 			{
 				...{ address: operation.address, idempotencyKey, input, takesGuests },
@@ -213,6 +220,7 @@ export interface CallContextParts {
 	readonly cancellation: Cancellation;
 	readonly depth: number;
 	readonly input: unknown;
+	readonly sent: SentInput;
 	readonly idempotencyKey: string | undefined;
 	readonly onlyRecorded: boolean;
 	readonly inner: InnerCommand | undefined;

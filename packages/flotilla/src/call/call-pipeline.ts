@@ -7,6 +7,7 @@ import { TraceContext } from '../context/trace-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { type DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
 import type { Checked, WireSchema } from '../contract/schema.ts';
+import { schemaVersionOf } from '../contract/upcast.ts';
 import { wireForm } from '../contract/wire-form.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
@@ -29,6 +30,7 @@ import { Deadlines, type Expiring } from './deadlines.ts';
 import { describe, effectSoFar, failureOf, invalid, varyingOf } from './failure.ts';
 import type { InnerCommand } from './inner-commands.ts';
 import type { Logger } from './logger.ts';
+import { type SentInput, upcastError, upcastInput } from './sent-input.ts';
 import { StreamingResult } from './streaming-result.ts';
 
 /** An operation that this process can run. */
@@ -127,11 +129,12 @@ export class CallPipeline {
 	): Promise<unknown> {
 		const target = this.#targetOf(operation);
 		const startMs = this.#host.clock.monotonicMs();
+		const sent = { input, schemaVersion: options?.schemaVersion ?? schemaVersionOf(operation) };
 		const inner = innerCommandOf(operation, parent, input, options);
 		const opened =
 			inner?.refusal ??
 			this.#refusal(operation, target, parent, this.#underWay, roomFor(parent, options)) ??
-			this.#open(target as Registered, parent, input, startMs, options, inner);
+			this.#open(target as Registered, parent, sent, startMs, options, inner);
 		if (opened instanceof FlotillaError) {
 			inner?.unanswered();
 			this.#refused(target, parent, startMs, options, opened);
@@ -161,7 +164,7 @@ export class CallPipeline {
 		const startMs = this.#host.clock.monotonicMs();
 		const opened =
 			this.#refusal(operation, target, parent, this.#streams, limits.streamsOpen) ??
-			this.#open(target as Registered, parent, input, startMs, options);
+			this.#open(target as Registered, parent, { input, schemaVersion: 1 }, startMs, options);
 		if (opened instanceof FlotillaError) {
 			this.#refused(target, parent, startMs, options, opened);
 			throw opened;
@@ -249,7 +252,7 @@ export class CallPipeline {
 	#open(
 		target: Registered,
 		parent: Context | undefined,
-		input: unknown,
+		sent: SentInput,
 		startMs: number,
 		options: InvokeOptions | undefined,
 		inner?: InnerCommand,
@@ -271,6 +274,8 @@ export class CallPipeline {
 		const consistency = options?.consistency;
 		const unfit = consistency === undefined ? undefined : levelError(operation, consistency);
 		if (unfit !== undefined) return unfit;
+		const current = upcastInput(operation, sent);
+		if ('problem' in current) return upcastError(operation, current);
 		const ownMs = startMs + (options?.timeoutMs ?? operation.timeoutMs);
 		const deadlineMs =
 			parent !== undefined && parent.deadlineMs < ownMs ? parent.deadlineMs : ownMs;
@@ -297,7 +302,8 @@ export class CallPipeline {
 			peer,
 			priority: options?.remote?.priority,
 			depth: parent instanceof CallContext ? parent.depth + 1 : (options?.remote?.depth ?? 0),
-			input,
+			input: current.value,
+			sent,
 			idempotencyKey: options?.idempotencyKey,
 			onlyRecorded: options?.onlyRecorded ?? false,
 			inner,

@@ -43,6 +43,7 @@ test('a request arrives as it was sent', () => {
 				idempotencyKey: perhaps(fc.string()),
 				onlyRecorded: perhaps(fc.constant(true)),
 				consistency: perhaps(fc.constantFrom('causal' as const, 'eventual' as const)),
+				schemaVersion: perhaps(fc.integer({ min: 1 })),
 				seen: perhaps(fc.string()),
 				transaction: perhaps(fc.uuid().map((id) => `wallets/${id}`)),
 			},

@@ -7,6 +7,7 @@ import {
 	fieldsOf,
 	isObject,
 	optional,
+	positive,
 	text,
 	texts,
 	whole,
@@ -43,6 +44,8 @@ export interface CallRequest {
 	readonly consistency: Consistency | undefined;
 	/** The text of the caller's session, if it has one: see `Seen`. */
 	readonly seen: string | undefined;
+	/** The schema version of the input; 1 if absent. */
+	readonly schemaVersion: number | undefined;
 	/** The input in wire form. It is the last field, so that descriptions of frames show it. */
 	readonly input: unknown;
 }
@@ -74,6 +77,7 @@ export function decodeRequest(body: Uint8Array): CallRequest {
 		credit: optional(fields, 'credit', whole),
 		consistency: isConsistency(fields.consistency) ? fields.consistency : undefined,
 		seen: optional(fields, 'seen', text),
+		schemaVersion: optional(fields, 'schemaVersion', positive),
 		input: fields.input,
 	};
 }

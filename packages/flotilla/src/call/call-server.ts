@@ -116,6 +116,7 @@ function optionsOf(
 		isOutside: request.internal !== true,
 		trace: TraceContext.parse(traceparent, tracestate),
 		idempotencyKey: request.idempotencyKey,
+		schemaVersion: request.schemaVersion ?? 1,
 		onlyRecorded: request.onlyRecorded,
 		consistency: request.consistency,
 		seen: sessionOf(request, incoming),

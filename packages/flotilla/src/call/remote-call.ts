@@ -52,7 +52,7 @@ async function* stream(attempts: Attempts, call: CallContext): AsyncGenerator<un
 
 /** The request of one attempt. All attempts share the idempotency key; the time left is that of the attempt. */
 function requestOf(call: CallContext, { mesh }: ClientConnection): string {
-	const { operation, remainingMs } = call;
+	const { operation, remainingMs, sent } = call;
 	return encodeRequest({
 		to: operation.address,
 		// Fractions are slow to write and to read.
@@ -71,7 +71,8 @@ function requestOf(call: CallContext, { mesh }: ClientConnection): string {
 		credit: operation.streaming ? limits.streamItemsAhead : undefined,
 		consistency: call.consistency === 'strong' ? undefined : call.consistency,
 		seen: call.seen?.text,
-		input: call.input,
+		schemaVersion: sent.schemaVersion === 1 ? undefined : sent.schemaVersion,
+		input: sent.input,
 	});
 }
 

@@ -1,8 +1,9 @@
-import type { ContractDefinition, EventDefinition } from './definition.ts';
+import type { ContractDefinition, EventDefinition, Upcaster } from './definition.ts';
 import { isMemberName, memberNameRule, refuseUnknownKeys } from './naming.ts';
 import { refuseContract } from './refusal.ts';
 import { type JsonSchema, type WireSchema, wireSchema } from './schema.ts';
 import { allowedTypes, knownFields } from './unknown-fields.ts';
+import { compileUpcasters } from './upcast.ts';
 
 /** An event of a contract, validated and ready to be emitted, delivered and exported. */
 export interface EventType {
@@ -17,7 +18,9 @@ export interface EventType {
 	/** The field of the data that holds the ordering key. */
 	readonly key: string;
 	readonly reach: NonNullable<EventDefinition['reach']>;
-	readonly from?: EventDefinition['from'];
+	/** The functions of `from`, oldest first. */
+	readonly upcasters: readonly Upcaster[];
+	readonly unversioned?: number | undefined;
 	readonly personal?: EventDefinition['personal'];
 	readonly erases?: boolean;
 }
@@ -25,7 +28,7 @@ export interface EventType {
 /** The type of an event in the log: one of the contract, or a private one of an aggregate, which has no `key`. */
 export type LoggedType = Pick<
 	EventType,
-	'name' | 'address' | 'data' | 'from' | 'personal' | 'erases'
+	'name' | 'address' | 'data' | 'upcasters' | 'unversioned' | 'personal' | 'erases'
 > & { readonly key?: string };
 
 /** Validates and compiles every event of a contract. */
@@ -45,6 +48,7 @@ export function compileEvents(
 			'data',
 			'key',
 			'from',
+			'unversioned',
 			'reach',
 			'personal',
 			'erases',
@@ -69,6 +73,7 @@ export function compileEvents(
 			address,
 			data: wire,
 			reach,
+			upcasters: compileUpcasters(given, refuse),
 		});
 	}
 	return events;

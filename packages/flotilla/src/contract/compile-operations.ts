@@ -8,6 +8,7 @@ import type {
 	HttpBinding,
 	OperationDefinition,
 	StreamOf,
+	Upcaster,
 } from './definition.ts';
 import { isMemberName, memberNameRule, refuseUnknownKeys } from './naming.ts';
 import { refuseContract } from './refusal.ts';
@@ -19,6 +20,7 @@ import {
 	wireSchema,
 } from './schema.ts';
 import { allowedTypes, type KnownField, knownFields } from './unknown-fields.ts';
+import { compileUpcasters } from './upcast.ts';
 
 /** A query or command, validated and ready to be called, served and exported. */
 export interface Operation {
@@ -31,6 +33,8 @@ export interface Operation {
 	readonly address: string;
 	readonly description: string | undefined;
 	readonly input: WireSchema | undefined;
+	/** The functions of a command's `from`, oldest first. */
+	readonly upcasters: readonly Upcaster[];
 	/** The schema of the answer, or of each value of a streaming result. */
 	readonly output: WireSchema | undefined;
 	readonly streaming: boolean;
@@ -89,7 +93,7 @@ const knownKeys = [
 	'deprecated',
 	'objective',
 ];
-const commandKeys = ['idempotent', 'concurrent', 'perSecond'];
+const commandKeys = ['idempotent', 'concurrent', 'perSecond', 'from'];
 
 /** Validates and compiles every operation of a contract. */
 export function compileOperations(
@@ -140,6 +144,8 @@ function compileOperation(
 	if (input !== undefined && !isObjectSchema(input.json, input.json)) {
 		refuse(address, 'its input schema must describe an object');
 	}
+	const upcasters = compileUpcasters(given, (reason) => refuse(address, reason));
+	if (upcasters.length > 0 && input === undefined) refuse(address, 'it has `from` but no input');
 	const item = isStream(given.output) ? given.output.item : (given.output as Schema | undefined);
 	const output = item && compileSchema(address, 'output', item);
 	return {
@@ -150,6 +156,7 @@ function compileOperation(
 		address,
 		description: given.description,
 		input,
+		upcasters,
 		output,
 		streaming,
 		errors: compileErrors(address, given.errors ?? {}),

@@ -117,6 +117,12 @@ export interface OperationDefinition {
 /** An operation that changes nothing: it may be repeated, hedged and cached. */
 export interface QueryDefinition extends OperationDefinition {}
 
+/**
+ * Converts stored data from one schema version to the next. It gets and returns JSON in the input form of the schema,
+ * and must be pure and synchronous. Personal fields are absent after an erasure.
+ */
+export type Upcaster = (old: Readonly<Record<string, unknown>>) => object;
+
 /** An operation that changes state, in one transaction. */
 export interface CommandDefinition extends OperationDefinition {
 	/**
@@ -134,6 +140,11 @@ export interface CommandDefinition extends OperationDefinition {
 	 * a server outside that allows no more.
 	 */
 	readonly perSecond?: number;
+	/**
+	 * The upcasters of the input, as for an event. They convert the input of jobs and of other services' calls that were
+	 * made with an earlier schema version. Requests through the gateway must have the current form.
+	 */
+	readonly from?: Upcaster | readonly Upcaster[];
 }
 
 /** The personal data in an event. */
@@ -159,10 +170,16 @@ export interface EventDefinition {
 	 */
 	readonly reach?: 'durable' | 'every instance';
 	/**
-	 * Turns data of an earlier version of this event into today's form. Called for stored events that do not
-	 * match `data`.
+	 * The upcasters, oldest first: `[v1ToV2, v2ToV3]`, or a single function. The schema version is 1 plus their number,
+	 * and is stored with each event. A reader runs the upcasters from that version on, and never reads a newer version.
+	 * Only append to the list.
 	 */
-	readonly from?: (old: Readonly<Record<string, unknown>>) => object;
+	readonly from?: Upcaster | readonly Upcaster[];
+	/**
+	 * The newest schema version among events that carry none, because an earlier release of Flotilla stored them or
+	 * another system sent them to a feed. Needed only if such an event reads differently as two versions; an error says so.
+	 */
+	readonly unversioned?: number;
 	/** The fields that the log encrypts under the key of a person. They are absent once that person is erased. */
 	readonly personal?: PersonalFields;
 	/** Whether the event erases the person that its `key` names, for ever. Subscribers delete their copies. */

@@ -298,11 +298,11 @@ export const errorTable = {
 		remedy: 'Use the portable form that the message names, or give the SQL for each dialect.',
 	},
 	FLOTILLA_EVENT_UNREADABLE: {
-		when: 'The log holds an event that waits for a subscriber, and the contract can no longer read it.',
+		when: 'The contract cannot read a stored event: it was removed or changed, its schema version is newer or ambiguous, or an upcaster failed.',
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Keep the event in the contract, with `from` if its data has changed, until it has been delivered.',
+			'Keep the event in the contract, with all its upcasters in `from`. Update a reader that is older than its emitter.',
 	},
 	FLOTILLA_POSITION_INVALID: {
 		when: 'A token is malformed, or a token or the start of a stream names a place that its log never had.',
@@ -333,7 +333,7 @@ export const errorTable = {
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Keep the event in the aggregate, with `from` if its data has changed, or name it in `retired`. `flotilla events verify` finds damage.',
+			'Keep the event in the aggregate, with all its upcasters in `from`, or name it in `retired`. `flotilla events verify` finds damage.',
 	},
 	FLOTILLA_ANSWER_ERASED: {
 		when: 'A command is repeated, and its recorded answer was erased with the data of a person.',
@@ -346,7 +346,7 @@ export const errorTable = {
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Keep the command, with a default for each new field, until its jobs have ended; or start the earlier version and drop them with `flotilla jobs drop`.',
+			'Keep the command, with a default or an upcaster (`from`) for each change of its input, until its jobs have ended; or start the earlier version and drop them with `flotilla jobs drop`.',
 	},
 	// The process and its surroundings.
 	FLOTILLA_DATA_NEWER: {

@@ -1,6 +1,7 @@
 import type { LoggedType } from '../contract/compile-events.ts';
 import { isMemberName, memberNameRule } from '../contract/naming.ts';
 import { type OutputOf, type Schema, wireSchema } from '../contract/schema.ts';
+import { compileUpcasters } from '../contract/upcast.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { AnyAggregate } from '../service/service.ts';
 import type {
@@ -85,14 +86,25 @@ function compile(name: string, definition: AggregateDefinition<Schema, Aggregate
 function privateType(aggregateName: string, name: string, given: AggregateEvent): LoggedType {
 	const options: Exclude<AggregateEvent, Schema> = '~standard' in given ? { data: given } : given;
 	// The compiler accepts a misspelt `personal`, which would leave the fields readable for ever.
-	const known = ['data', 'from', 'personal', 'description', 'key', 'erases'];
+	const known = ['data', 'from', 'unversioned', 'personal', 'description', 'key', 'erases'];
 	const unknown = Object.keys(options).find((key) => !known.includes(key));
 	if (unknown !== undefined)
 		refuseAggregate(aggregateName, `'${name}' has the unknown key '${unknown}'`);
-	const { from, personal } = options;
+	const { unversioned, personal } = options;
+	const upcasters = compileUpcasters(options, (reason) =>
+		refuseAggregate(aggregateName, `in '${name}', ${reason}`),
+	);
 	const data = compiled(aggregateName, `the data of '${name}'`, () => wireSchema(options.data));
 	const erases = 'erases' in options && options.erases === true;
-	return { name, address: `${aggregateName}/${name}`, data, from, personal, erases };
+	return {
+		name,
+		address: `${aggregateName}/${name}`,
+		data,
+		upcasters,
+		unversioned,
+		personal,
+		erases,
+	};
 }
 
 function compiled<T>(name: string, part: string, make: () => T): T {

@@ -7,7 +7,9 @@ import type { AnyAggregate } from '../service/service.ts';
 import type { StateChange } from './state-changes.ts';
 
 /** An event of an aggregate: an object schema, alone or with the options that events of contracts have. */
-export type AggregateEvent = Schema | Pick<EventDefinition, 'data' | 'from' | 'personal'>;
+export type AggregateEvent =
+	| Schema
+	| Pick<EventDefinition, 'data' | 'from' | 'unversioned' | 'personal'>;
 
 export type AggregateEvents = Readonly<Record<string, AggregateEvent>>;
 
@@ -86,7 +88,8 @@ export interface HistoryEntry {
 
 /**
  * Things of one kind whose state is the sum of their events. Each has an `id` of 1 to 255 characters, and a stream in
- * the log of its service. All methods reject with `FLOTILLA_STREAM_UNREADABLE` if the code cannot read a stored event.
+ * the log of its service. All methods reject with `FLOTILLA_STREAM_UNREADABLE` if the code cannot read a stored event,
+ * and with `FLOTILLA_UNAVAILABLE` if a newer instance has stored one with a newer schema version.
  */
 export interface Aggregate<State, E extends AggregateEvents> extends AnyAggregate {
 	/**

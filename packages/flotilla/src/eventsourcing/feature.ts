@@ -3,6 +3,7 @@ import type { LoggedType } from '../contract/compile-events.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { Migration } from '../database/migration.ts';
 import { checkPersonal } from '../messaging/erasure-rules.ts';
+import { checkSchemaVersions } from '../messaging/schema-versions.ts';
 import type { Feature, FeatureParts, OperationsHandler } from '../service/feature.ts';
 import type { AnyAggregate, Service } from '../service/service.ts';
 import type { TransactionPart } from '../work/transaction-part.ts';
@@ -62,17 +63,28 @@ export class EventSourcing implements Feature {
 
 	/** Refuses to start without an event that streams have. Beside other instances, which may be newer, it only warns. */
 	async start(): Promise<void> {
+		const { telemetry } = this.#parts;
 		for (const { unit, repositories, sealer } of this.#stores) {
 			const { database } = unit;
 			sealer.wake();
 			for (const { model } of repositories) {
+				// A published event may have been private before.
+				const types = [...model.events.values()].map((type) => ({
+					...type,
+					address: `${model.name}/${type.name}`,
+				}));
+				await checkSchemaVersions(types, {
+					database,
+					telemetry,
+					code: 'FLOTILLA_STREAM_UNREADABLE',
+				});
 				const error = await database.transaction(
 					(session) => findDeletedEvent(session, model),
 					'read-committed',
 				);
 				if (error === undefined) continue;
 				if (!database.shared) throw error;
-				this.#parts.telemetry.log('warn', error.message, { service: database.name });
+				telemetry.log('warn', error.message, { service: database.name });
 			}
 		}
 	}
@@ -104,7 +116,7 @@ function partOf(
 }
 
 /** Replaces the events of an aggregate by those of the contract that have their names. */
-function withContract(model: Model, contract: Contract): Model {
+export function withContract(model: Model, contract: Contract): Model {
 	const typeOf = (own: LoggedType): LoggedType => {
 		const published = contract.events.get(own.name);
 		if (published === undefined) {
@@ -119,10 +131,13 @@ function withContract(model: Model, contract: Contract): Model {
 				`${published.address} is not stored: its reach is 'every instance'`,
 			);
 		}
-		const { from = published.from, personal = published.personal } = own;
+		const { unversioned = published.unversioned, personal = published.personal } = own;
+		const upcasters = own.upcasters.length > 0 ? own.upcasters : published.upcasters;
 		const isSame =
 			sameJson([own.data.json, personal], [published.data.json, published.personal]) &&
-			from === published.from &&
+			unversioned === published.unversioned &&
+			upcasters.length === published.upcasters.length &&
+			upcasters.every((one, index) => one === published.upcasters[index]) &&
 			(published.erases || !own.erases);
 		if (isSame) return { ...published, data: own.data };
 		return refuseAggregate(

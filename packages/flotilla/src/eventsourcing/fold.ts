@@ -1,9 +1,11 @@
 import type { LoggedType } from '../contract/compile-events.ts';
 import type { WireSchema } from '../contract/schema.ts';
 import { checkNow } from '../contract/schema.ts';
+import type { ErrorCode } from '../errors/error-table.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { limits } from '../limits.ts';
 import { eventName, type StreamEvent } from '../messaging/log.ts';
+import { upcastEvent } from '../messaging/stored-data.ts';
 
 /** The checked definition of an aggregate, without its types. */
 export interface Model {
@@ -26,21 +28,24 @@ export interface ReadEvent {
 /**
  * Reads a stored event in today's form. It must match its schema: a guess would become a wrong state.
  *
- * @throws {FlotillaError} `FLOTILLA_STREAM_UNREADABLE`
+ * @throws {FlotillaError} `FLOTILLA_STREAM_UNREADABLE`; `FLOTILLA_UNAVAILABLE` for a newer schema version, so that the
+ *   caller retries on an instance that is already updated.
  */
 export function readEvent(
 	model: Model,
-	event: Pick<StreamEvent, 'event' | 'data' | 'stream' | 'version'>,
+	event: Pick<StreamEvent, 'event' | 'data' | 'schemaVersion' | 'stream' | 'version'>,
 ): ReadEvent {
 	const name = eventName(event.event);
-	const stored = JSON.parse(event.data);
-	if (model.retired.includes(name)) return { name, data: stored };
+	if (model.retired.includes(name)) return { name, data: JSON.parse(event.data) };
 	const type = model.events.get(name);
 	if (type === undefined)
 		throw unreadable(event, `is the event '${name}', which the aggregate no longer has`);
-	let checked = checkNow(type.data, stored);
-	if (checked.issues !== undefined && type.from !== undefined)
-		checked = checkNow(type.data, type.from(stored));
+	const current = upcastEvent(type, event);
+	if ('problem' in current) {
+		const code = current.cause === 'newer' ? 'FLOTILLA_UNAVAILABLE' : undefined;
+		throw unreadable(event, current.problem, code);
+	}
+	const checked = checkNow(type.data, current.value);
 	if (checked.issues === undefined) return { name, data: checked.value };
 	const [first] = checked.issues;
 	throw unreadable(
@@ -52,11 +57,9 @@ export function readEvent(
 export function unreadable(
 	{ stream, version }: Pick<StreamEvent, 'stream' | 'version'>,
 	reason: string,
+	code: ErrorCode = 'FLOTILLA_STREAM_UNREADABLE',
 ): FlotillaError {
-	return new FlotillaError(
-		'FLOTILLA_STREAM_UNREADABLE',
-		`Version ${version} of ${stream} ${reason}.`,
-	);
+	return new FlotillaError(code, `Version ${version} of ${stream} ${reason}.`);
 }
 
 /** The state after an event. May change `state` itself. */

@@ -13,6 +13,7 @@ export function eventHash(
 	event: Omit<StreamEvent, 'hash'>,
 ): string {
 	const { stream, version, id, orderingKey, emittedAtMs, context, data, person, personal } = event;
+	const { schemaVersion = 1 } = event;
 	const fields = [
 		previous,
 		stream,
@@ -25,6 +26,8 @@ export function eventHash(
 		data,
 		person,
 		personal,
+		// Events from before schema versions keep their hashes.
+		...(schemaVersion > 1 ? [schemaVersion] : []),
 	];
 	return hex(crypto.digest(JSON.stringify(fields)));
 }

@@ -24,10 +24,11 @@ export interface SnapshotKey {
 
 /** A hash of everything in a definition that decides about the state. */
 export function codeHashOf(crypto: Cryptography, model: Model): string {
-	const events = [...model.events.values()].map(({ name, data, from }) => [
+	const events = [...model.events.values()].map(({ name, data, upcasters, unversioned }) => [
 		name,
 		data.json,
-		String(from),
+		upcasters.map(String),
+		unversioned,
 		String(model.evolve[name]),
 	]);
 	return hex(

@@ -1,5 +1,6 @@
 import { readOrigin } from '../context/origin.ts';
 import { isExactJson } from '../contract/json-value.ts';
+import { isSchemaVersion } from '../contract/upcast.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { isObject } from '../fabric/fields.ts';
 import { limits } from '../limits.ts';
@@ -41,7 +42,7 @@ export async function exportEvents(
 /**
  * Appends a line of an export at a new position. Returns false if its stream has it already.
  *
- * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`, `FLOTILLA_STREAM_UNREADABLE`
+ * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`, and the errors of `readEvent`
  */
 export async function importEvent(
 	log: LogWriter,
@@ -130,6 +131,7 @@ function parseLine(line: string): ExportedEvent {
 				(one) => typeof one === 'string',
 			) &&
 			[fields.version, fields.emittedAtMs].every(Number.isSafeInteger) &&
+			(fields.schemaVersion === undefined || isSchemaVersion(fields.schemaVersion)) &&
 			(secret === erasedSecret || /^[\w-]{43}$/.test(secret));
 		if (isValid && isUsable(fields)) return fields;
 	} catch {

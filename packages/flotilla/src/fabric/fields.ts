@@ -49,6 +49,13 @@ export function whole(fields: Fields, name: string): number {
 	return value;
 }
 
+/** A whole number, 1 or more. */
+export function positive(fields: Fields, name: string): number {
+	const value = whole(fields, name);
+	if (value === 0) throw malformed(`'${name}' is 0`);
+	return value;
+}
+
 /** `undefined` when the field is absent. */
 export function optional<T>(
 	fields: Fields,

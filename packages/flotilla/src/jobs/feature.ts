@@ -118,9 +118,10 @@ export class Jobs implements Feature {
 	/** Calls the command of a job, for the principal of its sender. */
 	async #call(sender: string, job: Job): Promise<Outcome> {
 		const { trace, principal } = readOrigin(job.context);
-		const { idempotencyKey, priority } = job;
+		const { idempotencyKey, priority, schemaVersion } = job;
 		const options = {
 			...{ idempotencyKey, principal, trace },
+			schemaVersion,
 			remote: { peer: sender, depth: 0, priority, isJob: true },
 		};
 		try {

@@ -12,6 +12,7 @@ function job(entry: number, given: Partial<Job> = {}): Job {
 		...{ entry, id: `job-${entry}`, service: 'mailer', operation: 'mailer@1/send' },
 		...{ orderingKey: undefined, input: '', context: '', idempotencyKey: `${entry}` },
 		...{ priority: 'background', dueMs: 0, attempts: 0, sentAtMs: 0 },
+		schemaVersion: 1,
 		...given,
 	};
 }

@@ -19,7 +19,7 @@ export function insertJobs(session: SqlSession, jobs: readonly SentJob[], now: S
 			session,
 			sql`
 			insert into flotilla_jobs (id, service, operation, ordering_key, input, context,
-				idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms)
+				idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms, schema_version)
 			values ${rows.reduce((left, row) => sql`${left}, ${row}`)}`,
 		);
 	}
@@ -29,7 +29,8 @@ function rowOf(job: SentJob, now: Sql): Sql {
 	const { id, service, operation, orderingKey, input, context, due, sentAtMs } = job;
 	const priority = priorities.indexOf(job.priority);
 	return sql`(${id}, ${service}, ${operation}, ${orderingKey}, ${input}, ${context},
-		${`${madeKeys.job}${id}`}, ${priority}, ${firstState(job)}, ${dueMsOf(due, now)}, 0, '', ${sentAtMs})`;
+		${`${madeKeys.job}${id}`}, ${priority}, ${firstState(job)}, ${dueMsOf(due, now)}, 0, '', ${sentAtMs},
+		${job.schemaVersion})`;
 }
 
 /** 0 for a job that is due at once: then it is due even if a clock is set back. */
@@ -39,7 +40,7 @@ function dueMsOf(due: SentJob['due'], now: Sql): Sql {
 }
 
 const columns = sql`entry, id, service, operation, ordering_key, input, context, idempotency_key,
-	priority, due_ms, attempts, sent_at_ms`;
+	priority, due_ms, attempts, sent_at_ms, schema_version`;
 
 /** The due jobs, and the time until another one is due. */
 export interface DueJobs {
@@ -175,6 +176,7 @@ function toJob(row: SqlRow): Job {
 		operation: String(row.operation),
 		orderingKey: row.ordering_key === null ? undefined : String(row.ordering_key),
 		input: String(row.input),
+		schemaVersion: Number(row.schema_version),
 		context: String(row.context),
 		idempotencyKey: String(row.idempotency_key),
 		priority: priorities[Number(row.priority)] ?? 'background',

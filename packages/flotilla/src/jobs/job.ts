@@ -13,6 +13,8 @@ export interface SentJob {
 	readonly orderingKey: string | undefined;
 	/** The input in wire form, as JSON; empty for none. */
 	readonly input: string;
+	/** The schema version of the input, from 1. */
+	readonly schemaVersion: number;
 	/** The trace and principal of the sender, as JSON. */
 	readonly context: string;
 	readonly priority: Priority;

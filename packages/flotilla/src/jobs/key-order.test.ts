@@ -36,6 +36,7 @@ class Store {
 			return {
 				...{ id, service: 'mailer', operation: 'mailer@1/send', orderingKey: undefined },
 				...{ input: '', context: '{}', priority: 'background', due: 'now', sentAtMs: 0 },
+				schemaVersion: 1,
 				...given,
 			};
 		});

@@ -23,7 +23,13 @@ update flotilla_jobs set state = 'delayed'
 `,
 };
 
-export const jobsMigrations: readonly Migration[] = [table, states];
+/** Commands had no upcasters before, so the jobs of earlier releases have version 1. */
+const schemaVersions: Migration = {
+	name: 'flotilla-0023-job-schema-versions',
+	sql: 'alter table flotilla_jobs add column schema_version bigint not null default 1;',
+};
+
+export const jobsMigrations: readonly Migration[] = [table, states, schemaVersions];
 
 function jobsTable(entry: string): string {
 	return `

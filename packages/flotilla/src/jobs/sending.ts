@@ -4,6 +4,7 @@ import { originOf } from '../context/origin.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import type { Contract } from '../contract/contract.ts';
 import { storedJson } from '../contract/stored-json.ts';
+import { schemaVersionOf } from '../contract/upcast.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
 import type { RandomSource } from '../host/random.ts';
@@ -94,6 +95,7 @@ function jobOf(
 		operation: command.address,
 		orderingKey: key,
 		input: stored.json,
+		schemaVersion: schemaVersionOf(command),
 		context: originOf(context),
 		priority,
 		due: dueOf(options),

@@ -21,7 +21,7 @@ export interface MachineEnvironment {
  * may lie (Castro and Liskov, "Practical Byzantine Fault Tolerance", 1999). Each party runs one process with
  * its `MachineSettings`, and calls only that one. An input may have nearly 4 KiB, an answer 16 KiB.
  *
- * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the contract has events or streams, or an option is invalid.
+ * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the contract has events, streams or upcasters, or an option is invalid.
  * @example
  * const counter = machine(Counter, { protocol: 'pbft', initial: { count: 0 } }, {
  *   commands: { add: (state, { amount }) => (state.count += amount) },
@@ -44,8 +44,10 @@ export function machine<C extends Contract, State extends object>(
 		refuse("needs a JSON object as 'initial'");
 	}
 	if (contract.events.size > 0) refuse('cannot emit events');
-	for (const { name, streaming } of contract.operations.values()) {
+	for (const { name, streaming, upcasters } of contract.operations.values()) {
 		if (streaming) refuse(`cannot stream the answer of '${name}'`);
+		// Its log has no schema versions, and all parties must execute an entry alike.
+		if (upcasters.length > 0) refuse(`cannot upcast the input of '${name}'`);
 	}
 	const { commands = {}, queries = {} }: { commands?: object; queries?: object } = handlers;
 	return {

@@ -4,6 +4,7 @@ import { originOf } from '../context/origin.ts';
 import type { EventType, LoggedType } from '../contract/compile-events.ts';
 import type { Contract } from '../contract/contract.ts';
 import { storedJson } from '../contract/stored-json.ts';
+import { schemaVersionOf } from '../contract/upcast.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
 import type { RandomSource } from '../host/random.ts';
@@ -98,6 +99,7 @@ function eventOf(type: LoggedType, data: unknown, key: string, parts: EmissionPa
 		event: type.address,
 		orderingKey,
 		data: stored.json,
+		schemaVersion: schemaVersionOf(type),
 		context: originOf(context),
 		emittedAtMs: clock.wallMs(),
 	};

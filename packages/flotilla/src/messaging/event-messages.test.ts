@@ -13,6 +13,7 @@ test('an event arrives as it was sent, and its data are not read on the way', ()
 		{
 			...{ subscriber: fc.string(), id: fc.string(), event: fc.string() },
 			...{ orderingKey: fc.string(), emittedAtMs: whole },
+			schemaVersion: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
 			data: json.map((value) => JSON.stringify(value)),
 			context: fc.dictionary(fc.string(), json).map((value) => JSON.stringify(value)),
 		},

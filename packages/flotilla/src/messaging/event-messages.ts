@@ -1,4 +1,13 @@
-import { fieldsOf, isObject, number, text, texts, whole } from '../fabric/fields.ts';
+import {
+	fieldsOf,
+	isObject,
+	number,
+	optional,
+	positive,
+	text,
+	texts,
+	whole,
+} from '../fabric/fields.ts';
 import { malformed } from '../fabric/frame.ts';
 
 /** An event for a subscriber in another process. */
@@ -12,6 +21,8 @@ export interface EventMessage {
 	readonly emittedAtMs: number;
 	/** The data in wire form, as JSON. */
 	readonly data: string;
+	/** The schema version of the data; absent if it is unknown. */
+	readonly schemaVersion?: number | undefined;
 	/** The trace and principal of the emitting call, as JSON. */
 	readonly context: string;
 }
@@ -29,8 +40,8 @@ export interface SubscribeMessage {
 
 /** Encodes an event. Copies data and context as they are, because they are JSON already. */
 export function encodeEvent(message: EventMessage): string {
-	const { event, subscriber, id, orderingKey, emittedAtMs, data, context } = message;
-	const head = JSON.stringify({ event, subscriber, id, orderingKey, emittedAtMs });
+	const { event, subscriber, id, orderingKey, emittedAtMs, schemaVersion, data, context } = message;
+	const head = JSON.stringify({ event, subscriber, id, orderingKey, emittedAtMs, schemaVersion });
 	return `${head.slice(0, -1)},"context":${context},"data":${data}}`;
 }
 
@@ -45,6 +56,7 @@ export function decodeEvent(body: Uint8Array): EventMessage {
 		event: text(fields, 'event'),
 		orderingKey: text(fields, 'orderingKey'),
 		emittedAtMs: number(fields, 'emittedAtMs'),
+		schemaVersion: optional(fields, 'schemaVersion', positive),
 		data: JSON.stringify(fields.data),
 		context: JSON.stringify(fields.context),
 	};

@@ -31,6 +31,7 @@ import { LogDispatcher } from './log-dispatcher.ts';
 import { messagingMigrations } from './migrations.ts';
 import type { Subscriber } from './reader-queue.ts';
 import { declareReaders, renewReader } from './readers.ts';
+import { checkSchemaVersions } from './schema-versions.ts';
 import { findUnreadable } from './stored-data.ts';
 import { subscriptionsOf } from './subscriber.ts';
 
@@ -159,6 +160,8 @@ export class Messaging implements Feature {
 	async #checkLog(contract: Contract): Promise<void> {
 		const { telemetry } = this.#parts;
 		const database = this.#databaseOf(contract.name);
+		const stored = [...contract.events.values()].filter(({ reach }) => reach === 'durable');
+		await checkSchemaVersions(stored, { database, telemetry, code: 'FLOTILLA_EVENT_UNREADABLE' });
 		const reason = await database.snapshot((session) => findUnreadable(session, contract));
 		if (reason === undefined) return;
 		if (!database.shared) throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', reason);

@@ -11,6 +11,8 @@ export interface LogEvent {
 	readonly orderingKey: string;
 	/** The data in wire form, as JSON. */
 	readonly data: string;
+	/** The schema version of the data, from 1; absent if an earlier release stored it and the version is unknown. */
+	readonly schemaVersion?: number | undefined;
 	/** The trace and principal of the emitting call, as JSON. */
 	readonly context: string;
 	readonly emittedAtMs: number;
@@ -44,6 +46,11 @@ export function eventName(address: string): string {
 
 const newestPosition = sql`(select coalesce(max(position), 0) from flotilla_log)`;
 
+/** A row of an earlier release has version 1 if its event had no upcaster at the upgrade. */
+const schemaVersion = sql`coalesce(schema_version, (
+	select first_version from flotilla_schema_versions where address = flotilla_log.event and first_version = 1
+)) as schema_version`;
+
 /** Rows per insert statement, to save round trips. */
 const rowsAtOnce = 100;
 
@@ -67,7 +74,7 @@ export async function appendEvents(
 			session,
 			sql`
 			insert into flotilla_log (position, id, event, ordering_key, data, context, emitted_at_ms,
-				stream, version, hash, person, personal)
+				stream, version, hash, person, personal, schema_version)
 			values ${rows.reduce((left, row) => sql`${left}, ${row}`)}`,
 		);
 	}
@@ -81,7 +88,7 @@ export async function appendEvents(
 function rowOf(position: Sql, event: AppendedEvent): Sql {
 	const { id, event: address, orderingKey, data, context, emittedAtMs } = event;
 	return sql`(${position}, ${id}, ${address}, ${orderingKey}, ${data}, ${context}, ${emittedAtMs},
-		${event.stream}, ${event.version}, ${event.hash}, ${event.person}, ${event.personal})`;
+		${event.stream}, ${event.version}, ${event.hash}, ${event.person}, ${event.personal}, ${event.schemaVersion})`;
 }
 
 /** A limit as text. SQLite compiles a statement again each time that a parameter limits it. */
@@ -122,7 +129,8 @@ export async function numberEvents(session: SqlSession): Promise<readonly Stored
 		)
 		update flotilla_log set position = next.position from next
 		where flotilla_log.entry between next.entry and next.entry and coalesce(flotilla_log.position, 0) = 0
-		returning flotilla_log.position, id, event, ordering_key, data, context, emitted_at_ms, person, personal`);
+		returning flotilla_log.position, id, event, ordering_key, data, context, emitted_at_ms, person, personal,
+			${schemaVersion}`);
 	return rows.map(toEvent).sort((left, right) => left.position - right.position);
 }
 
@@ -181,7 +189,7 @@ export async function readEventsOfKey(
 	return rows.map(toEvent);
 }
 
-/** Reads the first event of each type that a reader has yet to see, and the next one of each parked key. */
+/** Reads the first event of each type and schema version that a reader has yet to see, and the next one of each parked key. */
 export async function firstWaiting(
 	session: SqlSession,
 	{ reader, events, after }: Omit<ReadRange, 'count'>,
@@ -189,7 +197,7 @@ export async function firstWaiting(
 	const { rows } = await session.query(sql`
 		select ${columns} from flotilla_log where position in (
 			select min(position) from flotilla_log
-			where position > ${after} and event in (${list(events)}) group by event
+			where position > ${after} and event in (${list(events)}) group by event, schema_version
 			union select (
 				select min(position) from flotilla_log
 				where ordering_key = flotilla_parked.ordering_key and position >= flotilla_parked.position)
@@ -198,7 +206,7 @@ export async function firstWaiting(
 	return rows.map(toEvent);
 }
 
-export const columns: Sql = sql`position, id, event, ordering_key, data, context, emitted_at_ms, person, personal`;
+export const columns: Sql = sql`position, id, event, ordering_key, data, context, emitted_at_ms, person, personal, ${schemaVersion}`;
 
 export function toEvent(row: SqlRow): StoredEvent {
 	return {
@@ -209,6 +217,7 @@ export function toEvent(row: SqlRow): StoredEvent {
 		data: String(row.data),
 		context: String(row.context),
 		emittedAtMs: Number(row.emitted_at_ms),
+		...(row.schema_version !== null && { schemaVersion: Number(row.schema_version) }),
 		...(row.person !== null && { person: String(row.person) }),
 		...(row.personal !== null && { personal: String(row.personal) }),
 	};

@@ -137,10 +137,27 @@ create table flotilla_erased (emitter text not null, person text not null, prima
 `,
 };
 
+/**
+ * `schema_version` is null in the rows of earlier releases. `first_version` is the schema version that an event had at
+ * the first start with this table: if that is 1, those rows have version 1 too.
+ */
+const schemaVersions: Migration = {
+	name: 'flotilla-0022-schema-versions',
+	sql: `
+alter table flotilla_log add column schema_version bigint;
+create table flotilla_schema_versions (
+	address text primary key,
+	first_version bigint not null,
+	newest_version bigint not null
+);
+`,
+};
+
 /** The tables of messaging in the database of each service that emits events. */
 export const messagingMigrations: readonly Migration[] = [
 	outboxMigration,
 	subscriptionsMigration,
 	log,
 	streams,
+	schemaVersions,
 ];

@@ -18,7 +18,7 @@ import { respectingErasure } from './erasing-subscriber.ts';
 import type { StoredEvent } from './log.ts';
 import { splitPersonal } from './personal-fields.ts';
 import type { Subscriber } from './reader-queue.ts';
-import { readData } from './stored-data.ts';
+import { inCurrentVersion, readData } from './stored-data.ts';
 
 export interface SubscriptionParts {
 	readonly service: Service;
@@ -76,7 +76,10 @@ export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, S
 	return new Map([...subscribed.keys()].map((address) => [address, subscriber]));
 }
 
-/** A relay takes events as they are stored, and records nothing: the readers of its broker drop duplicates. */
+/**
+ * A relay records nothing: the readers of its broker drop duplicates. It upcasts events first, because it knows their
+ * personal fields only by their current names.
+ */
 function relayed(
 	{ service, implementation }: SubscriptionParts,
 	events: readonly EventType[],
@@ -86,7 +89,10 @@ function relayed(
 	return new Map(
 		events.map((type) => [
 			type.address,
-			{ service: name, deliver: (event) => publish(impersonal(type, event)) },
+			{
+				service: name,
+				deliver: async (event) => publish(impersonal(type, inCurrentVersion(type, event))),
+			},
 		]),
 	);
 }

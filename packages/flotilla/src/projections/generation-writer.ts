@@ -8,7 +8,7 @@ import type { SqlSession } from '../host/database.ts';
 import { limits } from '../limits.ts';
 import { redacted } from '../messaging/erasing-subscriber.ts';
 import { splitPersonal } from '../messaging/personal-fields.ts';
-import { readData } from '../messaging/stored-data.ts';
+import { readData, upcastEvent } from '../messaging/stored-data.ts';
 import { latest } from '../messaging/token.ts';
 import type { Projecting, ProjectionHandler } from '../service/projection.ts';
 import { isTransient } from '../streams/followed-log.ts';
@@ -149,12 +149,14 @@ export class GenerationWriter {
 	}
 
 	/** Names a poison event and its error, without its personal fields. */
-	#describe({ event, position, data }: PageEvent, error: unknown): string {
-		const fields = this.#view.projection.handlers.get(event)?.type.personal;
-		const shown = fields
-			? redacted(error, splitPersonal(JSON.parse(data), fields).personal)
-			: error;
-		return `${event} at position ${position}: ${errorText(shown)}`;
+	#describe(stored: PageEvent, error: unknown): string {
+		const { type } = this.#view.projection.handlers.get(stored.event) as ProjectionHandler;
+		const current = upcastEvent(type, stored);
+		const shown =
+			type.personal && 'value' in current
+				? redacted(error, splitPersonal(Object(current.value), type.personal).personal)
+				: error;
+		return `${stored.event} at position ${stored.position}: ${errorText(shown)}`;
 	}
 
 	async #report(error: string | undefined): Promise<void> {

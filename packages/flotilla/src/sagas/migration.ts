@@ -58,4 +58,10 @@ create table flotilla_saga_signals (
 `,
 };
 
-export const sagasMigrations: readonly Migration[] = [table, signals];
+/** The schema version of the input. Commands had no upcasters before, so older sagas have version 1. */
+const schemaVersions: Migration = {
+	name: 'flotilla-0024-saga-schema-versions',
+	sql: 'alter table flotilla_sagas add column schema_version bigint not null default 1;',
+};
+
+export const sagasMigrations: readonly Migration[] = [table, signals, schemaVersions];

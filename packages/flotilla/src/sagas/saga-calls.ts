@@ -2,6 +2,7 @@ import { CallContext } from '../call/call-context.ts';
 import { digestOf } from '../call/input-digest.ts';
 import type { Logger } from '../call/logger.ts';
 import { madeKeys } from '../call/made-keys.ts';
+import { upcastError, upcastInput } from '../call/sent-input.ts';
 import { Cancellation } from '../context/cancellation.ts';
 import { runInContext } from '../context/current.ts';
 import { readOrigin } from '../context/origin.ts';
@@ -57,8 +58,10 @@ export class SagaCalls {
 
 	/** Calls the handler. */
 	async run(): Promise<unknown> {
-		const { input: schema } = this.#command.operation;
-		const checked = await schema?.check(this.call.input);
+		const { operation } = this.#command;
+		const current = upcastInput(operation, this.call.sent);
+		if ('problem' in current) throw upcastError(operation, current);
+		const checked = await operation.input?.check(current.value);
 		if (checked?.issues !== undefined) {
 			const message = `The input of ${this.#saga.operation} no longer matches its contract`;
 			throw new TypeError(`${message}: ${JSON.stringify(checked.issues[0])}`);
@@ -140,12 +143,12 @@ export class SagaCalls {
 	}
 
 	get #inputDigest(): string {
-		this.#digest ??= digestOf(this.call.input, this.#saga.idempotencyKey, this.#host.crypto);
+		this.#digest ??= digestOf(this.call.sent.input, this.#saga.idempotencyKey, this.#host.crypto);
 		return this.#digest;
 	}
 
 	#callWith(input: unknown): CallContext {
-		const { context, depth, idempotencyKey } = this.#saga;
+		const { context, depth, idempotencyKey, schemaVersion } = this.#saga;
 		const { trace = TraceContext.root(this.#host.random), principal } = readOrigin(context);
 		const call = new CallContext({
 			operation: this.#command.operation,
@@ -154,6 +157,7 @@ export class SagaCalls {
 			...{ parent: undefined, peer: undefined, inner: undefined, branch: undefined },
 			...{ principal, priority: 'normal', depth, input, idempotencyKey },
 			...{ isOutside: false, onlyRecorded: false },
+			sent: { input, schemaVersion },
 			saga: `${this.#command.operation.service}/${this.#saga.id}`,
 			cancellation: new Cancellation(),
 			host: this.#host,

@@ -91,14 +91,15 @@ export class SagaRunner {
 			const message = `${operation.address} did not begin: this service has ${limits.sagasKept} sagas that have not ended.`;
 			throw new FlotillaError('FLOTILLA_OVERLOADED', message);
 		}
-		const input = JSON.stringify(call.input) ?? '';
+		const input = JSON.stringify(call.sent.input) ?? '';
 		if (input.length > limits.sagaInputLength) {
 			const message = `${operation.address} did not begin: its input has ${input.length} characters, and a saga may have ${limits.sagaInputLength}.`;
 			const details = { operation: operation.address };
 			throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details });
 		}
 		await this.#parts.owners?.enter();
-		const begun = { id, input, context: originOf(call), depth, idempotencyKey };
+		const { schemaVersion } = call.sent;
+		const begun = { id, input, schemaVersion, context: originOf(call), depth, idempotencyKey };
 		const { owner } = this.#parts;
 		const saga = { ...begun, operation: operation.address, owner, epoch: 1 };
 		this.#beginning.add(id);

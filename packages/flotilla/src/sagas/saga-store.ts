@@ -18,6 +18,8 @@ export interface BegunSaga {
 	readonly operation: string;
 	/** The input as JSON; empty for none. */
 	readonly input: string;
+	/** The schema version of the input, from 1. */
+	readonly schemaVersion: number;
 	/** The trace and the principal of the command, as JSON. */
 	readonly context: string;
 	/** The number of calls above the command. */
@@ -61,9 +63,9 @@ export async function insertSaga(
 	const { id, operation, input, context, depth, idempotencyKey } = saga;
 	const insert = sql`
 		insert into flotilla_sagas (id, operation, input, context, depth, idempotency_key, state, outcome,
-			owner, epoch, wake_at_ms, attempts, bugs, error, began_at_ms, changed_at_ms)
+			owner, epoch, wake_at_ms, attempts, bugs, error, began_at_ms, changed_at_ms, schema_version)
 		values (${id}, ${operation}, ${input}, ${context}, ${depth}, ${idempotencyKey}, 'running', '',
-			${owner}, 1, 0, 0, 0, '', ${now}, ${now})
+			${owner}, 1, 0, 0, 0, '', ${now}, ${now}, ${saga.schemaVersion})
 		on conflict (id) do nothing`;
 	const { changes } = await session.query(insert);
 	if (changes > 0) return;
@@ -255,6 +257,7 @@ function toSaga(row: SqlRow): OwnedSaga {
 		id: String(row.id),
 		operation: String(row.operation),
 		input: String(row.input),
+		schemaVersion: Number(row.schema_version),
 		context: String(row.context),
 		depth: Number(row.depth),
 		idempotencyKey: String(row.idempotency_key),

@@ -71,7 +71,7 @@ export interface ServedCall extends Omit<Call, 'errors'> {
 		readonly name: string;
 		readonly kind: 'query' | 'command';
 	};
-	/** The input as the caller gave it. It matches its schema. */
+	/** The input as the caller gave it, after any upcasters. It matches its schema. */
 	readonly input: unknown;
 }
 

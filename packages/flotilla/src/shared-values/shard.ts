@@ -1,4 +1,5 @@
 import { type CrdtPath, type CrdtState, dotStore } from '@flotilla/protocols/crdt';
+import { fnv1a } from '../contract/fnv1a.ts';
 
 /**
  * The shared values of a service are spread over this many CRDTs, so that a write and a repair touch only a few of them.
@@ -11,9 +12,7 @@ export type ShardState = readonly [shard: number, state: CrdtState];
 
 /** Finds the shard by the name of a value and the key of its outermost map, with FNV-1a. */
 export function shardOf([name, key]: CrdtPath): number {
-	const text = `${name} ${key}`;
-	let hash = 0x811c9dc5;
-	for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+	const hash = fnv1a(`${name} ${key}`);
 	return ((hash ^ (hash >>> 16)) >>> 0) % SHARDS;
 }
 

@@ -8,6 +8,7 @@ import {
 	isObject,
 	number,
 	optional,
+	positive,
 	text,
 	whole,
 } from '../fabric/fields.ts';
@@ -123,6 +124,7 @@ function decodeEvent(fields: Fields): PageEvent {
 		event: text(fields, 'event'),
 		orderingKey: text(fields, 'orderingKey'),
 		data: text(fields, 'data'),
+		schemaVersion: optional(fields, 'schemaVersion', positive),
 		emittedAtMs: number(fields, 'emittedAtMs'),
 		tenant: optional(fields, 'tenant', text),
 	};

@@ -20,7 +20,7 @@ export interface PageRequest {
 
 export type PageEvent = Pick<
 	StoredEvent,
-	'position' | 'id' | 'event' | 'orderingKey' | 'data' | 'emittedAtMs'
+	'position' | 'id' | 'event' | 'orderingKey' | 'data' | 'schemaVersion' | 'emittedAtMs'
 > & {
 	/** The tenant of the emitting command. */
 	readonly tenant: string | undefined;
@@ -75,8 +75,18 @@ function forReaders({
 	event,
 	orderingKey,
 	data,
+	schemaVersion,
 	emittedAtMs,
 	context,
 }: StoredEvent): PageEvent {
-	return { position, id, event, orderingKey, data, emittedAtMs, tenant: tenantOf(context) };
+	return {
+		position,
+		id,
+		event,
+		orderingKey,
+		data,
+		schemaVersion,
+		emittedAtMs,
+		tenant: tenantOf(context),
+	};
 }

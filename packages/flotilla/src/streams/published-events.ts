@@ -2,6 +2,7 @@
 // may be stored as `orders@1/paid`, or as `order/paid` from the time when it was private.
 import { list, type Sql, sql } from '../database/sql.ts';
 import { eventName, type StoredEvent } from '../messaging/log.ts';
+import { upcastEvent } from '../messaging/stored-data.ts';
 import type { Service } from '../service/service.ts';
 
 /** The condition for the rows of these events. No address selects an event that is still private. */
@@ -25,6 +26,9 @@ export function asPublished({ contract }: Service, stored: StoredEvent): StoredE
 	const name = eventName(stored.event);
 	const event = `${contract.name}@${contract.version}/${name}`;
 	if (event === stored.event) return stored;
-	const key = JSON.parse(stored.data)[contract.events.get(name)?.key ?? ''];
+	const type = contract.events.get(name);
+	const current = type && upcastEvent(type, stored);
+	// The reader reports an event that cannot be upcast.
+	const key = current && 'value' in current ? Object(current.value)[type.key] : undefined;
 	return { ...stored, event, orderingKey: typeof key === 'string' ? key : stored.orderingKey };
 }

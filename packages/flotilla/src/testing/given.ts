@@ -1,5 +1,6 @@
 import { sameJson } from '../call/input-digest.ts';
 import { storedJson } from '../contract/stored-json.ts';
+import { schemaVersionOf } from '../contract/upcast.ts';
 import { modelOf } from '../eventsourcing/aggregate.ts';
 import type { Aggregate, AggregateEvents, NewEvent } from '../eventsourcing/definition.ts';
 import { decidedEvents, evolved, type Model, readEvent, stateJson } from '../eventsourcing/fold.ts';
@@ -52,7 +53,13 @@ function folded(model: Model, events: readonly object[]): string {
 		const stored = storedJson(type.data, data, limits.eventLength);
 		if ('problem' in stored)
 			throw new TypeError(`The event ${type.address} is invalid: ${stored.problem}.`);
-		const event = { stream, version: index + 1, event: type.address, data: stored.json };
+		const event = {
+			stream,
+			version: index + 1,
+			event: type.address,
+			data: stored.json,
+			schemaVersion: schemaVersionOf(type),
+		};
 		return evolved(model, before, readEvent(model, event));
 	}, JSON.parse(model.initial));
 	return stateJson(model.state, state, stream);

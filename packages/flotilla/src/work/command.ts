@@ -179,7 +179,7 @@ export class CommandRunner {
 		const { clock, crypto } = this.#host;
 		const key = call.idempotencyKey;
 		const expiresAtMs = keptUntilMs(key, clock.wallMs(), call.operation);
-		const inputDigest = digestOf(call.input, key, crypto);
+		const inputDigest = digestOf(call.sent.input, key, crypto);
 		const recordKey = commandKey(call, inputDigest, crypto);
 		// Parts of two transactions are two runs: one may commit and the other not.
 		const id = `${recordKey.scope} ${recordKey.key} ${call.branch?.transaction ?? ''}`;

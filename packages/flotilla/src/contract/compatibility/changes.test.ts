@@ -30,6 +30,15 @@ const event = (data: z.ZodType, more: object = {}): ContractDefinition => ({
 	events: { told: { data, key: 'id', ...more } },
 });
 
+const job = (input: z.ZodType, more: object = {}): ContractDefinition => ({
+	version: 1,
+	commands: { put: { input, ...more } },
+});
+const Noted = Id.extend({ note: text.optional() });
+const Memo = Id.extend({ memo: text.optional() });
+const first = (old: object) => ({ ...old, a: 1 });
+const second = (old: object) => ({ ...old, a: 2 });
+
 const card = object({ kind: z.literal('card'), number: text });
 const cash = object({ kind: z.literal('cash') });
 const bank = object({ kind: z.literal('bank'), iban: text });
@@ -113,11 +122,22 @@ const table: readonly Row[] = [
 	['recorded answer: one value less', command(object({ a: z.enum(['a', 'b']) })), command(object({ a: z.enum(['a']) })), 'breaking put.output.a: no longer allows "b" (recorded answers)'],
 	['recorded answer: a number becomes a whole one', command(object({ a: z.number() })), command(object({ a: z.int() })), 'breaking put.output.a: number → integer (recorded answers)', 'breaking put.output.a: gRPC type double → int (gRPC)'],
 
-	['event: a field is new', event(Id), event(object({ id: text, b: text })), 'undecidable told.data.b: is new, required (stored events)'],
+	['event: a field is new', event(Id), event(object({ id: text, b: text })), 'breaking told.data.b: is new, required (stored events)'],
 	['event: an optional field is new', event(Id), event(object({ id: text, b: text.optional() })), 'compatible told.data.b: is new, optional'],
-	['event: a field is renamed', event(object({ id: text, b: text })), event(object({ id: text, c: text })), 'breaking told.data.b: is gone (subscribers)', 'breaking told.data.c: is new, required (stored events)'],
-	['event: a field is renamed, with a conversion', event(object({ id: text, b: text })), event(object({ id: text, c: text }), { from: (old: object) => old }), 'breaking told.data.b: is gone (subscribers)', 'undecidable told.data.c: is new, required (stored events)'],
-	['event: a field is gone', event(object({ id: text, b: text })), event(Id), 'breaking told.data.b: is gone (subscribers)'],
+	['event: a field is renamed', event(object({ id: text, b: text })), event(object({ id: text, c: text })), 'breaking told.data.b: is gone (subscribers, stored events)', 'breaking told.data.c: is new, required (stored events)'],
+	['event: a field is renamed, with a conversion', event(object({ id: text, b: text })), event(object({ id: text, c: text }), { from: (old: object) => old }), 'undecidable told.data.b: is gone (subscribers, stored events)', 'undecidable told.data.c: is new, required (stored events)', 'compatible told: schema version 1 → 2'],
+	['event: an optional field is renamed', event(Noted), event(Memo), 'breaking told.data.note: is gone (stored events)', 'compatible told.data.memo: is new, optional'],
+	['event: an old upcaster covers no new change', event(Noted, { from: first }), event(Memo, { from: first }), 'breaking told.data.note: is gone (stored events)', 'compatible told.data.memo: is new, optional'],
+	['event: another default', event(Id.extend({ a: text.default('a') })), event(Id.extend({ a: text.default('b') })), 'breaking told.data.a: default "a" → "b" (stored events)'],
+	['event: an upcaster is appended', event(Id, { from: first }), event(Id, { from: [first, second] }), 'compatible told: schema version 2 → 3'],
+	['event: an upcaster is prepended', event(Id, { from: first }), event(Id, { from: [second, first] }), 'breaking told: upcaster 1 was moved (stored events)', 'compatible told: schema version 2 → 3'],
+	['event: an upcaster is removed', event(Id, { from: first }), event(Id), 'breaking told: schema version 2 → 1 (stored events)'],
+	['event: an upcaster is edited', event(Id, { from: first }), event(Id, { from: second }), 'undecidable told: upcaster 1 was edited (stored events)'],
+	['job: an optional field is renamed', job(Noted), job(Memo), 'breaking put.input.note: is gone (services)', 'compatible put.input.memo: is new, optional'],
+	['job: an optional field is renamed, with an upcaster', job(Noted), job(Memo, { from: first }), 'undecidable put.input.note: is gone (services)', 'compatible put: schema version 1 → 2', 'compatible put.input.memo: is new, optional'],
+	['job: an upcaster is removed', job(Id, { from: first }), job(Id), 'breaking put: schema version 2 → 1 (services)'],
+	['job: an upcaster does not help clients of the gateway', action({ input: Id }), action({ input: Id, from: first }), 'undecidable put.input: is not upcast at the gateway (REST, GraphQL, gRPC)', 'compatible put: schema version 1 → 2'],
+	['event: a field is gone', event(object({ id: text, b: text })), event(Id), 'breaking told.data.b: is gone (subscribers, stored events)'],
 	['event: one value less', event(object({ id: text, b: z.enum(['a', 'b']) })), event(object({ id: text, b: z.enum(['a']) })), 'breaking told.data.b: no longer allows "b" (stored events)'],
 	['event: another ordering key', event(object({ id: text, b: text })), event(object({ id: text, b: text }), { key:'b' }), 'breaking told: key id → b (subscribers)'],
 	['event: an event is gone', event(Id), { version: 1 }, 'breaking told: is gone (subscribers, stored events)'],
@@ -171,6 +191,25 @@ test('a contract that is gone breaks all its callers, and a new one nobody', () 
 			['other.v1', 'compatible', []],
 		],
 	);
+});
+
+test('a new major version must still read the stored events of the old one', () => {
+	const old = lockContracts([contract('things', event(Noted, { from: first }))]);
+	const now = lockContracts([contract('things', { ...event(Memo), version: 2 })]);
+	const changes = compareLocks(old, now).filter(({ affects }) => affects.includes('stored events'));
+	assert.deepEqual(
+		changes.map(({ contract, verdict, text }) => [contract, verdict, text]),
+		[
+			['things.v2', 'breaking', 'schema version 2 → 1'],
+			['things.v2', 'breaking', 'is gone'],
+		],
+	);
+});
+
+test('the lock of an earlier release has one upcaster where it says `true`', () => {
+	const now = lockContracts([contract('things', event(Id, { from: first }))]);
+	const old = JSON.parse(JSON.stringify(now, (key, value) => (key === 'from' ? true : value)));
+	assert.deepEqual(compareLocks(old, now), []);
 });
 
 test('parties that do not exist are not affected', () => {

@@ -1,8 +1,15 @@
 import { compareText } from '../order.ts';
 import type { JsonSchema } from '../schema.ts';
 import { type Difference, differencesOf, type Versions } from './differences.ts';
-import type { ContractsLock, LockedContract, LockedEvent, LockedOperation } from './lock.ts';
+import type {
+	ContractsLock,
+	LockedAggregate,
+	LockedContract,
+	LockedEvent,
+	LockedOperation,
+} from './lock.ts';
 import type { Fit } from './rules.ts';
+import { type LockedUpcasters, type UpcasterChange, upcasterChanges } from './upcasters.ts';
 
 /**
  * - `breaking`: something that worked before does not work any more.
@@ -27,7 +34,7 @@ export type Party = (typeof parties)[number];
 /** One change of a contract. */
 export interface ContractChange {
 	readonly verdict: Verdict;
-	/** `orders.v1` */
+	/** `orders.v1`, or `orders/order` for an aggregate. */
 	readonly contract: string;
 	/** `place`, `place.input.lines[].sku`, or `Order.total` in a schema with a name; `''` for the whole contract. */
 	readonly place: string;
@@ -49,16 +56,34 @@ export function compareLocks(
 	now: ContractsLock,
 	without: readonly Party[] = [],
 ): readonly ContractChange[] {
-	const names = new Set([...Object.keys(old.contracts), ...Object.keys(now.contracts)]);
-	return [...names].toSorted(compareText).flatMap((contract) => {
-		const versions = { old: old.contracts[contract], now: now.contracts[contract] };
-		const findings = [...contractFindings(versions)].flatMap((one) => withoutParties(one, without));
-		return merged(findings)
-			.map((finding) => ({ ...finding, contract }))
-			.toSorted(
-				(left, right) => severity(right) - severity(left) || compareText(left.place, right.place),
-			);
-	});
+	const ofContracts = pairsOf(old.contracts, now.contracts).map(([name, before, after]) => ({
+		contract: name,
+		findings: [...contractFindings(before, after, predecessorOf(name, old))],
+	}));
+	const ofAggregates = pairsOf(old.aggregates ?? {}, now.aggregates ?? {}).map(
+		([name, before, after]) => ({
+			contract: name,
+			findings: [...aggregateFindings(before, after)],
+		}),
+	);
+	return [...ofContracts, ...ofAggregates]
+		.toSorted((left, right) => compareText(left.contract, right.contract))
+		.flatMap(({ contract, findings }) =>
+			merged(findings.flatMap((one) => withoutParties(one, without)))
+				.map((finding) => ({ ...finding, contract }))
+				.toSorted(
+					(left, right) => severity(right) - severity(left) || compareText(left.place, right.place),
+				),
+		);
+}
+
+/** The highest earlier major version of a contract in a lock. */
+function predecessorOf(name: string, { contracts }: ContractsLock): LockedContract | undefined {
+	const [service, major] = name.split('.v');
+	const earlier = Object.keys(contracts)
+		.map((other) => other.split('.v'))
+		.filter(([other, version]) => other === service && Number(version) < Number(major));
+	return contracts[`${service}.v${Math.max(...earlier.map(([, version]) => Number(version)))}`];
 }
 
 type Finding = Omit<ContractChange, 'contract'>;
@@ -89,13 +114,14 @@ function merged(findings: readonly Finding[]): readonly Finding[] {
 	);
 }
 
-function* contractFindings({
-	old,
-	now,
-}: { readonly [V in keyof Versions]: Versions[V] | undefined }): Iterable<Finding> {
+function* contractFindings(
+	old: LockedContract | undefined,
+	now: LockedContract | undefined,
+	predecessor: LockedContract | undefined,
+): Iterable<Finding> {
 	if (old === undefined || now === undefined) {
-		if (old !== undefined) yield gone('', partiesOf(old));
-		else yield { verdict: 'compatible', place: '', text: 'is new', affects: [] };
+		yield old === undefined ? isNew('') : gone('', partiesOf(old));
+		if (now !== undefined && predecessor !== undefined) yield* successorFindings(predecessor, now);
 		return;
 	}
 	for (const [name, before, after] of pairsOf(old.operations, now.operations)) {
@@ -108,8 +134,34 @@ function* contractFindings({
 		else if (after === undefined) yield gone(name, ['subscribers', 'stored events']);
 		else {
 			yield* deliveryFindings(name, before, after);
-			yield* eventFindings({ old, now }, `${name}.data`, after.from === true);
+			yield* subscriberFindings({ old, now }, name, before, after);
+			yield* storedEventFindings({ old, now }, name, before, after);
 		}
+	}
+}
+
+/** Views and streams know an event by its name, so a new major version still reads the stored events of the old one. */
+function* successorFindings(old: LockedContract, now: LockedContract): Iterable<Finding> {
+	for (const [name, before, after] of pairsOf(old.events, now.events)) {
+		if (before === undefined || after === undefined || before.reach !== undefined) continue;
+		yield* storedEventFindings({ old, now }, name, before, after);
+	}
+}
+
+function* aggregateFindings(
+	old: LockedAggregate | undefined,
+	now: LockedAggregate | undefined,
+): Iterable<Finding> {
+	if (old === undefined || now === undefined) {
+		yield old === undefined ? isNew('') : gone('', ['stored events']);
+		return;
+	}
+	const versions = { old: { $defs: old.$defs, fields: {} }, now: { $defs: now.$defs, fields: {} } };
+	for (const [name, before, after] of pairsOf(old.events, now.events)) {
+		if (before === undefined) yield isNew(name);
+		else if (after !== undefined) yield* storedEventFindings(versions, name, before, after);
+		else if (now.retired.includes(name)) yield { ...isNew(name), text: 'is retired' };
+		else yield gone(name, ['stored events']);
 	}
 }
 
@@ -165,7 +217,8 @@ function* operationFindings(
 	}
 	yield* accessFindings(name, old, now);
 	yield* routeFindings(name, old, now);
-	yield* inputFindings(versions, `${name}.input`, callers);
+	yield* upcasterFindings(name, upcasterChanges(old, now), 'services');
+	yield* inputFindings(versions, `${name}.input`, old, now);
 	const isRecorded = old.kind === 'command' && !old.idempotent && !now.idempotent;
 	const answer = { callers, isRecorded };
 	yield* outputFindings(versions, `${name}.output`, answer);
@@ -225,17 +278,27 @@ const NOTHING: JsonSchema = { type: 'object', properties: {} };
 function* inputFindings(
 	versions: Versions,
 	place: string,
-	callers: readonly Party[],
+	before: LockedOperation,
+	after: LockedOperation,
 ): Iterable<Finding> {
 	const [old, now] = [versions.old.$defs[place], versions.now.$defs[place]];
 	if (old === undefined && now === undefined) return;
+	const isUpcast = hasNewUpcaster(before, after);
 	// Services that know no input send none, not even an empty one.
-	if (old === undefined) yield breaking(place, 'is new', ['services']);
+	if (old === undefined && !isUpcast) yield breaking(place, 'is new', ['services']);
 	const pair = { old: old ?? NOTHING, now: now ?? NOTHING };
 	for (const difference of differencesOf(versions, place, pair)) {
-		const judge = (): Verdict => verdictOf(difference.forward, ['fits', 'omits']);
-		yield* judged(difference, callers, judge);
+		yield* judged(difference, callersOf(before), (party) => {
+			const verdict = verdictOf(difference.forward, ['fits', 'omits']);
+			if (party !== 'services' || before.kind !== 'command') return verdict;
+			// A waiting job gets the default of the day on which it runs.
+			return difference.changesMeaning ? 'undecidable' : softened(verdict, isUpcast);
+		});
 	}
+	// Requests through the edge carry no schema version.
+	const edge = edgeOf(callersOf(before));
+	if (isUpcast && edge.length > 0)
+		yield { verdict: 'undecidable', place, text: 'is not upcast at the gateway', affects: edge };
 }
 
 interface Answer {
@@ -273,27 +336,70 @@ function* outputFindings(
 	}
 }
 
-/** New events travel to old subscribers, and events of the log to new ones. */
-function* eventFindings(
+/** New events travel to old subscribers. Durable ones of a newer schema version wait until those are updated. */
+function* subscriberFindings(
 	versions: Versions,
-	place: string,
-	isConverted: boolean,
+	name: string,
+	old: LockedEvent,
+	now: LockedEvent,
 ): Iterable<Finding> {
-	const pair = { old: versions.old.$defs[place], now: versions.now.$defs[place] };
-	const differences = differencesOf(versions, place, pair);
-	// A field that is gone beside one that is new was renamed.
-	const isRenamed = differences.some(({ forward }) => forward === 'drops');
-	for (const difference of differences) {
+	const waits = hasNewUpcaster(old, now) && now.reach === undefined;
+	for (const difference of dataDifferences(versions, name)) {
 		yield* judged(difference, ['subscribers'], () =>
-			verdictOf(difference.backward, ['fits', 'drops', 'omits']),
+			softened(verdictOf(difference.backward, ['fits', 'drops', 'omits']), waits),
 		);
-		yield* judged(difference, ['stored events'], () => {
-			const verdict = storedVerdict(
-				isRenamed && difference.forward === 'lacks' ? 'fails' : difference.forward,
-			);
-			return isConverted && verdict === 'breaking' ? 'undecidable' : verdict;
-		});
 	}
+}
+
+/** Events of the log travel to new readers. Without a new upcaster, each one must keep all its fields and their meaning. */
+function* storedEventFindings(
+	versions: Versions,
+	name: string,
+	old: LockedUpcasters,
+	now: LockedUpcasters,
+): Iterable<Finding> {
+	yield* upcasterFindings(name, upcasterChanges(old, now), 'stored events');
+	const isUpcast = hasNewUpcaster(old, now);
+	for (const difference of dataDifferences(versions, name)) {
+		const fit = difference.changesMeaning ? 'fails' : difference.forward;
+		yield* judged(difference, ['stored events'], () =>
+			softened(verdictOf(fit, ['fits', 'omits']), isUpcast),
+		);
+	}
+}
+
+function dataDifferences(versions: Versions, event: string): readonly Difference[] {
+	const place = `${event}.data`;
+	const pair = { old: versions.old.$defs[place], now: versions.now.$defs[place] };
+	return differencesOf(versions, place, pair);
+}
+
+const verdictOfUpcasters: Readonly<Record<UpcasterChange['kind'], Verdict>> = {
+	added: 'compatible',
+	// It may be a fix, or the next step written over the last one.
+	edited: 'undecidable',
+	moved: 'breaking',
+	removed: 'breaking',
+};
+
+function upcasterFindings(
+	place: string,
+	changes: readonly UpcasterChange[],
+	party: Party,
+): readonly Finding[] {
+	return changes.map(({ kind, text }) => {
+		const verdict = verdictOfUpcasters[kind];
+		return { verdict, place, text, affects: verdict === 'compatible' ? [] : [party] };
+	});
+}
+
+function hasNewUpcaster(old: LockedUpcasters, now: LockedUpcasters): boolean {
+	return upcasterChanges(old, now).some(({ kind }) => kind === 'added');
+}
+
+/** Only a person can tell whether an upcaster covers a breaking difference. */
+function softened(verdict: Verdict, isUpcast: boolean): Verdict {
+	return isUpcast && verdict === 'breaking' ? 'undecidable' : verdict;
 }
 
 function verdictOf(fit: Fit, harmless: readonly Fit[]): Verdict {
@@ -301,7 +407,7 @@ function verdictOf(fit: Fit, harmless: readonly Fit[]): Verdict {
 	return harmless.includes(fit) ? 'compatible' : 'breaking';
 }
 
-/** Stored values are handed out without fields that came later: the code that reads them has to cope. */
+/** Recorded answers are handed out without fields that came later: the code that reads them has to cope. */
 function storedVerdict(fit: Fit): Verdict {
 	if (fit === 'lacks' || fit === 'unknown') return 'undecidable';
 	return fit === 'fails' ? 'breaking' : 'compatible';

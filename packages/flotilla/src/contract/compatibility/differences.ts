@@ -11,12 +11,14 @@ export interface Difference extends RuleChange {
 	readonly place: string;
 	/** The one protocol to which it matters; absent for a difference of the values themselves. */
 	readonly only?: 'services' | 'GraphQL' | 'gRPC';
+	/** Whether values that fit both versions mean something else now. */
+	readonly changesMeaning?: true;
 }
 
-/** Two versions of a contract. */
+/** Two versions of the schemas of a contract or an aggregate. */
 export interface Versions {
-	readonly old: LockedContract;
-	readonly now: LockedContract;
+	readonly old: Pick<LockedContract, '$defs' | 'fields'>;
+	readonly now: Pick<LockedContract, '$defs' | 'fields'>;
 }
 
 /** How deep alternatives are compared inside of alternatives, before the answer is `unknown`. */
@@ -360,7 +362,8 @@ function* changedDefault(old: unknown, now: unknown, place: string): Iterable<Di
 	if (before === undefined || after === undefined) return;
 	const [left, right] = [JSON.stringify(before), JSON.stringify(after)];
 	if (left === right) return;
-	yield { place, text: `default ${left} → ${right}`, forward: 'fits', backward: 'fits' };
+	const text = `default ${left} → ${right}`;
+	yield { place, text, forward: 'fits', backward: 'fits', changesMeaning: true };
 }
 
 /**

@@ -1,3 +1,4 @@
+import type { EventType } from '../compile-events.ts';
 import type { HttpOperation, Operation } from '../compile-operations.ts';
 import type { Contract } from '../contract.ts';
 import { DATA, MAPS } from '../draft-07.ts';
@@ -7,6 +8,7 @@ import { inOrder } from '../order.ts';
 import type { JsonSchema } from '../schema.ts';
 import { Components } from '../schema-components.ts';
 import { type FieldTable, numberFields, numbersOf } from './field-numbers.ts';
+import { type LockedUpcasters, lockUpcasters } from './upcasters.ts';
 
 /**
  * The part of contracts that others rely on, as plain JSON: the content of `contracts.lock.json`. Two locks tell
@@ -17,6 +19,16 @@ export interface ContractsLock {
 	readonly lock: 1;
 	/** By name and major version: `orders.v1`. */
 	readonly contracts: Readonly<Record<string, LockedContract>>;
+	/** By service and name: `orders/order`. See `lockAggregates`. */
+	readonly aggregates?: Readonly<Record<string, LockedAggregate>>;
+}
+
+/** The events that an aggregate stores, private and published ones. */
+export interface LockedAggregate {
+	readonly events: Readonly<Record<string, LockedUpcasters>>;
+	readonly retired: readonly string[];
+	/** The schemas of the events, as in a contract: `placed.data`. */
+	readonly $defs: Readonly<Record<string, JsonSchema>>;
 }
 
 export interface LockedContract {
@@ -32,7 +44,7 @@ export interface LockedContract {
 	readonly fields: FieldTable;
 }
 
-export interface LockedOperation {
+export interface LockedOperation extends LockedUpcasters {
 	readonly kind: Operation['kind'];
 	readonly streaming?: true;
 	/** The answers of the command are not recorded. */
@@ -52,11 +64,9 @@ export interface LockedOperation {
 	readonly errors?: Readonly<Record<string, number>>;
 }
 
-export interface LockedEvent {
+export interface LockedEvent extends LockedUpcasters {
 	/** The field that holds the ordering key. */
 	readonly key: string;
-	/** The contract turns stored events of an earlier form into today's. */
-	readonly from?: true;
 	/** Absent for a durable event. */
 	readonly reach?: 'every instance';
 }
@@ -65,7 +75,7 @@ export interface LockedEvent {
  * Locks contracts: a pure function of the contracts and the earlier lock. Each field of an object has a number that
  * no other field of it ever had or will have.
  *
- * @param earlier The lock of the last time: its field numbers stay.
+ * @param earlier The lock of the last time: its field numbers and its aggregates stay.
  * @example
  * const lock = lockContracts([Orders], earlier);
  * fieldNumbers(lock, 'orders.v1', 'Order').get('id'); // 1
@@ -80,7 +90,7 @@ export function lockContracts(
 		const fields = numberFields($defs, earlier?.contracts[name]?.fields ?? {});
 		return [name, { ...membersOf(contract), $defs, fields }];
 	});
-	return { lock: 1, contracts: Object.fromEntries(locked) };
+	return { ...earlier, lock: 1, contracts: Object.fromEntries(locked) };
 }
 
 /**
@@ -131,12 +141,20 @@ export function fieldNumbers(
 }
 
 function schemasOf(contract: Contract): Readonly<Record<string, JsonSchema>> {
-	const travelling = travellingSchemas(contract, '');
-	const reserved = Object.fromEntries(travelling.map(([name]) => [name, {}]));
+	return lockSchemas(
+		travellingSchemas(contract, '').map(([name, { schema }]) => [name, schema.json]),
+	);
+}
+
+/** Makes the `$defs` of a lock from schemas and their names. */
+export function lockSchemas(
+	named: readonly (readonly [string, JsonSchema])[],
+): Readonly<Record<string, JsonSchema>> {
+	const reserved = Object.fromEntries(named.map(([name]) => [name, {}]));
 	const components = new Components('#/$defs/', reserved);
-	const own = travelling.map(([name, { schema }]): [string, JsonSchema] => [
+	const own = named.map(([name, json]): [string, JsonSchema] => [
 		name,
-		components.adopt(schema.json, name),
+		components.adopt(json, name),
 	]);
 	const all = { ...components.schemas(), ...Object.fromEntries(own) };
 	return mapped(all, withoutTexts) as Readonly<Record<string, JsonSchema>>;
@@ -169,13 +187,13 @@ function membersOf({
 		operations: Object.fromEntries(
 			[...operations].map(([name, one]) => [name, lockedOperation(one)]),
 		),
-		events: Object.fromEntries(
-			[...events].map(([name, { key, from, reach }]) => [
-				name,
-				{ key, ...(from && { from: true }), ...(reach !== 'durable' && { reach }) },
-			]),
-		),
+		events: Object.fromEntries([...events].map(([name, one]) => [name, lockedEvent(one)])),
 	};
+}
+
+function lockedEvent(event: EventType): LockedEvent {
+	const { key, reach } = event;
+	return { key, ...lockUpcasters(event), ...(reach !== 'durable' && { reach }) };
 }
 
 function lockedOperation(operation: Operation): LockedOperation {
@@ -184,6 +202,7 @@ function lockedOperation(operation: Operation): LockedOperation {
 		kind,
 		...(streaming && { streaming }),
 		...(idempotent && { idempotent }),
+		...lockUpcasters(operation),
 		...(auth !== undefined && { auth }),
 		...(http && {
 			http: {

@@ -33,6 +33,7 @@ const registry = 'a fleet finds its instances by its database';
 const spared = 'callers spare an instance that fails';
 const foundAgain = 'a caller finds the only instance again';
 const embeddedWallets = 'money in two embedded databases agrees';
+const units = 'a change of unit is converted once';
 const crowd = 'a crowd changes one row in two databases';
 
 /** The bugs that the simulator must find. */
@@ -795,5 +796,24 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/database/membership.ts',
 		changes: [['			lost: () => {},\n', '			lost: () => void this.#lease?.close(),\n']],
 		simulations: [registry],
+	},
+	{
+		name: 'upcaster skipped for an event that fits',
+		story: 'An event that matches the current schema needs no conversion.',
+		file: 'packages/flotilla/src/messaging/stored-data.ts',
+		changes: [
+			[
+				'	return schemaVersion === undefined\n',
+				"	if (!('issues' in type.data.check(JSON.parse(data)))) return { value: JSON.parse(data) };\n	return schemaVersion === undefined\n",
+			],
+		],
+		simulations: [units],
+	},
+	{
+		name: 'job runs without its schema version',
+		story: 'The sender of a job calls the command itself, so the input has its version.',
+		file: 'packages/flotilla/src/jobs/feature.ts',
+		changes: [['			schemaVersion,\n', '']],
+		simulations: [units],
 	},
 ];

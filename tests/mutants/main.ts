@@ -35,6 +35,7 @@ const files = [
 	'../simulation/replicated-list.sim.ts',
 	'../simulation/scores.sim.ts',
 	'../simulation/replicated.sim.ts',
+	'../simulation/tills.sim.ts',
 	'../simulation/trips.sim.ts',
 	'../simulation/wallets.sim.ts',
 ].map((path) => new URL(path, import.meta.url).href);

@@ -1,0 +1,3 @@
+import { simTests } from '@flotilla/simulator';
+
+simTests(import.meta.resolve('./tills.sim.ts'), { seeds: 3 });

@@ -1,0 +1,5 @@
+import type { App } from 'flotilla';
+import { tillsIn } from './tills.ts';
+
+const tills: App = tillsIn('euros');
+export default tills;

@@ -530,12 +530,7 @@ export const bank: readonly Mutant[] = [
 		name: "a key is anybody's",
 		story: 'An idempotency key is long enough to be unique, so it need not say whose it is.',
 		file: 'packages/flotilla/src/work/idempotency-key.ts',
-		changes: [
-			[
-				'JSON.stringify(subject === undefined ? [] : [issuer, subject])',
-				'JSON.stringify(subject === undefined ? [] : [issuer])',
-			],
-		],
+		changes: [['identityOf({ issuer, subject })', "identityOf({ issuer, subject: '' })"]],
 		simulations: [fleet],
 	},
 	{

@@ -3,12 +3,13 @@ import { commands } from './commands.ts';
 import { contexts } from './contexts.ts';
 import type { EngineUnderTest, Register } from './engine-under-test.ts';
 import { events } from './events.ts';
+import { exactValues } from './exact-values.ts';
 import { idempotency } from './idempotency.ts';
 import { migrations } from './migrations.ts';
 
 /**
  * Registers the tests for services, which every database must pass: migrations, commands,
- * idempotency keys, events and async contexts. Each test gets its own engine.
+ * idempotency keys, events, async contexts and exact values. Each test gets its own engine.
  */
 export function serviceSuite(name: string, open: () => Promise<EngineUnderTest>): void {
 	const register: Register = (title, scenario) => {
@@ -27,5 +28,6 @@ export function serviceSuite(name: string, open: () => Promise<EngineUnderTest>)
 		idempotency(register);
 		events(register);
 		contexts(register);
+		exactValues(register);
 	});
 }

@@ -8,6 +8,7 @@
 // Locks in the database of a service.
 export { SqlLocks } from './coordination/sql-locks.ts';
 // Databases.
+export { exactNumber, isSameDecimal } from './database/exact-numbers.ts';
 export { refuseReservedVerb } from './database/portable-statement.ts';
 // The client of every database server.
 export type { ServerConnection, TransactionStart } from './database/server/server-connection.ts';
@@ -85,6 +86,7 @@ export type {
 } from './host/network.ts';
 export type { RandomSource } from './host/random.ts';
 export { eitherRegistry, serviceName } from './host/registry.ts';
+export { type TextKind, type TypedText, typedText } from './host/typed-text.ts';
 export { limits } from './limits.ts';
 export { NodeCryptography } from './node/cryptography.ts';
 export { NodeDatabases } from './node/databases.ts';

@@ -8,7 +8,8 @@ import {
 	type TransactionStart,
 } from 'flotilla/engine';
 import connect from 'postgres';
-import { decodeBytes, decodeInteger, decodeNumeric } from './decoding.ts';
+import { type Decoding, decodeRows, parsers, type ResultColumn } from './decoding.ts';
+import { serializers, toPostgres } from './encoding.ts';
 import {
 	commitError,
 	endsConnection,
@@ -16,7 +17,7 @@ import {
 	postgresError,
 	rolledBack,
 } from './postgres-errors.ts';
-import { type StatementTexts, toPostgres } from './statement-texts.ts';
+import type { StatementTexts } from './statement-texts.ts';
 import { tlsOf } from './tls.ts';
 
 /** The timeout for connecting to a server that does not respond. */
@@ -72,11 +73,12 @@ export interface ConnectionOptions {
 	readonly texts: StatementTexts;
 }
 
-/** The parts of the driver's result that this client uses: an array of rows with two properties. */
+/** The parts of the driver's result that this client uses: an array of rows with more properties. */
 interface DriverAnswer extends ReadonlyArray<Readonly<Record<string, unknown>>> {
 	/** The command tag, such as `INSERT`; `null` if there was no statement. */
 	readonly command: string | null;
 	readonly count: number | null;
+	readonly columns?: readonly ResultColumn[] | null;
 }
 
 /** The parts of the driver that this client uses, with a single connection in its pool. */
@@ -153,7 +155,11 @@ export class PostgresConnection implements ServerConnection {
 				statement_timeout: options.statementTimeoutMs,
 				lock_timeout: limits.preparedAwaitedMs,
 				idle_in_transaction_session_timeout: IDLE_IN_TRANSACTION_MS,
+				// Settings of the server or the role must not change how values are printed.
 				bytea_output: 'hex',
+				extra_float_digits: 3,
+				DateStyle: 'ISO',
+				IntervalStyle: 'postgres',
 				// A serializable transaction that scans a small table conflicts with all its writers.
 				enable_seqscan: 'off',
 				// Without a matching index, the plan looks expensive enough for the JIT compiler, which
@@ -165,11 +171,12 @@ export class PostgresConnection implements ServerConnection {
 				default_transaction_isolation: options.isReplica ? 'repeatable read' : 'serializable',
 				...(options.schema !== undefined && { search_path: `"${options.schema}"` }),
 			},
-			types,
 			onnotice: () => {},
 			onclose: () => this.#lose(),
 			...({ onnotify: (_: string, message: string) => this.#receive(message) } as object),
 		});
+		Object.assign(driver.options.parsers, parsers);
+		Object.assign(driver.options.serializers, serializers);
 		this.#driver = driver as unknown as Driver;
 	}
 
@@ -182,7 +189,7 @@ export class PostgresConnection implements ServerConnection {
 	}
 
 	execute(statement: SqlStatement, start?: TransactionStart): Promise<SqlResult> {
-		const { text, prepare } = this.#options.texts.of(statement);
+		const { text, prepare, averages } = this.#options.texts.of(statement);
 		const values = statement.values.map(toPostgres);
 		if (values.length > PARAMETERS_MAX) {
 			const message = `A statement has ${values.length} parameters; the limit is ${PARAMETERS_MAX}.`;
@@ -195,17 +202,25 @@ export class PostgresConnection implements ServerConnection {
 			start && !isDefault && this.#send(beginOf(start, this.#options), [], { simple: true });
 		const sent = this.#send(text, values, { prepare });
 		const ended = endsAtOnce && !isDefault && this.#send('commit', [], { simple: true });
-		return this.#result(Promise.all([sent, begun, ended]));
+		const { hasSchema = false } = statement;
+		return this.#result(Promise.all([sent, begun, ended]), { averages, hasSchema });
 	}
 
-	async #result(answers: Promise<readonly [DriverAnswer, ...unknown[]]>): Promise<SqlResult> {
+	async #result(
+		answers: Promise<readonly [DriverAnswer, ...unknown[]]>,
+		decoding: Omit<Decoding, 'columns'>,
+	): Promise<SqlResult> {
 		const [answer] = await answers;
 		const { command, count } = answer;
 		if (command === null || command === '') {
 			const message = 'A statement was empty.';
 			throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', message);
 		}
-		return { rows: [...answer], changes: writing.has(command) ? (count ?? 0) : 0 };
+		const rows =
+			answer.length === 0
+				? []
+				: decodeRows([...answer], { ...decoding, columns: answer.columns ?? [] });
+		return { rows, changes: writing.has(command) ? (count ?? 0) : 0 };
 	}
 
 	async lock(): Promise<void> {
@@ -380,31 +395,4 @@ function isStandby(database: string): FlotillaError {
 function endedByStatement(database: string): FlotillaError {
 	const message = `A statement ended its transaction of database ${database}. What ran before it may have taken effect.`;
 	return new FlotillaError('FLOTILLA_DATABASE_STATEMENT', message, { effect: 'unknown' });
-}
-
-/**
- * Sends parameters as text in PostgreSQL's notation. The driver's own conversion depends on the
- * type of the column, and is sometimes wrong.
- */
-const types = {
-	integer: { to: 20, from: [20], serialize: toIntegerText, parse: decodeInteger },
-	numeric: { to: 1700, from: [1700], serialize: toText, parse: decodeNumeric },
-	json: { to: 114, from: [114, 3802], serialize: toText, parse: JSON.parse },
-	boolean: { to: 16, from: [16], serialize: toText, parse: (text: string) => text === 't' },
-	bytea: { to: 17, from: [17], serialize: toText, parse: decodeBytes },
-	moment: { to: 1184, from: [1082, 1114, 1184], serialize: toText, parse: (text: string) => text },
-};
-
-/**
- * Formats a number beyond 2^53 - 1 so that PostgreSQL refuses it, because it may be rounded
- * already.
- */
-function toIntegerText(value: unknown): string {
-	const isExact = typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER;
-	return isExact ? toText(value) : value.toExponential();
-}
-
-function toText(value: unknown): string {
-	if (value instanceof Uint8Array) return `\\x${Buffer.from(value).toString('hex')}`;
-	return String(value);
 }

@@ -1,9 +1,11 @@
-import { limits, refuseReservedVerb, type SqlStatement, type SqlValue } from 'flotilla/engine';
+import { limits, refuseReservedVerb, type SqlStatement } from 'flotilla/engine';
 
 export interface PostgresStatement {
 	readonly text: string;
 	/** Whether the server keeps a prepared statement. */
 	prepare: boolean;
+	/** The names of the columns that `avg` computes. */
+	readonly averages: ReadonlySet<string>;
 }
 
 /** Converts statements to PostgreSQL's notation and caches the texts of templates. */
@@ -28,13 +30,19 @@ export class StatementTexts {
 		// The space separates the number of the parameter from a following digit.
 		const text = strings.reduce((before, part, index) => `${before}$${index} ${part}`);
 		refuseReservedVerb(text);
-		const statement = { text, prepare: false };
+		const statement = { text, prepare: false, averages: averagesOf(text) };
 		this.#byTemplate.set(strings, statement);
 		return statement;
 	}
 }
 
-/** Passes JSON as text, because the driver would encode it again. */
-export function toPostgres(value: SqlValue): unknown {
-	return typeof value === 'object' && value !== null && 'json' in value ? value.json : value;
+/** `avg(…) as name` or `coalesce(avg(…), 0) as name`. The server does not tell how it computed a column. */
+const AVERAGE =
+	/\bavg\s*\((?:[^()]|\([^()]*\))*\)(?:\s*(?:filter|over)\s*\((?:[^()]|\([^()]*\))*\))*(?:\s*,\s*\d+\s*\))?(?:\s+as\s+(?:(\w+)|"([^"]+)"))?/gi;
+
+function averagesOf(text: string): ReadonlySet<string> {
+	const names = text
+		.matchAll(AVERAGE)
+		.map(([, plain, quoted]) => quoted ?? plain?.toLowerCase() ?? 'avg');
+	return new Set(names);
 }

@@ -14,9 +14,10 @@ type Read<R> = (result: SqlResult, strings: TemplateStringsArray) => R;
  * Makes a function that issues statements. The transaction reports a statement that fails, so nobody has to await it.
  * Rows that nobody awaits are not checked.
  */
-function tag<R>(session: SqlSession, read: Read<R>): SqlTag<R> {
+function tag<R>(session: SqlSession, read: Read<R>, hasSchema = true): SqlTag<R> {
 	return (strings, ...parameters) => {
-		const issued = session.query(sql(strings, ...parameters));
+		const whole = sql(strings, ...parameters);
+		const issued = session.query({ strings: whole.strings, values: whole.values, hasSchema });
 		const answer = issued.then((result) => read(result, strings));
 		issued.then(
 			() => void reported(answer),
@@ -61,7 +62,7 @@ export function reader(session: SqlSession): Reader {
 
 /** Makes the handle of a transaction. */
 export function writer(session: SqlSession): Writer {
-	return { ...reader(session), run: tag(session, ({ changes }) => ({ changes })) };
+	return { ...reader(session), run: tag(session, ({ changes }) => ({ changes }), false) };
 }
 
 /** Formats a statement on one line. Omits the values, which may be secret. */

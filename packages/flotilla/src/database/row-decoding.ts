@@ -7,14 +7,16 @@ import {
 import { typeOf } from '../contract/unknown-fields.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlRow } from '../host/database.ts';
+import { isTypedText, type TypedText } from '../host/typed-text.ts';
+import { exactNumber, isSameDecimal, parseExactJson } from './exact-numbers.ts';
 
 type Decode = (row: SqlRow) => unknown;
 
 const decoders = new WeakMap<Schema, Decode>();
 
 /**
- * Decodes a row by its schema: converts names, booleans, JSON, bytes and nulls to the schema's
- * input form, then validates. The conversion is planned once per schema.
+ * Decodes a row by its schema: converts names, booleans, decimals, JSON, bytes and nulls to the schema's
+ * input form, then validates. Never rounds. The conversion is planned once per schema.
  */
 export function decodeRow(schema: Schema, row: SqlRow): unknown {
 	let decode = decoders.get(schema);
@@ -32,8 +34,11 @@ function decoderOf(schema: Schema): Decode {
 		const value: Record<string, unknown> = {};
 		for (const name in row) {
 			const column = columns.get(name);
+			if (column !== undefined && name !== column.property && Object.hasOwn(row, column.property)) {
+				throw ambiguous(column);
+			}
 			if (column !== undefined) assign(value, column, row[name]);
-			else if (columns.size === 0) value[name] = row[name];
+			else if (columns.size === 0) value[name] = convert({ ...ANY, property: name }, row[name]);
 		}
 		const checked = validate(value);
 		if (checked instanceof Promise) {
@@ -56,6 +61,8 @@ interface Column {
 	readonly types: ReadonlySet<unknown>;
 	/** Whether to convert 0 and 1 to booleans. */
 	readonly boolean: boolean;
+	/** Whether the property takes only text, so that integers and JSON arrive as their text. */
+	readonly text: boolean;
 	/** Whether to parse text as JSON. */
 	readonly json: boolean;
 	/** Whether to convert bytes to base64. */
@@ -64,27 +71,72 @@ interface Column {
 	readonly optional: boolean;
 }
 
+/** A column of which the schema says nothing. */
+const ANY: Omit<Column, 'property'> = {
+	types: new Set(),
+	boolean: false,
+	text: false,
+	json: false,
+	base64: false,
+	optional: false,
+};
+
 function assign(value: Record<string, unknown>, column: Column, given: unknown): void {
 	const converted = convert(column, given);
 	if (converted !== null || !column.optional) value[column.property] = converted;
 }
 
 function convert(column: Column, given: unknown): unknown {
+	if (isTypedText(given)) return convertTyped(column, given);
+	if (column.text && Number.isSafeInteger(given)) return String(given);
 	if (column.json && typeof given === 'string') return parseJson(column, given);
 	if (column.boolean && (given === 0 || given === 1)) return given === 1;
 	if (column.base64 && given instanceof Uint8Array) return toBase64(given);
 	return given;
 }
 
-/** Parses JSON. If the schema also allows a string, text that is not JSON stays a string. */
-function parseJson({ property, types }: Column, text: string): unknown {
+function convertTyped(column: Column, { kind, text }: TypedText): unknown {
+	if (kind === 'ambiguous') throw ambiguous(column);
+	if (kind === 'json') {
+		if (column.text && text !== 'null' && !text.startsWith('"')) return text;
+		// SQLite lets a JSON column hold any text.
+		return parsed(column, text, column.types.size === 0 || column.types.has('string'));
+	}
+	if (column.text) return text;
+	const number = kind === 'average' ? Number(text) : exactNumber(text);
+	if (number !== undefined) return convert(column, number);
+	if (column.types.has('string')) return text;
+	throw invalidRow(
+		`${column.property} has more digits than a number holds. Read it as a string, or round it in the statement`,
+	);
+}
+
+/** Parses a text that may be JSON. If the schema also allows a string, other text stays a string. */
+function parseJson(column: Column, text: string): unknown {
+	const { types } = column;
+	if (!types.has('string')) return parsed(column, text, false);
+	// Digits that no number holds are such other text.
+	if (/^-?\d[\d.eE+-]*$/.test(text) && !isSameDecimal(text, String(Number(text)))) return text;
+	const value = parsed(column, text, true);
+	return types.has(typeOf(value)) ? value : text;
+}
+
+function parsed({ property }: Column, text: string, mayBeText: boolean): unknown {
 	try {
-		const parsed: unknown = JSON.parse(text);
-		return types.has('string') && !types.has(typeOf(parsed)) ? text : parsed;
+		return parseExactJson(text);
 	} catch (cause) {
-		if (types.has('string')) return text;
+		if (cause instanceof RangeError) {
+			throw invalidRow(`${property} holds ${cause.message}. Read the column as a string`);
+		}
+		if (mayBeText) return text;
 		throw invalidRow(`${property} holds no JSON`, cause);
 	}
+}
+
+function ambiguous({ property }: Column): FlotillaError {
+	return invalidRow(
+		`several columns are named ${property}. Select one, or rename them with \`as\``,
+	);
 }
 
 function toBase64(bytes: Uint8Array): string {
@@ -118,6 +170,7 @@ function columnOf(property: string, shapes: readonly JsonSchema[], root: JsonSch
 		property,
 		types,
 		boolean: types.has('boolean') && !types.has('number'),
+		text: types.has('string') && [...types].every((type) => type === 'string' || type === 'null'),
 		json: types.has('object') || types.has('array'),
 		base64: nodes.some((node) => node.contentEncoding === 'base64'),
 		optional: !required && !types.has('null'),

@@ -7,6 +7,13 @@ import { json, list, type Sql, type SqlParameter, sql } from './sql.ts';
 /** Formats a statement with a `?` for each parameter. */
 const shown = ({ strings }: SqlStatement) => strings.join('?').replaceAll(/\s+/g, ' ').trim();
 
+test('json rejects what its text would lose', () => {
+	for (const value of [Number.NaN, { a: [1 / 0] }, { a: new Map([[1, 2]]) }, new Set([1])]) {
+		assert.throws(() => json(value), /JSON cannot hold/);
+	}
+	assert.equal(json({ a: null, b: {} }).json, '{"a":null,"b":{}}');
+});
+
 test('values become parameters and never text', () => {
 	const hostile = "'; drop table orders; --";
 	const statement = sql`select * from orders where id = ${hostile} and paid = ${false}`;

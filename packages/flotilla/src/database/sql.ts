@@ -68,9 +68,22 @@ export function identifier(name: string): Sql {
 	return { [brand]: true, strings: [`"${name}"`], values: [] };
 }
 
-/** Makes a parameter for a JSON column. */
+/**
+ * Makes a parameter for a JSON column, like `JSON.stringify`.
+ *
+ * @throws {TypeError} The value contains NaN, an infinity, a `Map` or a `Set`, which JSON would lose.
+ */
 export function json(value: unknown): SqlJson {
-	return { json: JSON.stringify(value) ?? 'null' };
+	const text = JSON.stringify(value) ?? 'null';
+	// Each of them leaves one of these behind.
+	if (text.includes('null') || text.includes('{}')) JSON.stringify(value, rejectLost);
+	return { json: text };
+}
+
+function rejectLost(key: string, value: unknown): unknown {
+	const isCollection = value instanceof Map || value instanceof Set;
+	if (!isCollection && (typeof value !== 'number' || Number.isFinite(value))) return value;
+	throw new TypeError(`JSON cannot hold ${value}${key && `, at the key '${key}'`}.`);
 }
 
 function isSql(parameter: SqlParameter): parameter is Sql {

@@ -149,11 +149,16 @@ export interface ScriptSession extends SqlSession {
 export interface SqlStatement {
 	readonly strings: readonly string[];
 	readonly values: readonly SqlValue[];
+	/**
+	 * Whether a schema decodes the rows. The engine then returns a `TypedText` for each decimal, each integer beyond
+	 * 2^53 - 1, each JSON column and each name that several columns have.
+	 */
+	readonly hasSchema?: boolean | undefined;
 }
 
 /**
  * The type of a parameter. Use `json(value)` for objects and arrays. Refused, because some engine
- * cannot store them: integers beyond 2^53 - 1, numbers that are not finite, text with U+0000 or a
+ * cannot store them: integers beyond 2^53 - 1 (pass those as text), numbers that are not finite, text with U+0000 or a
  * lone surrogate.
  */
 export type SqlValue = null | string | number | boolean | Uint8Array | SqlJson;
@@ -164,8 +169,8 @@ export interface SqlJson {
 }
 
 /**
- * A row as the engine returns it. SQLite returns booleans as 0 and 1 and JSON as text. Integers are
- * always numbers: one beyond 2^53 - 1 rejects the statement.
+ * A row as the engine returns it. SQLite returns booleans as 0 and 1 and JSON as text. Without `hasSchema`,
+ * integers and decimals are numbers, and one that a number cannot hold exactly rejects the statement.
  */
 export type SqlRow = Readonly<Record<string, unknown>>;
 

@@ -8,6 +8,7 @@ import type {
 	SqliteValue,
 } from '../database/sqlite/sqlite-connection.ts';
 import type { SqlRow } from '../host/database.ts';
+import { typedRows } from './typed-rows.ts';
 
 /**
  * How long to wait for a program that locks the file without the platform, such as the sqlite3
@@ -108,9 +109,14 @@ export class NodeSqliteConnection implements ChangesetConnection {
 		if (!blank.test(rest)) {
 			throw new TypeError(`only one statement is allowed here, but more follows: ${rest.trim()}`);
 		}
+		let typed: ReturnType<typeof typedRows> | undefined;
 		return {
 			givesRows: statement.columns().length > 0,
-			all: (values: readonly SqliteValue[]) => statement.all(...values) as SqlRow[],
+			all: (values: readonly SqliteValue[], hasSchema = false) => {
+				if (!hasSchema) return statement.all(...values) as SqlRow[];
+				typed ??= typedRows(statement);
+				return typed(values);
+			},
 			run: (values: readonly SqliteValue[]) => statement.run(...values).changes as number,
 		};
 	}

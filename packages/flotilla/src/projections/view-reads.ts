@@ -218,7 +218,7 @@ export class ViewReads {
 
 /** Keeps the same strings for the same generations, because engines find prepared statements by their identity. */
 function withTables(
-	{ strings, values }: SqlStatement,
+	{ strings, values, hasSchema }: SqlStatement,
 	template: Template,
 	chosen: readonly Generation[],
 ): SqlStatement {
@@ -227,7 +227,7 @@ function withTables(
 		template.generations = generations;
 		template.strings = strings.map((text) => replacePlaceholders(text, chosen));
 	}
-	return { strings: template.strings, values };
+	return { strings: template.strings, values, hasSchema };
 }
 
 /** Whether a query may have failed because it was written for other columns. */

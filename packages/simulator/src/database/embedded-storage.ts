@@ -110,8 +110,8 @@ function traced(
 			const { givesRows, all, run } = connection.prepare(sql);
 			return {
 				givesRows,
-				all: (values) => {
-					const rows = all(values);
+				all: (values, hasSchema) => {
+					const rows = all(values, hasSchema);
 					note(sql, text([values, rows]));
 					return rows;
 				},

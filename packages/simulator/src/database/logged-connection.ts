@@ -63,7 +63,7 @@ export class LoggedConnection implements ChangesetConnection {
 			kind === 'reads' ? this.#unlogged(sql, run) : this.#logged({ sql, values, kind }, run);
 		return {
 			givesRows: statement.givesRows,
-			all: (values) => perform(values, () => statement.all(values)),
+			all: (values, hasSchema) => perform(values, () => statement.all(values, hasSchema)),
 			run: (values) => perform(values, () => statement.run(values)),
 		};
 	}

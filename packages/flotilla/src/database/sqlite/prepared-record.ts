@@ -28,7 +28,7 @@ export function findPrepared(
 	return {
 		id: String(row.id),
 		ageMs: Number(row.age_ms),
-		statements: statements.map(({ strings, values }) => ({ strings, values: values.map(decode) })),
+		statements: statements.map((one) => ({ ...one, values: one.values.map(decode) })),
 	};
 }
 
@@ -37,7 +37,11 @@ export function insertPrepared(
 	{ id, statements }: Omit<PreparedRecord, 'ageMs'>,
 	nowMs?: number,
 ): void {
-	const record = statements.map(({ strings, values }) => ({ strings, values: values.map(encode) }));
+	const record = statements.map(({ strings, values, hasSchema }) => ({
+		strings,
+		values: values.map(encode),
+		hasSchema,
+	}));
 	connection.exec(table);
 	const insert = `insert into flotilla_prepared (id, statements, at_ms) values (?1, ?2, ${nowMs ?? wallMs})`;
 	connection.prepare(insert).run([id, JSON.stringify(record)]);

@@ -35,8 +35,8 @@ export interface ChangesetConnection extends SqliteConnection {
 export interface SqliteStatement {
 	/** Whether it can return rows: a query, or a statement with `returning`. */
 	readonly givesRows: boolean;
-	/** Returns integers as numbers. Throws for one beyond 2^53 - 1. */
-	all(values: readonly SqliteValue[]): readonly SqlRow[];
+	/** Returns integers as numbers. Throws for one beyond 2^53 - 1, unless the `SqlStatement` has a schema. */
+	all(values: readonly SqliteValue[], hasSchema?: boolean): readonly SqlRow[];
 	/** @returns The number of inserted, updated or deleted rows. */
 	run(values: readonly SqliteValue[]): number;
 }

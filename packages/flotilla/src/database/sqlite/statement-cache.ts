@@ -44,6 +44,8 @@ export class StatementCache {
 
 	#run({ compiled, answer, sql }: Compiled, statement: SqlStatement): SqlResult {
 		const values = statement.values.map(toSqlite);
+		// A large number that a statement stores in an integer column must fail it: see `runChecked`.
+		const isTyped = statement.hasSchema && (answer === 'rows' || !statement.values.some(isLarge));
 		switch (answer) {
 			case 'changes': {
 				const changes = statement.values.some(isLarge)
@@ -52,14 +54,14 @@ export class StatementCache {
 				return { rows: noRows, changes };
 			}
 			case 'rows':
-				return { rows: compiled.all(values), changes: 0 };
+				return { rows: compiled.all(values, isTyped), changes: 0 };
 			case 'changed rows': {
-				const rows = compiled.all(values);
+				const rows = compiled.all(values, isTyped);
 				return { rows, changes: rows.length };
 			}
 			case 'perhaps changed rows': {
 				const before = this.#countChanges();
-				const rows = compiled.all(values);
+				const rows = compiled.all(values, isTyped);
 				return { rows, changes: this.#countChanges() === before ? 0 : rows.length };
 			}
 		}
@@ -67,7 +69,7 @@ export class StatementCache {
 
 	/**
 	 * Runs a statement, and fails if it stored a number beyond 2^53 - 1 in an integer column: SQLite
-	 * accepts it, but the row could never be read again.
+	 * accepts it, although it may be rounded already.
 	 */
 	#runChecked(sql: string, values: readonly SqliteValue[]): number {
 		return this.#connection.prepare(`${sql}\nreturning *`).all(values).length;

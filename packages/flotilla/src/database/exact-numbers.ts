@@ -1,0 +1,46 @@
+/**
+ * Whether two texts in decimal or scientific notation have the same value: `1.50` and `15e-1`. Other texts, such as
+ * `NaN`, must be equal.
+ */
+export function isSameDecimal(one: string, other: string): boolean {
+	return one === other || normalized(one) === normalized(other);
+}
+
+function normalized(text: string): string {
+	const match = /^(?:(-)|\+)?(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i.exec(text);
+	if (match === null) return text;
+	const [, sign = '', whole = '', fraction = '', exponent = '0'] = match;
+	const digits = `${whole}${fraction}`.replace(/^0+/, '');
+	let length = digits.length;
+	while (digits[length - 1] === '0') length--;
+	if (length === 0) return '0';
+	return `${sign}0.${digits.slice(0, length)}e${digits.length - fraction.length + Number(exponent)}`;
+}
+
+/**
+ * Converts a decimal to the number that prints as the same value; `undefined` if there is none. Integers beyond
+ * 2^53 - 1 have none, because arithmetic on them is not exact.
+ */
+export function exactNumber(text: string): number | undefined {
+	const value = Number(text);
+	if (Number.isInteger(value) && !Number.isSafeInteger(value)) return undefined;
+	return isSameDecimal(text, String(value)) ? value : undefined;
+}
+
+/** A number with at most 15 digits and no exponent is always exact. */
+const LONG_NUMBER = /(?:^|[\s:,[])-?(?:[\d.]{16}|[\d.]+[eE])/;
+
+/**
+ * Like `JSON.parse`, but never rounds. Whatever `JSON.stringify` has written passes.
+ *
+ * @throws {SyntaxError} The text is not JSON.
+ * @throws {RangeError} A number in it would change.
+ */
+export function parseExactJson(text: string): unknown {
+	if (!LONG_NUMBER.test(text)) return JSON.parse(text);
+	return JSON.parse(text, (key, value: unknown, context?: { readonly source?: string }) => {
+		if (typeof value !== 'number' || isSameDecimal(context?.source ?? '', String(value)))
+			return value;
+		throw new RangeError(`a number that would be rounded, at the key '${key.slice(0, 100)}'`);
+	});
+}

@@ -1,0 +1,61 @@
+import type { StatementSync } from 'node:sqlite';
+import type { SqliteValue } from '../database/sqlite/sqlite-connection.ts';
+import type { SqlRow } from '../host/database.ts';
+import { typedText } from '../host/typed-text.ts';
+
+type Row = Record<string, unknown>;
+
+/** Makes a function that runs a statement whose rows a schema decodes. See `SqlStatement.hasSchema`. */
+export function typedRows(statement: StatementSync): (values: readonly SqliteValue[]) => SqlRow[] {
+	const columns = statement.columns();
+	const names = columns.map(({ name }) => name);
+	const ambiguous = names.filter((name, index) => names.indexOf(name) < index);
+	const json = columns.filter(({ type }) => /^jsonb?$/i.test(type ?? '')).map(({ name }) => name);
+	const isRepeatable = /^\s*select\b/i.test(statement.sourceSQL);
+	return (values) => {
+		const rows =
+			(isRepeatable && withNumbers(statement, values)) ||
+			withLargeIntegers(statement, values, json);
+		for (const row of rows) {
+			for (const name of json) {
+				const text = row[name];
+				if (typeof text === 'string') row[name] = typedText('json', text);
+			}
+			for (const name of ambiguous) row[name] = typedText('ambiguous', '');
+		}
+		return rows;
+	};
+}
+
+/** The fast way; `undefined` if an integer is beyond 2^53 - 1. */
+function withNumbers(statement: StatementSync, values: readonly SqliteValue[]): Row[] | undefined {
+	try {
+		return statement.all(...values);
+	} catch (error) {
+		if ((error as NodeJS.ErrnoException).code === 'ERR_OUT_OF_RANGE') return undefined;
+		throw error;
+	}
+}
+
+function withLargeIntegers(
+	statement: StatementSync,
+	values: readonly SqliteValue[],
+	json: readonly string[],
+): Row[] {
+	statement.setReadBigInts(true);
+	try {
+		const rows: Row[] = statement.all(...values);
+		for (const row of rows) {
+			for (const name in row) {
+				const value = row[name];
+				if (typeof value !== 'bigint') continue;
+				row[name] = Number.isSafeInteger(Number(value))
+					? Number(value)
+					: typedText(json.includes(name) ? 'json' : 'decimal', String(value));
+			}
+		}
+		return rows;
+	} finally {
+		statement.setReadBigInts(false);
+	}
+}

@@ -49,6 +49,7 @@ export type {
 } from './host/cryptography.ts';
 export type {
 	Database,
+	DatabaseInspection,
 	Databases,
 	Dialect,
 	Isolation,

@@ -20,7 +20,7 @@ export {
 export type { CallOrigin, Fleet, Health } from './run/fleet.ts';
 export { main } from './run/main.ts';
 export { type MigrateOptions, migrateApp } from './run/migrate-app.ts';
-export { checkOptions, type RunOptions, run } from './run/run.ts';
+export { checkData, checkOptions, type RunOptions, run } from './run/run.ts';
 export type {
 	Feature,
 	FeatureFactory,

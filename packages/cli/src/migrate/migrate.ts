@@ -1,10 +1,11 @@
-import { existsSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { isFlotillaError } from 'flotilla';
 import { migrateApp, type PendingMigration } from 'flotilla/run';
 import { exitCodes } from '../exit-codes.ts';
+import { appDirOf } from '../project/data-directory.ts';
 import { openProject } from '../project/open-project.ts';
 import { partOf } from '../project/part.ts';
 import { databasesOf } from '../project/running-app.ts';
@@ -25,26 +26,26 @@ export async function migrate(
 	typed: TypedSettings,
 	{ check = false, json }: MigrateOptions,
 ): Promise<number> {
-	const { project, settings, app, groups } = await openProject(path, typed);
+	const { project, settings, app } = await openProject(path, typed);
 	const databases = await databasesOf(app, settings, project);
 	if (databases !== undefined && !('open' in databases)) {
 		throw new UsageError(
 			'Replicated databases migrate when the first member of a new version starts. Nothing was changed.',
 		);
 	}
-	if (databases === undefined && groups !== undefined && settings.data === undefined) {
-		throw new UsageError(
-			'On SQLite, each of the `processes` has its own data folder, and migrates it at its start. Nothing was changed. Name one with --data and --serve, or a server with --database.',
-		);
-	}
 	const { serve } = partOf(settings).options;
-	const data = settings.data ?? join(project.folder, '.flotilla', app.name);
-	// A server needs no data folder, which the running version has locked. A check creates none.
-	const needsData = databases === undefined && (!check || existsSync(data));
+	const appDir = appDirOf(app, settings, project);
 	await using scratch = await mkdtempDisposable(join(tmpdir(), 'flotilla-migrate-'));
+	// A server needs no lock on the data directory, which the running version holds. A check creates no directory.
+	const isUsed = wasUsed(appDir);
+	const directories =
+		databases === undefined && (!check || isUsed)
+			? { dataDir: appDir }
+			: { dataDir: scratch.path, ...(isUsed && { appDir }) };
 	try {
 		const migrations = await migrateApp(app, {
-			...{ check, dataDir: needsData ? data : scratch.path },
+			check,
+			...directories,
 			...(serve && { serve }),
 			...(databases && { databases }),
 		});
@@ -55,6 +56,14 @@ export async function migrate(
 		console.error(`${error.message}\nNo migration took effect.`);
 		return exitCodes.found;
 	}
+}
+
+/** Whether an app has run with this directory. An earlier `flotilla up` created only those beside it. */
+function wasUsed(appDir: string): boolean {
+	return (
+		existsSync(appDir) ||
+		globSync(`${basename(appDir)}-*/flotilla.json`, { cwd: dirname(appDir) }).length > 0
+	);
 }
 
 function textOf(migrations: readonly PendingMigration[], check: boolean): string {

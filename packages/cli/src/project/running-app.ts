@@ -1,5 +1,5 @@
 import { globSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import {
 	credentials,
 	type Gateway,
@@ -14,6 +14,7 @@ import { type Fleet, type RunOptions, replicated, run, writeWhole } from 'flotil
 import { serveConsole } from '../console/serve.ts';
 import { lockPath, readLock, requireLocked } from '../contract/lock-file.ts';
 import { shownPath } from '../terminal/shown-path.ts';
+import { directoriesOf } from './data-directory.ts';
 import { followConfiguration } from './follow-configuration.ts';
 import { partOf } from './part.ts';
 import { adviseOn } from './port-in-use.ts';
@@ -38,6 +39,8 @@ export interface StartOptions {
 	readonly project: Project;
 	/** The settings of the command line. With them, the edge follows changes of the configuration file. */
 	readonly typed?: TypedSettings;
+	/** The data directory of the whole app, if `data` is that of one of its processes. */
+	readonly appDir?: string | undefined;
 	/** Whether other edges may listen on the same port. */
 	readonly sharesPort?: boolean;
 	/** How long closing waits for running calls; the default of the gateway when absent. */
@@ -61,14 +64,7 @@ export async function startApp(
 	requireLocked(app, options.project.folder);
 	await using opened = new AsyncDisposableStack();
 	const { host, port, logLevel, broker, lockStore, policies, around } = settings;
-	const data = resolve(
-		settings.data ??
-			join(
-				options.project.folder,
-				'.flotilla',
-				settings.member ? `${app.name}-${settings.member}` : app.name,
-			),
-	);
+	const { dataDir: data, appDir = options.appDir } = directoriesOf(app, settings, options.project);
 	const part = partOf(settings);
 	const listener = part.hasEdge
 		? opened.use(
@@ -81,7 +77,7 @@ export async function startApp(
 	const fleet = opened.use(
 		await runnerOf(settings, options.project)(app, {
 			...{ dataDir: data, logLevel, ...part.options },
-			...defined({ databases, broker, lockStore, policies, around, operations }),
+			...defined({ appDir, databases, broker, lockStore, policies, around, operations }),
 			...defined({ settings: settings.settings, telemetry: telemetry?.feature }),
 		}),
 	);

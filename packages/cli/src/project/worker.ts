@@ -11,11 +11,11 @@ import type { WorkerRequest } from './workers.ts';
 
 const parent = parentPort as MessagePort;
 const stopped = once(parent, 'message');
-const { project, typed } = workerData as WorkerRequest;
+const { project, typed, appDir } = workerData as WorkerRequest;
 const settings = await readSettings(project, typed);
 // The main thread has found an app in the same module.
 const app = await loadApp(moduleOf(project, settings.app), { arguments: [], onProgram: () => {} });
-const running = await startApp(app as App, settings, { project, typed, sharesPort: true });
+const running = await startApp(app as App, settings, { project, typed, appDir, sharesPort: true });
 parent.postMessage(running.fleet.address);
 await stopped;
 await running[Symbol.asyncDispose]();

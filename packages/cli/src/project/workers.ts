@@ -3,6 +3,7 @@ import { extname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { type App, FlotillaError } from 'flotilla';
 import type { Address } from 'flotilla/run';
+import { appDirOf } from './data-directory.ts';
 import { partOf } from './part.ts';
 import { checkSqlite, groupOf } from './process-groups.ts';
 import type { Project } from './project.ts';
@@ -17,6 +18,7 @@ export const CAN_SHARE_PORTS: boolean = process.platform === 'linux';
 export interface WorkerRequest {
 	readonly project: Project;
 	readonly typed: TypedSettings;
+	readonly appDir: string;
 }
 
 /** The instance of the main thread. Closing it closes those of the workers, too. */
@@ -42,6 +44,7 @@ export async function startInstances(
 		...options,
 		...(cpus > 1 && { sharesPort: true }),
 	});
+	const appDir = options.appDir ?? appDirOf(app, settings, options.project);
 	const starts = Array.from({ length: cpus - 1 }, (_, index) => {
 		const typed = {
 			...options.typed,
@@ -51,7 +54,7 @@ export async function startInstances(
 			...(operations && { operations: shifted(operations, index + 1) }),
 			...(first.edge && settings.port === 0 && { port: new URL(first.edge.url).port }),
 		};
-		return startWorker({ project: options.project, typed });
+		return startWorker({ project: options.project, typed, appDir });
 	});
 	const started = await Promise.allSettled(starts);
 	const workers = started.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));

@@ -146,7 +146,6 @@ test('whatever keeps an app from starting is one line and exit code 1, and nothi
 		const unreachable = await run('--port', '0', '--data', 'data', '--database', closed);
 		refused(unreachable, /^FLOTILLA_DATABASE_UNAVAILABLE: /);
 		assert.ok(!unreachable.stderr.includes('secret'));
-		rmSync(join(folder, 'data'), { recursive: true });
 		refused(await run('nothing.ts'), /^error: There is no file or folder nothing\.ts/, 2);
 		refused(await run('--config', 'nothing.ts'), /^error: There is no configuration nothing/, 2);
 		refused(

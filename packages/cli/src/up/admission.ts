@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type App, FlotillaError, isFlotillaError } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
-import { checkOptions, staticRegistry } from 'flotilla/run';
+import { checkData, checkOptions, type RunOptions, staticRegistry } from 'flotilla/run';
 import { isOwn } from '../project/ownership.ts';
 import { adviseOn } from '../project/port-in-use.ts';
 import type { Settings } from '../project/settings.ts';
@@ -31,7 +31,7 @@ export async function admitFleet(app: App, settings: Settings, folder: string): 
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
 	try {
-		await disk.lock(join(folder, `${app.name}.lock`));
+		await disk.lock(join(folder, `${app.name}.up.lock`));
 	} catch (cause) {
 		if (!isFlotillaError(cause, 'FLOTILLA_LOCKED')) throw cause;
 		const message = `Another \`flotilla up\` runs '${app.name}' in ${folder}.`;
@@ -39,4 +39,22 @@ export async function admitFleet(app: App, settings: Settings, folder: string): 
 	}
 	const listener = await network.listen({ host, port }, () => {}).catch(adviseOn(port));
 	await listener.close();
+}
+
+/**
+ * Rejects a fleet that would ignore existing data, before its first process starts.
+ *
+ * @throws {FlotillaError} The errors of `checkData`.
+ */
+export async function admitData(
+	app: App,
+	dataDir: string,
+	databases: RunOptions['databases'],
+): Promise<void> {
+	try {
+		await checkData(app, { dataDir, ...(databases && { databases }) });
+	} catch (error) {
+		// The processes restart until the server is available, and check for themselves.
+		if (!isFlotillaError(error, 'FLOTILLA_DATABASE_UNAVAILABLE')) throw error;
+	}
 }

@@ -9,7 +9,12 @@ import { callDelay } from './call-delay.ts';
 import type { MemberMessage, MemberRequest } from './messages.ts';
 import { NetworkCut } from './network-cut.ts';
 
-const { path, typed, sharesPort = false } = JSON.parse(process.argv[2] ?? '') as MemberRequest;
+const {
+	path,
+	typed,
+	appDir,
+	sharesPort = false,
+} = JSON.parse(process.argv[2] ?? '') as MemberRequest;
 endAfterParent();
 const cut = new NetworkCut();
 const project = projectOf(path, typed);
@@ -20,6 +25,7 @@ await runProject({
 		const running = await startInstances({ ...app, features }, settings, {
 			project,
 			typed,
+			appDir,
 			sharesPort,
 		});
 		const { edge, fleet, addresses } = running;

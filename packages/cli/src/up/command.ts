@@ -41,5 +41,5 @@ Examples:
   flotilla up --instances products=3 --database postgres://shop@localhost/shop
   flotilla up --restart products
 
-A process that ends is started again. Ctrl-C lets running calls end, then stops all of them. Each
-process keeps its data in a folder of its own: .flotilla/APP-SERVICE-1.`;
+A process that ends is started again. Ctrl-C lets running calls end, then stops all of them. The
+databases are those of flotilla run. Each process has its own files in .flotilla/APP-SERVICE-1.`;

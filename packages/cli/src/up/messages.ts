@@ -7,6 +7,8 @@ export interface MemberRequest {
 	/** The path as typed. */
 	readonly path: string | undefined;
 	readonly typed: TypedSettings;
+	/** The data directory of the whole app. */
+	readonly appDir: string;
 	/** Whether other edges listen on the same port. */
 	readonly sharesPort?: boolean;
 }

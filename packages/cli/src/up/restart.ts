@@ -10,7 +10,10 @@ import type { MemberRequest } from './messages.ts';
  * @param fleet The arguments of the `flotilla up` that runs them, as far as they name its data folder.
  * @throws {UsageError} The service does not run here, or a successor is not ready in time.
  */
-export async function restart(service: string, { path, typed }: MemberRequest): Promise<void> {
+export async function restart(
+	service: string,
+	{ path, typed }: Pick<MemberRequest, 'path' | 'typed'>,
+): Promise<void> {
 	const { data } = await readSettings(projectOf(path, typed), typed);
 	for (const one of await processesOf(service, data)) {
 		const successor = await replace(one, 'SIGTERM');

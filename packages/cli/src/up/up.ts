@@ -4,6 +4,7 @@ import { serveConsole } from '../console/serve.ts';
 import { isLoopback } from '../dev/developer.ts';
 import { faults } from '../drill/faults.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { appDirOf } from '../project/data-directory.ts';
 import { openProject } from '../project/open-project.ts';
 import { serveOf } from '../project/process-groups.ts';
 import { databasesOf } from '../project/running-app.ts';
@@ -12,7 +13,7 @@ import { fleetCollector } from '../project/telemetry.ts';
 import { addressLines, type EdgeAddresses } from '../run/addresses.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
-import { admitFleet } from './admission.ts';
+import { admitData, admitFleet } from './admission.ts';
 import { Autoscaling } from './autoscaling.ts';
 import type { MemberMessage } from './messages.ts';
 import { type Planned, planOf } from './plan.ts';
@@ -38,9 +39,11 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 	const { project, settings, app } = opened;
 	const plan = planOf(opened, instances, settings.database !== undefined);
 	const root = join(project.folder, '.flotilla');
+	const appDir = appDirOf(app, settings, project);
 	// Refuses a malformed URL, and connects to nothing.
-	await databasesOf(app, settings, project);
+	const databases = await databasesOf(app, settings, project);
 	await admitFleet(app, settings, settings.data ?? root);
+	await admitData(app, appDir, databases);
 	using interruption = new Interruption();
 	// On a database server, processes that others start can join. A configured registry then lists only the services
 	// of other programs, if there are any.
@@ -93,6 +96,7 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 			const port = (url && new URL(url).port) || typed.port;
 			return {
 				path,
+				appDir,
 				sharesPort: group.max > 1,
 				typed: { ...typed, ...own, port, telemetry, registry: registry?.path ?? typed.registry },
 			};

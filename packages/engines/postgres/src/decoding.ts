@@ -15,7 +15,7 @@ export interface Decoding {
 	readonly hasSchema: boolean;
 }
 
-/** The driver's conversions. What stays text here, `decodeRows` converts, which knows the column. */
+/** The driver's conversions. Decimals and JSON stay text until `decodeRows`, which knows their columns. */
 export const parsers: Readonly<Record<number, (text: string) => unknown>> = {
 	[types.bigint]: (text) => (Number.isSafeInteger(Number(text)) ? Number(text) : text),
 	[types.bytea]: decodeBytes,

@@ -1,6 +1,7 @@
 import { FlotillaError } from 'flotilla';
 import {
 	type Database,
+	type DatabaseInspection,
 	type Databases,
 	endOfTurn,
 	nodeHost,
@@ -10,6 +11,7 @@ import {
 	type ServerDatabaseOptions,
 } from 'flotilla/engine';
 import { type ConnectionOptions, PostgresConnection } from './connection.ts';
+import { inspect, type Place } from './inspection.ts';
 import { codeOf, isStale, NO_SUCH_DATABASE } from './postgres-errors.ts';
 import { Servers } from './servers.ts';
 import { StatementTexts } from './statement-texts.ts';
@@ -89,18 +91,10 @@ export class PostgresDatabases implements Databases {
 
 	/** Ignores the folder. */
 	async open(name: string, { rerunShare = 0, among = 1 }: OpenDatabaseOptions): Promise<Database> {
-		const physicalName = this.#physicalName(name);
 		const servers = this.#serversOf(name);
 		const replicas = this.#replicasOf(name);
-		const { layout = 'database' } = this.#options;
 		const { clock, random } = nodeHost();
-		const connection: ServiceConnection = {
-			name,
-			physicalName,
-			statementTimeoutMs: this.#options.statementTimeoutMs ?? 30_000,
-			texts: new StatementTexts(),
-			...(layout === 'database' ? { database: physicalName } : { schema: physicalName }),
-		};
+		const connection = this.#connectionTo(name, this.#placesOf(name).place);
 		const options: ServerDatabaseOptions = {
 			name,
 			dialect: 'postgres',
@@ -120,14 +114,38 @@ export class PostgresDatabases implements Databases {
 		try {
 			return await openOrMake(servers, connection, options);
 		} catch (error) {
-			const { cause = error } = error as { readonly cause?: unknown };
-			const reason = cause instanceof AggregateError ? cause.errors[0] : cause;
-			throw new FlotillaError(
-				'FLOTILLA_DATABASE_UNAVAILABLE',
-				`Database ${physicalName} at ${servers.addresses} cannot be opened: ${reasonOf(reason)}.`,
-				{ details: { database: physicalName }, cause },
-			);
+			throw unavailable(connection.physicalName, servers, error);
 		}
+	}
+
+	async inspect(name: string): Promise<DatabaseInspection> {
+		const places = this.#placesOf(name);
+		const servers = this.#serversOf(name);
+		const connect = (place: Place) => connectTo(servers, this.#connectionTo(name, place));
+		try {
+			return await inspect({ ...places, addresses: servers.addresses, connect });
+		} catch (error) {
+			throw unavailable(this.#physicalName(name), servers, error);
+		}
+	}
+
+	/** The place of a service in the configured layout, and in the other one. */
+	#placesOf(name: string): { readonly place: Place; readonly other: Place } {
+		const database = { database: this.#physicalName(name) };
+		const schema = { schema: this.#physicalName(name) };
+		return this.#options.layout === 'schema'
+			? { place: schema, other: database }
+			: { place: database, other: schema };
+	}
+
+	#connectionTo(name: string, place: Place): ServiceConnection {
+		return {
+			name,
+			physicalName: this.#physicalName(name),
+			statementTimeoutMs: this.#options.statementTimeoutMs ?? 30_000,
+			texts: new StatementTexts(),
+			...place,
+		};
 	}
 
 	/** The connections of one of several services, besides the one for notifications. */
@@ -226,6 +244,16 @@ function checkOptions(options: PostgresOptions): void {
 function checkRange(name: string, value: number, most: number): void {
 	if (Number.isInteger(value) && value >= 1 && value <= most) return;
 	throw new TypeError(`${name} is a whole number from 1 to ${most}, unlike ${value}`);
+}
+
+function unavailable(database: string, servers: Servers, error: unknown): FlotillaError {
+	const { cause = error } = error as { readonly cause?: unknown };
+	const reason = cause instanceof AggregateError ? cause.errors[0] : cause;
+	return new FlotillaError(
+		'FLOTILLA_DATABASE_UNAVAILABLE',
+		`Database ${database} at ${servers.addresses} cannot be opened: ${reasonOf(reason)}.`,
+		{ details: { database }, cause },
+	);
 }
 
 function reasonOf(error: unknown): string {

@@ -90,6 +90,15 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 	};
 }
 
+/** Runs one statement outside of a transaction, on a connection of its own. */
+export function runAsAdministrator(
+	url: string,
+	statement: string,
+): Promise<readonly Record<string, unknown>[]> {
+	const admin = connect(url, { max: 1, onnotice: () => {} });
+	return admin.unsafe(statement).finally(() => admin.end());
+}
+
 async function kill(child: ChildProcess): Promise<void> {
 	if (child.exitCode !== null || child.signalCode !== null) return;
 	const ended = once(child, 'exit');

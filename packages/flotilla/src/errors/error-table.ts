@@ -356,10 +356,10 @@ export const errorTable = {
 		remedy: 'Start that version; the folder was not changed.',
 	},
 	FLOTILLA_DATA_FOREIGN: {
-		when: 'The data folder belongs to another app, or its description file is unreadable.',
+		when: 'The data folder belongs to another app, its description file is unreadable, or the start would ignore existing data.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Choose another folder; this one was not changed.',
+		remedy: 'Follow the message, or choose another data directory.',
 	},
 	FLOTILLA_LOCKED: {
 		when: 'Another process holds the lock of a file or folder.',

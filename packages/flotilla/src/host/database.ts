@@ -194,7 +194,7 @@ export interface Databases {
 
 	/**
 	 * Checks the file of an embedded database without changing anything, so that all can be checked
-	 * before the first is opened. Rejects with `FLOTILLA_DATABASE_CORRUPT`.
+	 * before the first is opened. Rejects with `FLOTILLA_DATABASE_CORRUPT` or `FLOTILLA_DATABASE_IN_USE`.
 	 *
 	 * @param options.exists Whether the database was created before, so its file must exist and have
 	 * content.
@@ -203,6 +203,22 @@ export interface Databases {
 		name: string,
 		options: Pick<OpenDatabaseOptions, 'folder'> & { readonly exists: boolean },
 	): Promise<void>;
+
+	/**
+	 * Tells where a server keeps the database of a service, and creates nothing. Without it, a start cannot notice that
+	 * it would ignore existing data. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`.
+	 */
+	inspect?(name: string): Promise<DatabaseInspection>;
+}
+
+/** A database on a server, before it is opened. */
+export interface DatabaseInspection {
+	/** The engine, the address and the layout, in words. It is stored and logged, so it has no credentials. */
+	readonly location: string;
+	/** Identifies the data: the same at any address, and in a restored backup. `undefined` before the first migration. */
+	readonly id: string | undefined;
+	/** If the database is empty: another location on the server that has tables of this service. */
+	readonly otherLocation?: string;
 }
 
 export interface OpenDatabaseOptions {

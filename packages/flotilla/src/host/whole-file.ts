@@ -4,6 +4,7 @@ import type { Disk } from './disk.ts';
  * Writes a small file atomically: after a crash it is complete or absent.
  *
  * @param mode Permission bits, such as 0o600.
+ * @param extension Of the temporary file. Processes that write the same file at once need one each.
  */
 export async function writeWhole(
 	disk: Disk,
@@ -11,8 +12,9 @@ export async function writeWhole(
 	name: string,
 	content: string | Uint8Array,
 	mode: number,
+	extension = 'new',
 ): Promise<void> {
-	const temporary = `${folder}/${name}.new`;
+	const temporary = `${folder}/${name}.${extension}`;
 	await disk.remove(temporary);
 	const file = await disk.open(temporary, { create: true, mode });
 	try {

@@ -2,9 +2,10 @@ import type { CallContext } from '../call/call-context.ts';
 import { utf8 } from '../consensus/bytes.ts';
 import { DeclaredError } from '../contract/declared-error.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
-import { FlotillaError } from '../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import type { DiskLock } from '../host/disk.ts';
 import { limits } from '../limits.ts';
-import type { FeatureFactory } from '../service/feature.ts';
+import type { FeatureFactory, FeatureParts } from '../service/feature.ts';
 import type { MachineDefinition, MachineSettings } from './definition.ts';
 import type { Failure, MachineCall, Outcome } from './executor.ts';
 import type { MachineEnvironment } from './machine.ts';
@@ -26,7 +27,9 @@ const failures: Readonly<Record<Failure, readonly [ErrorCode, string]>> = {
 };
 
 /** Runs a member for each `machine()` of this process, and hands its calls to the group. */
-export const machines: FeatureFactory = ({ host, telemetry, folder: dataDir }) => {
+export const machines: FeatureFactory = (parts) => {
+	const { host, telemetry } = parts;
+	const locks: DiskLock[] = [];
 	const joined: (MachineDefinition & MachineSettings)[] = [];
 	const members = new Map<string, MachineMember>();
 	const join: MachineEnvironment['join'] = (definition, settings) => {
@@ -39,15 +42,38 @@ export const machines: FeatureFactory = ({ host, telemetry, folder: dataDir }) =
 		async start() {
 			for (const options of joined) {
 				const { name } = options.contract;
-				const folder = `${dataDir}/${name}.machine`;
+				const { folder, lock } = await lockState(name, parts);
+				locks.push(lock);
 				members.set(name, await MachineMember.start({ ...options, host, telemetry, folder }));
 			}
 		},
 		async close() {
 			for (const member of members.values()) await member.close();
+			for (const lock of locks) await lock.release();
 		},
 	};
 };
+
+/** Finds the state of a machine. It stays in the directory of the process that ran the machine first. */
+async function lockState(
+	name: string,
+	{ host: { disk }, folder: own, otherDirectories = [] }: FeatureParts,
+): Promise<{ readonly folder: string; readonly lock: DiskLock }> {
+	const lockIn = async (directory: string) => ({
+		folder: `${directory}/${name}.machine`,
+		lock: await disk.lock(`${directory}/${name}.machine.lock`),
+	});
+	for (const directory of [own, ...otherDirectories]) {
+		if (!(await disk.list(directory))?.includes(`${name}.machine`)) continue;
+		try {
+			return await lockIn(directory);
+		} catch (error) {
+			// That is the state of another member, which is running.
+			if (directory === own || !isFlotillaError(error, 'FLOTILLA_LOCKED')) throw error;
+		}
+	}
+	return lockIn(own);
+}
 
 async function answer(call: CallContext, requests: Requests): Promise<unknown> {
 	const { operation, input, command } = call;

@@ -59,6 +59,9 @@ export class NodeDatabases implements EmbeddedDatabases {
 		{ folder, exists }: { readonly folder: string; readonly exists: boolean },
 	): Promise<void> {
 		const path = pathOf(name, folder);
+		const lockPath = join(folder, `${name}.lock`);
+		// The check rewrites the index of the log, which would harm a process that has the database open.
+		const lock = existsSync(lockPath) ? await lockDatabase(lockPath, path) : undefined;
 		try {
 			if (exists && (statSync(path, { throwIfNoEntry: false })?.size ?? 0) === 0) {
 				throw corrupt(path, 'it has been made, but is missing or empty now');
@@ -66,6 +69,8 @@ export class NodeDatabases implements EmbeddedDatabases {
 			checkFile(path);
 		} catch (error) {
 			throw openingError(path, error);
+		} finally {
+			await lock?.release();
 		}
 	}
 

@@ -1,22 +1,21 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Disk, DiskLock } from '../host/disk.ts';
 import type { Host } from '../host/host.ts';
-import { readWhole, writeWhole } from '../host/whole-file.ts';
-
-/** The format of data folders. A newer one is refused, an older one can be opened. */
-const formatVersion = 1;
-
-const descriptionFile = 'flotilla.json';
+import { writeWhole } from '../host/whole-file.ts';
+import {
+	checkOwner,
+	DESCRIPTION_FILE,
+	type Description,
+	readDescription,
+} from './data-description.ts';
 
 /** A data folder, locked by this process. */
 export interface DataFolder {
 	readonly path: string;
 	/** The name of the instance to which the folder belongs: the same after each restart. */
 	readonly instance: string;
-	/** The names of the embedded databases in the folder. */
-	readonly databases: readonly string[];
-	/** Records that these databases exist. */
-	keep(databases: readonly string[]): Promise<void>;
+	/** Its description when it was opened. */
+	readonly description: Description;
 	release(): Promise<void>;
 }
 
@@ -24,33 +23,25 @@ export interface DataFolder {
  * Opens a data folder: creates it if necessary, locks it for the lifetime of this process, and checks its
  * owner before it changes anything.
  *
+ * @param fresh For the description of a new folder.
  * @throws {FlotillaError} `FLOTILLA_LOCKED`, `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_FOREIGN`, or an error of
  *   the disk. The data is unchanged.
  */
 export async function openDataFolder(
 	{ disk, random }: Pick<Host, 'disk' | 'random'>,
 	path: string,
-	app: string,
+	fresh: Pick<Description, 'app' | 'appDir'>,
 ): Promise<DataFolder> {
 	await makeDataFolder(disk, path);
 	const lock = await lockFolder(disk, path);
 	try {
-		const text = await readWhole(disk, path, descriptionFile);
-		if (text === undefined) await refuseUnknownDatabases(disk, path);
-		const known = text === undefined ? { databases: [] } : checkDescription(text, path, app);
-		const { databases, instance = `${app}-${random.uint32().toString(36)}` } = known;
-		if (known.instance === undefined) await describe(disk, path, { app, instance, databases });
-		return {
-			path,
-			instance,
-			databases,
-			keep: async (made) => {
-				if (made.every((name) => databases.includes(name))) return;
-				const all = [...new Set([...databases, ...made])].sort();
-				await describe(disk, path, { app, instance, databases: all });
-			},
-			release: () => lock.release(),
-		};
+		const known = await readDescription(disk, path);
+		if (known === undefined) refuseUnknownDatabases(path, (await disk.list(path)) ?? []);
+		checkOwner(known, path, fresh.app);
+		const instance = known?.instance ?? `${fresh.app}-${random.uint32().toString(36)}`;
+		const description = { ...(known ?? { format: 1, ...fresh, databases: [] }), instance };
+		if (known?.instance === undefined) await describe(disk, path, description);
+		return { path, instance, description, release: () => lock.release() };
 	} catch (error) {
 		await lock.release();
 		throw error;
@@ -60,7 +51,7 @@ export async function openDataFolder(
 /** Creates a data folder, or takes an existing one, and closes it to other users. */
 export async function makeDataFolder(disk: Disk, path: string): Promise<void> {
 	await disk.makeFolder(path);
-	await disk.protectFolder(path, descriptionFile);
+	await disk.protectFolder(path, DESCRIPTION_FILE);
 }
 
 async function lockFolder(disk: Disk, path: string): Promise<DiskLock> {
@@ -73,56 +64,17 @@ async function lockFolder(disk: Disk, path: string): Promise<DiskLock> {
 	}
 }
 
-async function describe(
-	disk: Disk,
-	path: string,
-	description: Description & { readonly app: string },
-): Promise<void> {
-	const text = `${JSON.stringify({ format: formatVersion, ...description })}\n`;
-	await writeWhole(disk, path, descriptionFile, text, 0o600);
+/** Replaces the description of a folder that this process has locked. */
+export async function describe(disk: Disk, path: string, description: Description): Promise<void> {
+	await writeWhole(disk, path, DESCRIPTION_FILE, `${JSON.stringify(description)}\n`, 0o600);
 }
 
 /** Refuses databases without a description, because they may belong to another app or a newer version. */
-async function refuseUnknownDatabases(disk: Disk, path: string): Promise<void> {
-	const found = (await disk.list(path))?.find((name) => name.endsWith('.sqlite'));
+export function refuseUnknownDatabases(path: string, names: readonly string[]): void {
+	const found = names.find((name) => name.endsWith('.sqlite'));
 	if (found === undefined) return;
 	throw new FlotillaError(
 		'FLOTILLA_DATA_FOREIGN',
-		`The folder ${path} contains '${found}', but no ${descriptionFile} that names its app.`,
+		`The folder ${path} contains '${found}', but no ${DESCRIPTION_FILE} that names its app.`,
 	);
-}
-
-interface Description {
-	readonly databases: readonly string[];
-	/** Absent in folders of earlier versions. */
-	readonly instance?: string;
-}
-
-function checkDescription(text: string, path: string, app: string): Description {
-	let description: { format?: unknown; app?: unknown; databases?: unknown; instance?: unknown };
-	try {
-		description = JSON.parse(text);
-	} catch (cause) {
-		const message = `The file ${path}/${descriptionFile} is not valid JSON.`;
-		throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message, { cause });
-	}
-	const { format, app: owner, databases = [], instance } = description ?? {};
-	// Check the format first: the other fields of a newer one may differ.
-	if (typeof format === 'number' && format > formatVersion) {
-		const message = `The data folder ${path} has format ${format}; this version supports up to ${formatVersion}.`;
-		throw new FlotillaError('FLOTILLA_DATA_NEWER', message);
-	}
-	const names = Array.isArray(databases) && databases.every((name) => typeof name === 'string');
-	if (typeof format !== 'number' || typeof owner !== 'string' || !names) {
-		const message = `The file ${path}/${descriptionFile} lacks the format, the app or the databases.`;
-		throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
-	}
-	if (owner !== app) {
-		const message = `The data folder ${path} belongs to the app '${owner}', not to '${app}'.`;
-		throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
-	}
-	return {
-		databases: databases as readonly string[],
-		...(typeof instance === 'string' && { instance }),
-	};
 }

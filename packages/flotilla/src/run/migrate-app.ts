@@ -3,14 +3,13 @@ import type { Databases } from '../host/database.ts';
 import { nodeHost } from '../node/node-host.ts';
 import type { App } from '../service/app.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
-import { openDataFolder } from './data-folder.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
-import { refuseMemberFolder } from './open-member.ts';
 import { planOf, type RunOptions, servedServices } from './run.ts';
 import { RunningFleet } from './running-fleet.ts';
+import { Storage } from './storage.ts';
 
 /** The databases to migrate. */
-export interface MigrateOptions extends Pick<RunOptions, 'dataDir' | 'serve'> {
+export interface MigrateOptions extends Pick<RunOptions, 'dataDir' | 'appDir' | 'serve'> {
 	/** A database server; embedded SQLite when absent. */
 	readonly databases?: Databases;
 	/** Whether the migrations are only examined and listed. Missing databases are still created, empty. */
@@ -35,7 +34,9 @@ export async function migrateApp(
 		a.contract.name < b.contract.name ? -1 : 1,
 	);
 	await using opened = new AsyncDisposableStack();
-	const folder = await openDataFolder(host, options.dataDir, app.name);
+	// The services that `serve` omits do not start anywhere else, so their data is not left behind.
+	const storage = await Storage.find(app, { ...options, services, host, startsNothing: true });
+	const folder = await storage.openFolder();
 	opened.defer(() => folder.release());
 	// Features know their tables. Those of a fleet without services, which never starts, do nothing else.
 	const { migrations } = new RunningFleet({
@@ -43,12 +44,12 @@ export async function migrateApp(
 		...{ services: [], settings: new Map(), databases: new Map(), policies: {}, observers: [] },
 		...{ fabric: undefined, broker: undefined, registry: undefined, member: undefined },
 		lockStore: undefined,
+		otherDirectories: [],
 	});
-	const isEmbedded = options.databases === undefined;
-	if (isEmbedded) await refuseMemberFolder(host, folder.path);
 	const databases = await openDatabases(services, {
-		...{ folder, isEmbedded, rerunShare: 0 },
 		databases: options.databases ?? host.databases,
+		storage,
+		rerunShare: 0,
 	});
 	opened.defer(() => closeDatabases(databases));
 	const plans = services.flatMap((service) => planOf(service, databases, migrations));
@@ -59,6 +60,6 @@ export async function migrateApp(
 	const migrateAll = async ([first, ...rest]: typeof plans): Promise<void> =>
 		first && migrate(first.database, first.plan, host, () => migrateAll(rest));
 	await migrateAll(plans);
-	if (isEmbedded) await folder.keep([...databases.keys()]);
+	await storage.record(folder);
 	return pending;
 }

@@ -2,12 +2,11 @@ import type { Database, Databases } from '../host/database.ts';
 import type { Member } from '../replication/member.ts';
 import type { Service } from '../service/service.ts';
 import type { DataFolder } from './data-folder.ts';
+import type { Storage } from './storage.ts';
 
 export interface OpenDatabasesParts {
 	readonly databases: Databases;
-	readonly folder: DataFolder;
-	/** Whether the databases are files in the data folder. */
-	readonly isEmbedded: boolean;
+	readonly storage: Storage;
 	readonly rerunShare: number;
 }
 
@@ -17,19 +16,17 @@ export interface OpenDatabasesParts {
  */
 export async function openDatabases(
 	services: readonly Service[],
-	{ databases, folder, isEmbedded, rerunShare }: OpenDatabasesParts,
+	{ databases, storage, rerunShare }: OpenDatabasesParts,
 ): Promise<ReadonlyMap<string, Database>> {
 	const names = services
 		.filter(({ migrations }) => migrations !== undefined)
 		.map(({ contract }) => contract.name);
-	for (const name of names) {
-		const exists = isEmbedded && folder.databases.includes(name);
-		await databases.check?.(name, { folder: folder.path, exists });
-	}
+	await storage.checkFiles(databases);
+	await storage.createAppDirectory();
 	const opened = new Map<string, Database>();
 	try {
 		for (const name of names) {
-			const options = { folder: folder.path, rerunShare, among: names.length };
+			const options = { folder: storage.directoryOf(name), rerunShare, among: names.length };
 			opened.set(name, await databases.open(name, options));
 		}
 		return opened;

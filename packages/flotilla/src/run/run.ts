@@ -13,27 +13,31 @@ import type { Address } from '../host/network.ts';
 import { limits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { observeProcess } from '../node/process-gauges.ts';
-import { fabricOfMember } from '../replication/member.ts';
+import { fabricOfMember, Member } from '../replication/member.ts';
 import { isReplicated, type Replicated } from '../replication/replicated.ts';
 import { type App, addressesServed, contractsOf } from '../service/app.ts';
 import type { Feature, FeatureFactory } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
-import { openDataFolder } from './data-folder.ts';
 import type { Fleet } from './fleet.ts';
 import { withToken } from './fleet-token.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
-import { openMember } from './open-member.ts';
 import { checkRegistry, openRegistry } from './open-registry.ts';
 import { avoidPoison } from './poison.ts';
 import { RunningFleet } from './running-fleet.ts';
 import { readSettings } from './service-settings.ts';
 import { startChecks } from './start-checks.ts';
+import { Storage } from './storage.ts';
 
 /** Options for an app in this process. */
 export interface RunOptions {
 	/** The folder of the embedded databases. It is created if necessary, and locked while the app runs. */
 	readonly dataDir: string;
+	/**
+	 * The data directory of the whole app, if several processes on this machine run parts of it; `dataDir` when absent.
+	 * It has the databases, so services keep them when they move between these processes. Put each `dataDir` inside it.
+	 */
+	readonly appDir?: string;
 	/**
 	 * The names of the services that run here; all when absent. With an empty list this process only calls.
 	 * Only the contracts of the other services are used.
@@ -85,8 +89,8 @@ export interface RunOptions {
  * Runs an app in this process: locks its data folder, migrates the database of each service, starts
  * the services, and delivers the events that an earlier process had not delivered.
  *
- * @throws {FlotillaError} The app, its data or a database is unusable. Everything is closed again;
- *   only completed migrations have changed data.
+ * @throws {FlotillaError} The app, its data or a database is unusable, or the start would ignore existing data
+ *   (`FLOTILLA_DATA_FOREIGN`). Everything is closed again; only completed migrations have changed data.
  * @example
  * await using fleet = await run(app('hello', [greeter]), { dataDir: '.flotilla/hello' });
  * const { text } = await fleet.client(Greeter).greet({ name: 'Ada' });
@@ -114,19 +118,23 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		...(logLevel !== undefined && { logLevel }),
 		...(options.telemetry && { spanCapacity: limits.exportedSpans }),
 	});
-	const folder = await openDataFolder(host, options.dataDir, app.name);
+	const storage = await Storage.find(app, { ...options, services, host });
+	const folder = await storage.openFolder();
 	let close = (): Promise<void> => folder.release();
 	try {
 		const isEmbedded = options.databases === undefined;
-		const member = engine
-			? undefined
-			: await openMember(group, folder, { host, telemetry, fabric: fabric ?? {}, rerunShare });
+		const member =
+			group &&
+			(await Member.listen(group, {
+				host,
+				telemetry,
+				fabric: fabric ?? {},
+				rerunShare,
+				folder: `${folder.path}/replicated`,
+			}));
 		close = () => closeDatabases(new Map(), { folder, member });
 		const server = member ?? engine ?? host.databases;
-		const databases = await openDatabases(services, {
-			...{ folder, isEmbedded, rerunShare },
-			databases: server,
-		});
+		const databases = await openDatabases(services, { databases: server, storage, rerunShare });
 		close = () => closeDatabases(databases, { folder, member });
 		const isMixed = !isEmbedded && app.elsewhere.length > 0;
 		const registry = await openRegistry(member ? undefined : fabric, isMixed, {
@@ -143,6 +151,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			broker: options.broker,
 			observers: [...observersOf(options), () => poison?.feature ?? {}],
 			lockStore: options.lockStore,
+			otherDirectories: storage.otherDirectories,
 			...{
 				app: around ? { ...app, features: [() => ({ around }), ...app.features] } : app,
 				services: poison?.services ?? services,
@@ -166,7 +175,8 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		const plans = services.flatMap((service) => planOf(service, databases, fleet.migrations));
 		for (const { database, plan } of plans) await checkMigrations(database, plan, host.crypto);
 		for (const { database, plan } of plans) await migrate(database, plan, host);
-		if (isEmbedded) await folder.keep([...databases.keys()]);
+		await storage.record(folder);
+		storage.warnOfUnused(telemetry);
 		await fleet.start();
 		return fleet;
 	} catch (error) {
@@ -182,6 +192,20 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
  */
 export async function checkOptions(app: App, options: Omit<RunOptions, 'dataDir'>): Promise<void> {
 	await checked(app, options, options.host ?? nodeHost());
+}
+
+/**
+ * Checks as `run` does that a start would find all existing data, and changes nothing. For programs that start others.
+ *
+ * @throws {FlotillaError} `FLOTILLA_DATA_FOREIGN`, `FLOTILLA_DATA_NEWER`, or an error of a database.
+ */
+export async function checkData(
+	app: App,
+	options: Pick<RunOptions, 'dataDir' | 'databases'>,
+): Promise<void> {
+	const host = nodeHost();
+	const storage = await Storage.find(app, { ...options, services: app.services, host });
+	if (options.databases === undefined) await storage.checkFiles(host.databases);
 }
 
 async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Host) {

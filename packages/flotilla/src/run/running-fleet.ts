@@ -53,6 +53,7 @@ interface RunningFleetParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly folder: DataFolder;
+	readonly otherDirectories: readonly string[];
 	/** Databases by name of the service. */
 	readonly databases: ReadonlyMap<string, Database>;
 }
@@ -105,14 +106,17 @@ export class RunningFleet implements Fleet {
 		this.#serveCalls();
 		const units = new Map(services.flatMap((service) => this.#unitOf(service)));
 		const calls = this.#calls;
-		const { broker, lockStore } = parts;
+		const { broker, lockStore, otherDirectories } = parts;
 		const given = { app, services, units, host, telemetry, peers: this.#peers, broker, calls };
 		this.#features = [
 			...parts.observers,
 			...builtInFeatures,
 			...(parts.member ? [parts.member.feature] : []),
 			...app.features,
-		].map((make): Feature => make({ ...given, lockStore, folder: folder.path } as never));
+		].map(
+			(make): Feature =>
+				make({ ...given, lockStore, folder: folder.path, otherDirectories } as never),
+		);
 		for (const { handlers = {} } of this.#features) {
 			for (const [name, handler] of Object.entries(handlers)) this.#peers.handle(name, handler);
 		}

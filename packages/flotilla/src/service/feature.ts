@@ -100,6 +100,8 @@ export interface FeatureParts {
 	readonly units: ReadonlyMap<string, UnitOfWork>;
 	/** The path of the data folder. */
 	readonly folder: string;
+	/** The data directories of the app's other processes on this machine, past and present. Do not write there. */
+	readonly otherDirectories?: readonly string[];
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly peers: Peers;

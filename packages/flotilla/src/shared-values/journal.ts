@@ -42,20 +42,38 @@ export class Journal {
 	async read(): Promise<{ readonly states: readonly ShardState[]; readonly damagedLines: number }> {
 		const { host, folder } = this.#parts;
 		const text = (await readWhole(host.disk, folder, this.#name)) ?? '';
-		const values = text
-			.split('\n')
-			.filter((line) => line !== '')
-			.map((line) => this.#decode(line));
-		const { format = FORMAT, writer } = (values[0] ?? {}) as { format?: number; writer?: string };
-		if (format > FORMAT) {
-			const message = `The file ${folder}/${this.#name} has format ${format}; this version supports up to ${FORMAT}.`;
-			throw new FlotillaError('FLOTILLA_DATA_NEWER', message);
-		}
+		const { values, writer } = this.#parse(text, folder);
 		const damagedLines = values.filter((value) => value === undefined).length;
 		// Others may know the writes of a damaged line, whose dots must not be used again.
 		this.writer =
 			damagedLines === 0 && writer !== undefined ? writer : hex(host.crypto.randomBytes(6));
 		return { states: values.filter(isShardState), damagedLines };
+	}
+
+	/** Reads the file of another instance, which may be running. @throws {FlotillaError} Like `read`. */
+	async readOther(directory: string): Promise<readonly ShardState[]> {
+		const { disk } = this.#parts.host;
+		if (!(await disk.list(directory))?.includes(this.#name)) return [];
+		const file = await disk.open(`${directory}/${this.#name}`);
+		try {
+			const bytes = await file.read(0, await file.sizeBytes());
+			// If that instance lost a write that this one knows, it would use its dot again.
+			await file.sync();
+			return this.#parse(new TextDecoder().decode(bytes), directory).values.filter(isShardState);
+		} finally {
+			await file.close();
+		}
+	}
+
+	#parse(text: string, directory: string) {
+		const values = text
+			.split('\n')
+			.filter((line) => line !== '')
+			.map((line) => this.#decode(line));
+		const { format = FORMAT, writer } = (values[0] ?? {}) as { format?: number; writer?: string };
+		if (format <= FORMAT) return { values, writer };
+		const message = `The file ${directory}/${this.#name} has format ${format}; this version supports up to ${FORMAT}.`;
+		throw new FlotillaError('FLOTILLA_DATA_NEWER', message);
 	}
 
 	/** Resolves when these and all earlier states are durable. */

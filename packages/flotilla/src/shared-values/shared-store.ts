@@ -16,6 +16,7 @@ import { SHARDS, type ShardState, shardOf } from './shard.ts';
 
 interface SharedStoreParts extends Omit<JournalParts, 'states'> {
 	readonly telemetry: Telemetry;
+	readonly otherDirectories?: readonly string[];
 	/** Called with the difference of each write of this instance, once it is durable. */
 	readonly written: (difference: ShardState) => void;
 }
@@ -48,6 +49,9 @@ export class SharedStore implements CrdtReplica {
 		const { states, damagedLines } = await this.#journal.read();
 		for (const state of states) this.#apply(state);
 		this.#isOpen = true;
+		// The service may have run in another process before, whose writes no running instance has.
+		for (const directory of this.#parts.otherDirectories ?? [])
+			await this.merge(await this.#journal.readOther(directory));
 		if (damagedLines === 0) return;
 		const { telemetry, service } = this.#parts;
 		telemetry.log('warn', 'torn or damaged lines of shared values were skipped', {

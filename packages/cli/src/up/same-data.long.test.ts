@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { RunningCommand } from '../run/testing-running-command.ts';
+import { flotilla, inFolder } from '../sim/testing-command.ts';
+
+/** Its service has the name of the app, so their files must not collide. */
+const APP = `
+import { app, contract, service } from 'flotilla';
+import { z } from 'zod';
+const Count = z.object({ count: z.int() });
+const Notes = contract('notes', { version: 1, commands: { add: { output: Count, http: 'POST /notes', auth: 'public' } } });
+const migrations = [{ name: '0001', sql: 'create table notes (count bigint primary key); insert into notes values (0)' }];
+export default app('notes', [service(Notes, { migrations }, ({ tx }) => ({
+	commands: { add: () => tx((t) => t.one(Count)\`update notes set count = count + 1 returning *\`) },
+}))]);`;
+
+for (const data of [[], ['--data', 'data']]) {
+	test(`up, run and migrate use the same data in ${data[1] ?? 'the default directory'}`, async () => {
+		await inFolder({ 'app.ts': APP }, async (folder) => {
+			const options = [...data, '--port', '0', '--telemetry', 'off'];
+			const add = async (command: string, meanwhile?: () => Promise<void>): Promise<unknown> => {
+				await using running = new RunningCommand({ folder }, command, ...options);
+				const url = await running.url();
+				await meanwhile?.();
+				const body = await (await fetch(`${url}/v1/notes`, { method: 'POST' })).json();
+				await running.stop('SIGTERM');
+				return body;
+			};
+			const rejectsSecondWriter = async (): Promise<void> => {
+				const { stderr } = await flotilla(folder, 'run', ...options);
+				assert.match(stderr, /FLOTILLA_DATABASE_IN_USE/);
+			};
+			assert.deepEqual(await add('up', rejectsSecondWriter), { count: 1 });
+			assert.deepEqual(await add('run'), { count: 2 });
+			const processes = "{ core: { serve: ['notes'] }, edge: { serve: [] } }";
+			writeFileSync(
+				join(folder, 'flotilla.config.ts'),
+				`export default { processes: ${processes} };`,
+			);
+			assert.match((await flotilla(folder, 'migrate', ...data)).stdout, /up to date/);
+			assert.deepEqual(await add('up'), { count: 3 });
+			writeFileSync(join(folder, 'app.ts'), APP.replace("contract('notes'", "contract('memos'"));
+			writeFileSync(join(folder, 'flotilla.config.ts'), 'export default {};');
+			assert.match((await flotilla(folder, 'up', ...options)).stderr, /'memos' would start empty/);
+		});
+	});
+}

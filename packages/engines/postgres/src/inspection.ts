@@ -1,0 +1,59 @@
+import { sql } from 'flotilla';
+import type { DatabaseInspection } from 'flotilla/engine';
+import type { PostgresConnection } from './connection.ts';
+import { codeOf, NO_SUCH_DATABASE } from './postgres-errors.ts';
+
+/** A database of the server, or a schema in the database of the URL. */
+export type Place = { readonly database: string } | { readonly schema: string };
+
+export interface Inspected {
+	readonly place: Place;
+	/** The place of the same service in the other layout. */
+	readonly other: Place;
+	/** The addresses of the server, without user and password. */
+	readonly addresses: string;
+	connect(place: Place): Promise<PostgresConnection>;
+}
+
+/** Finds out which data a place holds, and creates nothing. */
+export async function inspect(inspected: Inspected): Promise<DatabaseInspection> {
+	const found = await look(inspected.place, inspected);
+	if (found.id !== undefined) return found;
+	// The role may have no access to the other place.
+	const other = await look(inspected.other, inspected).catch(() => undefined);
+	return other?.id === undefined ? found : { ...found, otherLocation: other.location };
+}
+
+async function look(place: Place, { addresses, connect }: Inspected): Promise<DatabaseInspection> {
+	const locationIn = (database: unknown): string =>
+		`${'schema' in place ? `the schema ${place.schema} of ` : ''}the PostgreSQL database ${database} at ${addresses}`;
+	let connection: PostgresConnection;
+	try {
+		connection = await connect(place);
+	} catch (error) {
+		if ('schema' in place || codeOf(error) !== NO_SUCH_DATABASE) throw error;
+		return { location: locationIn(place.database), id: undefined };
+	}
+	try {
+		const { rows } = await connection.execute(
+			sql`select current_database() as name, to_regclass('flotilla_migrations') is not null as is_used`,
+		);
+		return {
+			location: locationIn(rows[0]?.name),
+			id: rows[0]?.is_used ? await idOf(connection) : undefined,
+		};
+	} finally {
+		await connection.close();
+	}
+}
+
+/**
+ * The time of the platform's first migration. Databases of every version have it, and it survives a failover, a
+ * dump and a rename, which the URL and the identifiers of the server do not.
+ */
+async function idOf(connection: PostgresConnection): Promise<string | undefined> {
+	const { rows } = await connection.execute(
+		sql`select applied_at_ms from flotilla_migrations where owner = 'flotilla' order by name limit 1`,
+	);
+	return rows[0] && new Date(Number(rows[0].applied_at_ms)).toISOString();
+}

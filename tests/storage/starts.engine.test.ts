@@ -47,6 +47,16 @@ function pairsOf(prefix: string): Readonly<Record<string, Pair>> {
 			first: steps(server, sql(`alter schema ${prefix}notes rename to ${prefix}new_notes`)),
 			second: on({ prefix: `${prefix}new_` }),
 		},
+		'a URL that replaces the search path': {
+			first: server,
+			second: on({ url: urlWith({ search: 'search_path=public' }) }),
+			rejection: /its connections have search_path = public/,
+		},
+		'a URL that replaces the isolation level': {
+			first: server,
+			second: on({ url: urlWith({ search: 'default_transaction_isolation=read committed' }) }),
+			rejection: /its connections have default_transaction_isolation = read committed/,
+		},
 		'an old directory': { first: steps(server, old), second: server },
 		'a new directory': {
 			first: steps(server, (project) => project.remove('desk/{*.json,lock}')),

@@ -33,6 +33,7 @@ import { clientOn } from '../scenario/client-of.ts';
 import { Nemesis } from '../scenario/nemesis.ts';
 import type { ClientOptions, Effort, FaultsByHand, Scenario, World } from '../scenario/scenario.ts';
 import { faultsByHand } from './faults-by-hand.ts';
+import { NewEvents } from './new-events.ts';
 import { defaults, type SimulateOptions } from './options.ts';
 import { readRows } from './read-rows.ts';
 import type { Report } from './report.ts';
@@ -96,6 +97,7 @@ export class SimulatedWorld implements World {
 	readonly #log: LogBook;
 	readonly #nemesis: Nemesis;
 	readonly #monitor: CallMonitor;
+	readonly #newEvents: NewEvents;
 	readonly #phases: RunPhases;
 	readonly #process: MachineProcess;
 	readonly #livenessChecks = new Map<string, () => unknown>();
@@ -132,6 +134,7 @@ export class SimulatedWorld implements World {
 		this.#monitor = new CallMonitor(parts.app, (message) =>
 			this.fail('always', 'an answer belongs to its question', message),
 		);
+		this.#newEvents = new NewEvents(parts.app);
 		const replicated = Boolean(options.replicated);
 		const embedded = replicated || options.instances === 'one process';
 		this.#hardware = new SimulatedHardware({
@@ -206,7 +209,7 @@ export class SimulatedWorld implements World {
 		};
 		const fleet = await start({
 			appUrl: this.#urlFor(machine),
-			watched: (app) => this.#monitor.watched(app, onRun),
+			watched: (app) => this.#monitor.watched(isNew ? this.#newEvents.watched(app) : app, onRun),
 			load,
 			serve,
 			settings: options.settings,
@@ -447,6 +450,11 @@ export class SimulatedWorld implements World {
 	#planUpgrade(): void {
 		const { urls, options } = this.#parts;
 		const { forMs = defaults.forMs } = options;
+		if (urls.old !== urls.new) {
+			this.eventually('every new event reaches its subscribers', () =>
+				this.#newEvents.check((service) => this.rows(service)),
+			);
+		}
 		if (options.rollout !== undefined) {
 			const install = this.#install.bind(this);
 			this.#isRolledOut = rollOut({

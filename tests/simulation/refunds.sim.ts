@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { type Scenario, simulation } from '@flotilla/simulator';
+import { OldOrders } from './refunds/versions.ts';
+
+const rollout = {
+	old: import.meta.resolve('./refunds/old.ts'),
+	new: import.meta.resolve('./refunds/new.ts'),
+};
+
+/** The simulator itself checks that the new event reaches both subscribers. */
+const handleOrders: Scenario = async (world) => {
+	const orders = world.client(OldOrders);
+	const ids = Array.from({ length: 16 }, (_, index) => `order-${index}`);
+	for (const id of ids) {
+		await world.sleep(600);
+		await world.insist(() => orders.handle({ id }, { idempotencyKey: id }));
+	}
+	for (const subscriber of ['mail', 'audit']) {
+		world.eventually(`${subscriber} has seen every order end`, () => {
+			const closed = world.rows(subscriber)`select id from seen where events like '%closed%'`;
+			assert.equal(closed.length, ids.length);
+		});
+	}
+};
+
+export const withFaults = simulation(
+	'a new event arrives in any order of updates',
+	rollout.new,
+	{ rollout, forMs: 10_000 },
+	handleOrders,
+);
+
+export const inOrder = simulation(
+	'a new event keeps its order within one app',
+	rollout.new,
+	{ rollout, forMs: 10_000, faults: 'none' },
+	async (world) => {
+		world.always('no refund follows the end of its order', 'mail', (rows) => {
+			assert.deepEqual(rows`select * from seen where events like '%closed refunded'`, []);
+		});
+		await handleOrders(world);
+	},
+);

@@ -1,0 +1,3 @@
+import { shopOf } from './versions.ts';
+
+export default shopOf('new');

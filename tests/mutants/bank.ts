@@ -28,6 +28,8 @@ const wallets = 'money in two databases agrees';
 const views = 'every view equals a replay of its logs';
 const pausedViews = 'an instance that stood still applies no event again';
 const parkedKeys = 'no event overtakes a parked key';
+const newEvent = 'a new event arrives in any order of updates';
+const newEventInOrder = 'a new event keeps its order within one app';
 const transfers = 'transfers keep the total';
 const registry = 'a fleet finds its instances by its database';
 const spared = 'callers spare an instance that fails';
@@ -368,6 +370,20 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/messaging/reader-queue.ts',
 		changes: [[' || this.#mayHaveParked) return false;', ') return false;']],
 		simulations: [parkedKeys],
+	},
+	{
+		name: 'new event lost in a rollout',
+		story: 'A subscription begins when the subscriber announces it.',
+		file: 'packages/flotilla/src/messaging/expected-subscriptions.ts',
+		changes: [['events.filter((event) => !settled.includes(event))', '[]']],
+		simulations: [newEvent],
+	},
+	{
+		name: 'new event overtaken in a rollout',
+		story: 'The subscriber gets a new event after its update, so the key can go on meanwhile.',
+		file: 'packages/flotilla/src/messaging/expected-subscriptions.ts',
+		changes: [['expected.length > 0', 'false']],
+		simulations: [newEventInOrder],
 	},
 	{
 		name: 'cursor before the effect',

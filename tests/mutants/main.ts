@@ -30,6 +30,7 @@ const files = [
 	'../simulation/policies.sim.ts',
 	'../simulation/parcels.sim.ts',
 	'../simulation/prices.sim.ts',
+	'../simulation/refunds.sim.ts',
 	'../simulation/registry.sim.ts',
 	'../simulation/reminders.sim.ts',
 	'../simulation/replicated-list.sim.ts',

@@ -6,6 +6,7 @@ import { events } from './events.ts';
 import { exactValues } from './exact-values.ts';
 import { idempotency } from './idempotency.ts';
 import { migrations } from './migrations.ts';
+import { newEvents } from './new-events.ts';
 
 /**
  * Registers the tests for services, which every database must pass: migrations, commands,
@@ -29,5 +30,6 @@ export function serviceSuite(name: string, open: () => Promise<EngineUnderTest>)
 		events(register);
 		contexts(register);
 		exactValues(register);
+		newEvents(register);
 	});
 }

@@ -310,6 +310,8 @@ export const limits = {
 	subscriptionRenewEveryMs: 600_000,
 	/** How long a service still gets events to which its newer instances no longer subscribe. */
 	subscriptionKeptMs: 3_600_000,
+	/** How long the log keeps a new event for a reader that may still subscribe to it: 6 days. Later, a warning reports the gap. */
+	backfillKeptMs: 518_400_000,
 	/** Interval at which a service reads its subscriptions, in case a notification was lost. */
 	subscriptionsReadEveryMs: 10_000,
 	/** Timeout for the delivery of one event to an instance; after it another instance gets the event. */

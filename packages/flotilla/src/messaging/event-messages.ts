@@ -36,6 +36,8 @@ export interface SubscribeMessage {
 	readonly emitter: string;
 	/** The addresses of the events. */
 	readonly events: readonly string[];
+	/** The addresses of all events in the subscriber's contract of the emitter. */
+	readonly known?: readonly string[] | undefined;
 }
 
 /** Encodes an event. Copies data and context as they are, because they are JSON already. */
@@ -74,5 +76,6 @@ export function decodeSubscribe(body: Uint8Array): SubscribeMessage {
 		version: whole(fields, 'version'),
 		emitter: text(fields, 'emitter'),
 		events: texts(fields, 'events'),
+		...(fields.known !== undefined && { known: texts(fields, 'known') }),
 	};
 }

@@ -25,12 +25,13 @@ import {
 	encodeSubscribe,
 	type SubscribeMessage,
 } from './event-messages.ts';
+import { expectSubscriptions, keepUnknown } from './expected-subscriptions.ts';
 import { live } from './live.ts';
 import type { StoredEvent } from './log.ts';
 import { LogDispatcher } from './log-dispatcher.ts';
 import { messagingMigrations } from './migrations.ts';
 import type { Subscriber } from './reader-queue.ts';
-import { declareReaders, renewReader } from './readers.ts';
+import { renewReader } from './readers.ts';
 import { checkSchemaVersions } from './schema-versions.ts';
 import { findUnreadable } from './stored-data.ts';
 import { subscriptionsOf } from './subscriber.ts';
@@ -122,7 +123,7 @@ export class Messaging implements Feature {
 			emitter.dispatcher = this.#dispatcherOf(contract.name);
 			emitter.broadcaster = this.#broadcasterOf(contract);
 			await emitter.broadcaster?.readSubscribers();
-			await this.#declareReaders(contract);
+			await this.#expectSubscriptions(contract);
 		}
 		// The last process may have ended between an erasure and its purge.
 		for (const { contract } of services.filter(meetsErasures)) {
@@ -168,21 +169,23 @@ export class Messaging implements Feature {
 		telemetry.log('warn', reason, { service: contract.name });
 	}
 
-	/** Makes the log keep events for every service of the app that may subscribe, even before its first start. */
-	async #declareReaders({ name, events }: Contract): Promise<void> {
-		const { app, host } = this.#parts;
-		const readers = app.services.filter(
-			({ needs, migrations, relays }) =>
-				(migrations ?? relays) !== undefined &&
-				Object.values(needs).some((need) => need.name === name),
-		);
-		if (events.size === 0 || readers.length === 0) return;
-		const names = readers.map(({ contract }) => contract.name);
-		const database = this.#databaseOf(name);
+	/** Makes the log keep events for every service that may subscribe, even before its first start or its update. */
+	async #expectSubscriptions(contract: Contract): Promise<void> {
+		const { app, host, peers } = this.#parts;
+		if (contract.events.size === 0) return;
+		const declared = app.services.flatMap(({ contract: { name }, needs, migrations, relays }) => {
+			const needed = Object.values(needs).filter((need) => need.name === contract.name);
+			if ((migrations ?? relays) === undefined || needed.length === 0) return [];
+			return { reader: name, known: needed.flatMap(durableEvents), isRemote: !peers.serves(name) };
+		});
+		const events = durableEvents(contract);
+		const database = this.#databaseOf(contract.name);
 		await database.transaction(
-			(session) => declareReaders(session, names, host.clock.wallMs()),
+			(session) => expectSubscriptions(session, { events, declared }, host.clock.wallMs()),
 			'read-committed',
 		);
+		// Another instance may hold the lease to deliver.
+		database.notify('');
 	}
 
 	/** The subscriptions of local services to each emitter that they need; may contain no events. */
@@ -192,18 +195,18 @@ export class Messaging implements Feature {
 			if (migrations === undefined && subscribed.length === 0) return [];
 			return Object.values(needs)
 				.filter(({ events }) => events.size > 0)
-				.map((need) => `${need.name}@${need.version}`)
-				.filter(isWanted)
-				.map((emitter) => {
+				.map((need) => {
+					const emitter = `${need.name}@${need.version}`;
 					const events = subscribed.filter((event) => event.startsWith(`${emitter}/`));
-					return { subscriber: name, version, emitter, events };
-				});
+					return { subscriber: name, version, emitter, events, known: durableEvents(need) };
+				})
+				.filter(({ emitter }) => isWanted(emitter));
 		});
 	}
 
 	/** Records a subscription to events of a service that runs here. */
 	async #renew({ emitter, ...subscription }: SubscribeMessage): Promise<void> {
-		const { units, host, peers } = this.#parts;
+		const { services, units, host, peers, telemetry } = this.#parts;
 		// Compare the version too: an event of another version may have another meaning.
 		const isHere = emitter !== serviceName(emitter) && peers.serves(emitter);
 		const unit = isHere ? units.get(serviceName(emitter)) : undefined;
@@ -212,11 +215,21 @@ export class Messaging implements Feature {
 			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 		}
 		const nowMs = host.clock.wallMs();
+		const { subscriber } = subscription;
+		const { contract } = services.find(
+			(one) => one.contract.name === serviceName(emitter),
+		) as Service;
+		const events = durableEvents(contract);
 		// A start must not wait for a prepared transaction, whose coordinator may wait for this process.
-		await unit.database.transaction(
-			(session) => renewReader(session, subscription, nowMs),
-			'read-committed',
-		);
+		const expired = await unit.database.transaction(async (session) => {
+			const ended = await renewReader(session, subscription, nowMs);
+			await keepUnknown(session, { reader: subscriber, events }, nowMs);
+			return ended;
+		}, 'read-committed');
+		for (const event of expired) {
+			const fields = { service: unit.database.name, subscriber, event };
+			telemetry.log('warn', 'no instance of a subscriber wants an event, so it is skipped', fields);
+		}
 		this.#emitters.get(serviceName(emitter))?.dispatcher?.readersChanged();
 		// Another instance may hold the lease to deliver.
 		unit.database.notify('');
@@ -276,6 +289,12 @@ export class Messaging implements Feature {
 		}
 		await subscriber.deliver(event);
 	}
+}
+
+function durableEvents({ events }: Contract): readonly string[] {
+	return [...events.values()]
+		.filter(({ reach }) => reach === 'durable')
+		.map(({ address }) => address);
 }
 
 /** Nobody emits the events of an older version, so its subscribers would wait for ever. */

@@ -5,6 +5,7 @@ import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
+import { alignCursor, type Backfill } from './backfill.ts';
 import { hasUnnumbered, numberEvents, type StoredEvent } from './log.ts';
 import { ReaderQueue, type Subscriber } from './reader-queue.ts';
 import { listReaders } from './readers.ts';
@@ -32,9 +33,13 @@ export class LogDispatcher {
 	readonly #parts: LogDispatcherParts;
 	readonly #clock: Clock;
 	readonly #queues = new Map<string, ReaderQueue>();
+	/** The readers whose queues are being opened or replaced. */
+	readonly #replacing = new Map<string, Promise<void>>();
 	readonly #retention: Retention;
 	readonly #lease: Lease | undefined;
 	#looking: Promise<void> | undefined;
+	#lookAgain = false;
+	#lookAtMs = Infinity;
 	#numbering: Promise<void> | undefined;
 	#numberAgain = false;
 	#timer: Timer | undefined;
@@ -81,7 +86,9 @@ export class LogDispatcher {
 
 	/** Called when a service may have subscribed. */
 	readersChanged(): void {
-		if (this.#delivers) this.#look();
+		if (!this.#delivers) return;
+		this.#look();
+		this.retryParked();
 	}
 
 	/** Waits for the deliveries in progress, and saves the cursors. */
@@ -89,7 +96,7 @@ export class LogDispatcher {
 		this.#closed = true;
 		this.#stop();
 		await Promise.all([this.#looking, this.#numbering]);
-		await this.#ending;
+		await Promise.all([this.#ending, ...this.#replacing.values()]);
 		await this.#lease?.close();
 	}
 
@@ -106,6 +113,7 @@ export class LogDispatcher {
 	/** Stops delivering, because the lease is lost. Deliveries in progress end by themselves. */
 	#stop(): void {
 		this.#timer?.cancel();
+		this.#lookAtMs = Infinity;
 		this.#numberTimer?.cancel();
 		const closing = [...this.#queues.keys()].map((reader) => this.#closeQueue(reader));
 		this.#ending = Promise.all([this.#ending, this.#retention.stop(), ...closing]);
@@ -146,7 +154,7 @@ export class LogDispatcher {
 	}
 
 	async #numberAll(): Promise<void> {
-		const { database, telemetry } = this.#parts;
+		const { database } = this.#parts;
 		try {
 			while (this.#numberAgain && this.#delivers) {
 				this.#numberAgain = false;
@@ -156,45 +164,101 @@ export class LogDispatcher {
 				if (numbered.length === limits.eventsNumberedAtOnce) this.#numberAgain = true;
 			}
 		} catch (error) {
-			const fields = { service: database.name, error: String(error) };
-			telemetry.log('warn', 'events could not be numbered', fields);
+			this.#warn('events could not be numbered', { error: String(error) });
 		}
 	}
 
 	/** Reads the readers, and again at intervals, because another instance may have added one. */
 	#look(): void {
+		this.#lookAgain = true;
 		this.#looking ??= this.#findReaders().finally(() => {
 			this.#looking = undefined;
-			if (!this.#delivers) return;
-			this.#timer?.cancel();
-			this.#timer = this.#clock.setTimer(limits.subscriptionsReadEveryMs, () => this.#look());
-			this.#timer.keepAlive(false);
+			if (this.#lookAgain && this.#delivers) this.#look();
+			else this.#lookIn(limits.subscriptionsReadEveryMs);
 		});
 	}
 
+	/** Plans the next look, unless an earlier one is planned. */
+	#lookIn(pauseMs: number): void {
+		const atMs = this.#clock.monotonicMs() + pauseMs;
+		if (!this.#delivers || atMs >= this.#lookAtMs) return;
+		this.#timer?.cancel();
+		this.#lookAtMs = atMs;
+		this.#timer = this.#clock.setTimer(pauseMs, () => {
+			this.#lookAtMs = Infinity;
+			this.#look();
+		});
+		this.#timer.keepAlive(false);
+	}
+
 	async #findReaders(): Promise<void> {
-		const { database, subscriberOf, host, telemetry } = this.#parts;
-		const { clock, random, faults } = host;
+		const { database } = this.#parts;
+		this.#lookAgain = false;
 		try {
-			for (const { reader, events = [], position } of await database.snapshot(
-				listReaders,
-				'read-committed',
-			)) {
-				if (!this.#delivers) return;
-				const known = this.#queues.get(reader);
-				if (events.length === 0) void this.#closeQueue(reader);
-				else if (known !== undefined) known.events = events;
-				if (events.length === 0 || known !== undefined) continue;
-				const queue = new ReaderQueue({
-					...{ database, subscriber: subscriberOf(reader), events, position },
-					...{ clock, random, telemetry, faults },
-				});
-				this.#queues.set(reader, queue);
-				queue.wake();
+			const readers = await database.snapshot(listReaders, 'read-committed');
+			for (const { reader, events = [] } of readers) {
+				const current = this.#queues.get(reader)?.events ?? [];
+				if (current.join() === events.join() || this.#replacing.has(reader)) continue;
+				this.#replacing.set(reader, this.#replaceQueue(reader));
 			}
 		} catch (error) {
-			const fields = { service: database.name, error: String(error) };
-			telemetry.log('warn', 'the readers of the log could not be read', fields);
+			this.#warn('the readers of the log could not be read', { error: String(error) });
 		}
+	}
+
+	/** Opens the queue for the current subscriptions of a reader. Its deliveries in progress delay no other reader. */
+	async #replaceQueue(reader: string): Promise<void> {
+		const { database, subscriberOf, host, telemetry } = this.#parts;
+		const { clock, random, faults } = host;
+		let pauseMs = 0;
+		try {
+			await this.#closeQueue(reader);
+			if (!this.#delivers) return;
+			const cursor = await database.transaction(
+				(session) => alignCursor(session, reader, clock.wallMs()),
+				'read-committed',
+			);
+			for (const backfill of cursor?.backfills ?? []) this.#report(reader, backfill);
+			if (!this.#delivers || cursor === undefined || cursor.events.length === 0) return;
+			const { events, position } = cursor;
+			const subscriber = subscriberOf(reader);
+			const parts = { database, subscriber, events, position, clock, random, telemetry, faults };
+			const queue = new ReaderQueue(parts);
+			this.#queues.set(reader, queue);
+			queue.wake();
+		} catch (error) {
+			this.#warn('the readers of the log could not be read', { error: String(error) });
+			pauseMs = limits.pollEveryMs;
+		} finally {
+			this.#replacing.delete(reader);
+			// The subscriptions may have changed again meanwhile.
+			this.#lookIn(pauseMs);
+		}
+	}
+
+	#report(subscriber: string, { event, missed, overtaken, hasExpired }: Backfill): void {
+		if (overtaken > 0) {
+			this.#warn('a new subscription gets events after later ones of the same key', {
+				subscriber,
+				event,
+				events: overtaken,
+				remedy: 'Check their effects. To keep the order, update a subscriber before its emitter.',
+			});
+		} else if (missed > 0) {
+			const { database, telemetry } = this.#parts;
+			const fields = { service: database.name, subscriber, event, events: missed };
+			telemetry.log('info', 'a new subscription gets earlier events', fields);
+		}
+		if (!hasExpired) return;
+		this.#warn('a new subscription came too late to get earlier events', {
+			subscriber,
+			event,
+			remedy: 'If the subscriber needs them, read what the log still has with `events()`.',
+		});
+	}
+
+	#warn(message: string, fields: Readonly<Record<string, unknown>>): void {
+		const { database, telemetry } = this.#parts;
+		telemetry.log('warn', message, { service: database.name, ...fields });
 	}
 }

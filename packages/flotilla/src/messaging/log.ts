@@ -44,7 +44,7 @@ export function eventName(address: string): string {
 	return address.slice(address.indexOf('/') + 1);
 }
 
-const newestPosition = sql`(select coalesce(max(position), 0) from flotilla_log)`;
+export const newestPosition: Sql = sql`(select coalesce(max(position), 0) from flotilla_log)`;
 
 /** A row of an earlier release has version 1 if its event had no upcaster at the upgrade. */
 const schemaVersion = sql`coalesce(schema_version, (
@@ -255,7 +255,7 @@ export async function countWaiting(
 }
 
 /**
- * Deletes events that are older than `beforeMs` and that every reader has passed. The newest one stays: it
+ * Deletes events that are older than `beforeMs` and that no reader may still get. The newest one stays: it
  * tells the next position. The log stays for ever from the first event of an aggregate on. Only a prefix goes, so
  * the oldest position tells a stream whether it has missed events.
  *
@@ -264,9 +264,11 @@ export async function countWaiting(
 export async function deleteOldEvents(session: SqlSession, beforeMs: number): Promise<number> {
 	const { rows } = await session.query(sql`
 		select (select min(position) from flotilla_readers where events is null or events <> '{}') as read,
-			(select min(position) - 1 from flotilla_parked) as parked`);
-	const { read = null, parked = null } = rows[0] ?? {};
-	const until = Math.min(...[read, parked].map((at) => (at === null ? Infinity : Number(at))));
+			(select min(position) - 1 from flotilla_parked) as parked,
+			(select min(position) - 1 from flotilla_missed) as missed,
+			(select min(position) from flotilla_start_points where reader <> '' and until_ms > 0) as expected`);
+	const bounds = Object.values(rows[0] ?? {});
+	const until = Math.min(...bounds.map((at) => (at === null ? Infinity : Number(at))));
 	const oldest = sql`
 		select position, stream, emitted_at_ms from flotilla_log where position is not null
 		order by position limit ${limits.eventsDeletedAtOnce}`;

@@ -153,11 +153,36 @@ create table flotilla_schema_versions (
 `,
 };
 
+/** Subscriptions that come later than their events: see `start-points.ts` and `backfill.ts`. */
+const backfill: Migration = {
+	name: 'flotilla-0010-backfill',
+	compatible: true,
+	sql: `
+alter table flotilla_readers add column known_events text;
+alter table flotilla_readers add column cursor_events text;
+create table flotilla_start_points (
+	reader text not null,
+	event text not null,
+	position bigint not null,
+	until_ms bigint not null,
+	primary key (reader, event, position)
+);
+create table flotilla_missed (
+	reader text not null,
+	ordering_key text not null,
+	position bigint not null,
+	event text not null,
+	primary key (reader, ordering_key, position)
+);
+`,
+};
+
 /** The tables of messaging in the database of each service that emits events. */
 export const messagingMigrations: readonly Migration[] = [
 	outboxMigration,
 	subscriptionsMigration,
 	log,
+	backfill,
 	streams,
 	schemaVersions,
 ];

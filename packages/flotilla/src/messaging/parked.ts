@@ -1,9 +1,8 @@
-import { sql } from '../database/sql.ts';
+import { list, type Sql, sql } from '../database/sql.ts';
 import type { SqlSession } from '../host/database.ts';
-import { readEventsOfKey, type StoredEvent } from './log.ts';
-import type { Reader } from './readers.ts';
+import { columns, readEventsOfKey, type StoredEvent, toEvent } from './log.ts';
 
-/** An ordering key whose events wait in the database, because the first of them keeps failing. */
+/** An ordering key whose events wait in the database, because the first of them keeps failing, or was missed. */
 export interface ParkedKey {
 	readonly key: string;
 	/** The position of the first event that the reader has not seen. */
@@ -49,6 +48,57 @@ export async function listParked(
 	}));
 }
 
+/** A parked key of a reader, and the addresses of the events that the reader wants; at least one. */
+export interface KeyOfReader {
+	readonly reader: string;
+	readonly key: string;
+	readonly events: readonly string[];
+}
+
+function missedPositions({ reader, key, events }: KeyOfReader): Sql {
+	return sql`
+		select position from flotilla_missed
+		where reader = ${reader} and ordering_key = ${key} and event in (${list(events)})`;
+}
+
+/** Reads the next events of a parked key: those that the reader has missed, or else those of the range. */
+export async function readParked(
+	session: SqlSession,
+	range: KeyOfReader & { readonly from: number; readonly until: number; readonly count: number },
+): Promise<readonly StoredEvent[]> {
+	const { rows } = await session.query(sql`
+		select ${columns} from flotilla_log
+		where position in (${missedPositions(range)} order by position limit ${range.count})
+		order by position`);
+	return rows.length > 0 ? rows.map(toEvent) : readEventsOfKey(session, range);
+}
+
+/** Records that a reader has seen an event that it had missed. */
+export async function removeMissed(
+	session: SqlSession,
+	reader: string,
+	{ orderingKey, position }: StoredEvent,
+): Promise<void> {
+	await session.query(sql`
+		delete from flotilla_missed
+		where reader = ${reader} and ordering_key = ${orderingKey} and position = ${position}`);
+}
+
+/** Records the parked events of a subscription that ends as missed, because their keys go on without them. */
+export async function setParkedAside(
+	session: SqlSession,
+	reader: string,
+	event: string,
+): Promise<void> {
+	await session.query(sql`
+		insert into flotilla_missed (reader, ordering_key, position, event)
+		select reader, waiting.ordering_key, waiting.position, event
+		from flotilla_parked as parked join flotilla_log as waiting
+			on waiting.ordering_key = parked.ordering_key and waiting.position >= parked.position
+		where reader = ${reader} and event = ${event}
+		on conflict do nothing`);
+}
+
 export async function countParked(session: SqlSession, reader: string): Promise<number> {
 	const { rows } = await session.query(
 		sql`select count(*) as keys from flotilla_parked where reader = ${reader}`,
@@ -75,25 +125,37 @@ export async function retryParked(
  */
 export async function dropParked(
 	session: SqlSession,
-	{ reader, events = [] }: Pick<Reader, 'reader' | 'events'>,
+	{
+		reader,
+		events = [],
+	}: { readonly reader: string; readonly events: readonly string[] | undefined },
 	key: string,
 ): Promise<StoredEvent | undefined> {
 	const { rows } = await session.query(sql`
 		select position from flotilla_parked where reader = ${reader} and ordering_key = ${key}`);
 	if (rows[0] === undefined || events.length === 0) return undefined;
 	const from = Number(rows[0].position);
-	const range = { key, events, from, until: Number.MAX_SAFE_INTEGER, count: 1 };
-	const [event] = await readEventsOfKey(session, range);
+	const range = { reader, key, events, from, until: Number.MAX_SAFE_INTEGER, count: 1 };
+	const [event] = await readParked(session, range);
 	if (event === undefined) return undefined;
+	await removeMissed(session, reader, event);
+	const position = Math.max(from, event.position + 1);
 	await session.query(sql`
-		update flotilla_parked set position = ${event.position + 1}, attempts = 0, next_at_ms = 0, error = ''
+		update flotilla_parked set position = ${position}, attempts = 0, next_at_ms = 0, error = ''
 		where reader = ${reader} and ordering_key = ${key}`);
 	return event;
 }
 
-/** Releases a parked key. The reader must have seen its events up to the cursor. */
-export async function releaseKey(session: SqlSession, reader: string, key: string): Promise<void> {
-	await session.query(
-		sql`delete from flotilla_parked where reader = ${reader} and ordering_key = ${key}`,
-	);
+/**
+ * Releases a parked key. The reader must have seen its events up to the cursor. The key stays if the reader has
+ * subscribed to more events meanwhile, which a former holder of the lease may not know.
+ */
+export async function releaseKey(
+	session: SqlSession,
+	{ reader, key, events }: KeyOfReader,
+): Promise<void> {
+	await session.query(sql`
+		delete from flotilla_parked where reader = ${reader} and ordering_key = ${key} and exists (
+			select 1 from flotilla_readers
+			where reader = ${reader} and cursor_events = ${JSON.stringify(events)})`);
 }

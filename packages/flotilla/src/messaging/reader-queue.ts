@@ -9,8 +9,8 @@ import type { RandomSource } from '../host/random.ts';
 import { limits } from '../limits.ts';
 import type { Gauge } from '../telemetry/series.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
-import { countWaiting, readEvents, readEventsOfKey, type StoredEvent } from './log.ts';
-import { listParked, parkKey, releaseKey } from './parked.ts';
+import { countWaiting, readEvents, type StoredEvent } from './log.ts';
+import { listParked, parkKey, readParked, releaseKey, removeMissed } from './parked.ts';
 import { Progress } from './progress.ts';
 import { moveReader } from './readers.ts';
 
@@ -25,7 +25,7 @@ export interface ReaderQueueParts {
 	/** The database of the emitting service. */
 	readonly database: Database;
 	readonly subscriber: Subscriber;
-	/** The addresses of the subscribed events; at least one. */
+	/** The addresses of the subscribed events, sorted; at least one. */
 	readonly events: readonly string[];
 	/** The reader has seen the log up to this position, except for parked keys. */
 	readonly position: number;
@@ -45,7 +45,7 @@ interface KeyQueue {
 	readonly waiting: StoredEvent[];
 	/** Positions of events that did not fit into memory. */
 	readonly left: number[];
-	/** The position of the next event. */
+	/** The position of the next event. Only missed events come before it. */
 	next: number;
 	/** The number of consecutive failures of the first event. */
 	attempts: number;
@@ -75,8 +75,8 @@ function isAway(error: unknown): boolean {
  * is being parked or released.
  */
 export class ReaderQueue {
-	/** The addresses of the events that the subscriber wants. A change applies from the next read on. */
-	events: readonly string[];
+	/** The addresses of the events that the subscriber wants. A change takes a new queue. */
+	readonly events: readonly string[];
 	readonly #parts: ReaderQueueParts;
 	readonly #progress: Progress;
 	readonly #queues = new Map<string, KeyQueue>();
@@ -272,11 +272,16 @@ export class ReaderQueue {
 	}
 
 	async #deliverFirst(queue: KeyQueue, event: StoredEvent): Promise<void> {
-		const { subscriber, faults } = this.#parts;
+		const { database, subscriber, faults } = this.#parts;
 		this.#underWay++;
 		try {
 			await subscriber.deliver(event);
 			if (faults?.strikes('point.delivery-repeated') === true) await subscriber.deliver(event);
+			if (event.position < queue.next) {
+				await singleStatement(database, 'transaction', (session) =>
+					removeMissed(session, subscriber.service, event),
+				);
+			}
 			this.#delivered(queue, event);
 		} catch (error) {
 			this.#failed(queue, error);
@@ -290,7 +295,7 @@ export class ReaderQueue {
 		const wasFull = this.#held >= limits.eventsReadAhead;
 		queue.waiting.shift();
 		queue.attempts = 0;
-		queue.next = event.position + 1;
+		queue.next = Math.max(queue.next, event.position + 1);
 		this.#held--;
 		if (!queue.isParked) this.#progress.seen(event.position);
 		if (queue.waiting.length > 0) this.#ready.push(queue);
@@ -345,11 +350,11 @@ export class ReaderQueue {
 		if (attempts === 0 && isParked && (await this.#refill(queue))) return;
 		const isDone = attempts === 0 && isParked;
 		const nextAtMs = clock.wallMs() + (attempts === 0 ? 0 : this.#pauseMs(attempts));
-		const position = queue.waiting[0]?.position ?? queue.left[0] ?? queue.next;
+		const position = Math.max(queue.waiting[0]?.position ?? queue.left[0] ?? 0, queue.next);
 		await database.transaction(
 			(session) =>
 				isDone
-					? releaseKey(session, reader, key)
+					? releaseKey(session, { reader, key, events: this.events })
 					: parkKey(session, reader, { key, position, attempts, nextAtMs, error }),
 			'read-committed',
 		);
@@ -367,13 +372,17 @@ export class ReaderQueue {
 
 	/** Reads the next events of a parked key. Returns whether there were any up to the cursor. */
 	async #refill(queue: KeyQueue): Promise<boolean> {
-		const { database } = this.#parts;
+		const { database, subscriber } = this.#parts;
 		const range = {
-			...{ key: queue.key, events: this.events, from: queue.next, until: this.#progress.read },
+			reader: subscriber.service,
+			key: queue.key,
+			events: this.events,
+			from: queue.next,
+			until: this.#progress.read,
 			count: limits.eventsReadAheadOfKey,
 		};
 		const events = await database.snapshot(
-			(session) => readEventsOfKey(session, range),
+			(session) => readParked(session, range),
 			'read-committed',
 		);
 		if (events.length === 0) return false;
@@ -435,7 +444,7 @@ export class ReaderQueue {
 		if (position === this.#savedPosition || faults?.strikes('point.cursor-unsaved') === true)
 			return;
 		await singleStatement(database, 'transaction', (session) =>
-			moveReader(session, subscriber.service, position),
+			moveReader(session, subscriber.service, position, this.events),
 		);
 		this.#savedPosition = position;
 	}

@@ -5,6 +5,7 @@ import { limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import { deleteOldEvents } from './log.ts';
 import { dropReader, listReaders, type Reader } from './readers.ts';
+import { expireStartPoints } from './start-points.ts';
 
 export interface RetentionParts {
 	/** The database of the emitting service. */
@@ -57,6 +58,7 @@ export class Retention {
 		const nowMs = this.#expiry.nowMs();
 		try {
 			await this.#checkReaders(await database.snapshot(listReaders), nowMs);
+			await database.transaction((session) => expireStartPoints(session, nowMs));
 			if (keptMs === Number.POSITIVE_INFINITY) return;
 			let deleted: number;
 			do {

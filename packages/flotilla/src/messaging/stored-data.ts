@@ -7,7 +7,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlSession } from '../host/database.ts';
 import { limits } from '../limits.ts';
 import { firstWaiting, type StoredEvent } from './log.ts';
-import { listReaders } from './readers.ts';
+import { listReaders, subscribedInAdvance } from './readers.ts';
 import { upcastUnversioned } from './unversioned.ts';
 
 type StoredData = Pick<StoredEvent, 'data' | 'schemaVersion'>;
@@ -91,9 +91,13 @@ export async function findUnreadable(
 	{ name, version, events }: Contract,
 ): Promise<string | undefined> {
 	const readers = await listReaders(session);
-	for (const { reader, events: wanted = [], position } of readers) {
+	for (const one of readers) {
+		const { reader, events: wanted = [], position } = one;
 		if (wanted.length === 0) continue;
+		const inAdvance = await subscribedInAdvance(session, one);
 		for (const event of await firstWaiting(session, { reader, events: wanted, after: position })) {
+			// Such an event must not prevent a rollback of its emitter.
+			if (inAdvance.includes(event.event) || !wanted.includes(event.event)) continue;
 			const type = [...events.values()].find(({ address }) => address === event.event);
 			if (type === undefined) {
 				return `The event ${event.event} ${event.id} waits for ${reader}, but ${name}@${version} no longer has it.`;

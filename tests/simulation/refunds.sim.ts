@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type Scenario, simulation } from '@flotilla/simulator';
-import { OldOrders } from './refunds/versions.ts';
+import { NewBank, OldOrders } from './refunds/versions.ts';
 
 const rollout = {
 	old: import.meta.resolve('./refunds/old.ts'),
@@ -15,6 +15,13 @@ const handleOrders: Scenario = async (world) => {
 		await world.sleep(600);
 		await world.insist(() => orders.handle({ id }, { idempotencyKey: id }));
 	}
+	world.eventually('the new job and the new view have every refund', async () => {
+		const { length } = world.rows(
+			'orders',
+		)`select id from flotilla_log where event like '%/refunded'`;
+		assert.equal(world.rows('bank')`select id from seen where events = 'repaid'`.length, length);
+		assert.equal((await world.client(NewBank).refunds()).length, length);
+	});
 	for (const subscriber of ['mail', 'audit']) {
 		world.eventually(`${subscriber} has seen every order end`, () => {
 			const closed = world.rows(subscriber)`select id from seen where events like '%closed%'`;

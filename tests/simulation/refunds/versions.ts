@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { type App, app, contract, service, type Transaction } from 'flotilla';
+import { type App, app, contract, projection, service, type Transaction } from 'flotilla';
 import { z } from 'zod';
 
 const Id = z.object({ id: z.string() });
@@ -17,6 +17,12 @@ const NewOrders = contract('orders', {
 	events: { placed: event, refunded: event, closed: event },
 });
 
+export const NewBank = contract('bank', {
+	version: 1,
+	commands: { repay: { input: Id } },
+	queries: { refunds: { output: z.array(Id) } },
+});
+
 const oldOrders = service(OldOrders, { migrations: [] }, ({ tx }) => ({
 	commands: {
 		handle: (order) =>
@@ -27,12 +33,13 @@ const oldOrders = service(OldOrders, { migrations: [] }, ({ tx }) => ({
 	},
 }));
 
-const newOrders = service(NewOrders, { migrations: [] }, ({ tx }) => ({
+const newOrders = service(NewOrders, { needs: { bank: NewBank }, migrations: [] }, ({ tx }) => ({
 	commands: {
 		handle: (order) =>
 			tx((t) => {
 				t.emit.placed(order);
 				t.emit.refunded(order);
+				t.send.bank.repay(order);
 				t.emit.closed(order);
 			}),
 	},
@@ -64,10 +71,33 @@ function newSubscriber(name: string) {
 	}));
 }
 
+const oldBank = service(contract('bank', { version: 1 }), { migrations }, () => ({}));
+
+const refunds = projection('refunds', {
+	version: 1,
+	tables: { orders: { columns: 'id text primary key' } },
+	from: { orders: NewOrders },
+	on: {
+		orders: {
+			refunded: ({ id }, { t, tables }) => t.run`insert into ${tables.orders} values (${id})`,
+		},
+	},
+});
+
+/** Only this version has the command of the new job, and a view of the new event. */
+const newBank = service(
+	NewBank,
+	{ needs: { orders: NewOrders }, migrations, projections: [refunds] },
+	({ tx, read }) => ({
+		commands: { repay: (order) => tx((t) => record('repaid')(order, { t })) },
+		queries: { refunds: () => read((t) => t.all(Id)`select id from ${refunds.tables.orders}`) },
+	}),
+);
+
 /** `mail` is in the app of `orders`. `audit` is deployed separately: the processes of `orders` do not know it. */
 export function shopOf(version: 'old' | 'new'): App {
-	const [orders, subscriber] =
-		version === 'old' ? [oldOrders, oldSubscriber] : [newOrders, newSubscriber];
+	const [orders, bank, subscriber] =
+		version === 'old' ? [oldOrders, oldBank, oldSubscriber] : [newOrders, newBank, newSubscriber];
 	const separate = hostname().startsWith('orders-') ? [] : [subscriber('audit')];
-	return app('shop', [orders, subscriber('mail'), ...separate]);
+	return app('shop', [orders, bank, subscriber('mail'), ...separate]);
 }

@@ -123,7 +123,7 @@ async function hunt(mutant: Mutant, seeds: readonly number[]): Promise<Found> {
 	});
 	const [finding] = findings;
 	if (finding?.failure.kind === 'stuck') {
-		// A busy machine makes any run look stuck, so this one proves nothing.
+		// A run that exceeds its CPU time has checked nothing.
 		console.error(`${mutant.name}: seed ${finding.seed} is stuck and does not count`);
 		const later = seeds.slice(seeds.indexOf(finding.seed) + 1);
 		const found = later.length === 0 ? { runs: undefined, by: '' } : await hunt(mutant, later);

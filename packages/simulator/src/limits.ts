@@ -4,7 +4,7 @@ export const limits = {
 	jobs: 64,
 	/** Default number of worker threads of one batch: one for each core, but no more than this. */
 	jobsUnlessSaid: 8,
-	/** How long a run may take in real time before its worker thread counts as hung. */
+	/** How long the worker thread of a run may compute or wait before it counts as hung. A pause of the process does not count. */
 	hangAfterMs: 120_000,
 	/** Bytes of a worker thread's heap, including garbage, above which the thread is replaced. */
 	workerHeapBytes: 256_000_000,

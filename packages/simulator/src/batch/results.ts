@@ -74,7 +74,7 @@ export interface BatchOptions {
 	readonly findingsMax?: number;
 	/** Ends the batch early. Its result then has the findings so far. */
 	readonly signal?: AbortSignal;
-	/** Real milliseconds after which a run without progress is cancelled and its worker ends. */
+	/** Milliseconds for which a run may compute or wait until it is cancelled and its worker ends. A pause of the process does not count. */
 	readonly hangAfterMs?: number;
 	readonly on?: BatchListener;
 }

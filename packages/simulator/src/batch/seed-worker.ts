@@ -2,6 +2,7 @@ import { Worker } from 'node:worker_threads';
 import { isDebugged, tellWorkersOfDebugger } from '../drive/debugger.ts';
 import { limits } from '../limits.ts';
 import type { Request, WorkerReply } from './messages.ts';
+import { watchWorker } from './watchdog.ts';
 
 /** The worker thread ended before it replied. */
 export interface Lost {
@@ -70,7 +71,7 @@ export class SeedWorker {
 		return new Promise((resolve) => {
 			const { hangAfterMs } = this.#options;
 			const settle = (answer: WorkerReply | Lost): void => {
-				clearTimeout(timer);
+				unwatch?.();
 				worker.off('message', settle).off('error', failed).off('exit', ended);
 				this.#abandon = undefined;
 				resolve(answer);
@@ -84,10 +85,10 @@ export class SeedWorker {
 				settle({ kind: 'lost', how: 'ended', message });
 			};
 			const hung = (): void => {
-				const message = `the worker thread gave no answer in ${hangAfterMs} ms of real time`;
+				const message = `the worker thread gave no answer in ${hangAfterMs} ms of computing or waiting`;
 				settle({ kind: 'lost', how: 'hung', message });
 			};
-			const timer = isDebugged() ? undefined : setTimeout(hung, hangAfterMs);
+			const unwatch = isDebugged() ? undefined : watchWorker(worker, hangAfterMs, hung);
 			this.#abandon = settle;
 			worker.on('message', settle).on('error', failed).on('exit', ended);
 			worker.postMessage(request);

@@ -8,6 +8,7 @@ import { clearTicks, runTicks } from '../globals/ticks.ts';
 import { type Kernel, runOutside } from '../kernel/kernel.ts';
 import { isDebugged } from './debugger.ts';
 import { ErrorWatch } from './error-watch.ts';
+import { threadCpuMs } from './interruption.ts';
 
 /**
  * The reason why a run cannot continue: forbidden behaviour of a process, or an error of the
@@ -37,10 +38,12 @@ export interface DriveOptions {
 	 */
 	readonly sliceMs?: number;
 	/**
-	 * Real milliseconds after which an endless event is stopped, unless a debugger may have paused
-	 * it; 30_000 when absent: a busy computer may take long for a start.
+	 * Milliseconds of CPU time of this thread after which an event counts as endless, unless a debugger is
+	 * attached; 30_000 when absent.
 	 */
 	readonly stuckAfterMs?: number;
+	/** The wall time after which an event is stopped, as a multiple of `stuckAfterMs`: see `uninterrupted`. */
+	readonly patience?: number;
 	/** The maximum number of events at one virtual time; 100_000 when absent. */
 	readonly eventsAtOneTime?: number;
 	/**
@@ -59,6 +62,8 @@ export type DriveEnd =
 	| { readonly kind: 'reached' }
 	/** No events are left, and `until` is not true. */
 	| { readonly kind: 'idle' }
+	/** An event was stopped before it had used its CPU time. This says nothing about the run. */
+	| { readonly kind: 'interrupted' }
 	| { readonly kind: 'failed'; readonly failure: DriveFailure };
 
 /**
@@ -102,6 +107,8 @@ class Drive {
 	#eventsThisSecond = 0;
 	#secondBeganMs = 0;
 	#lastMs = -1;
+	/** The CPU time of this thread at the last read of the real clock. */
+	#cpuMs = 0;
 
 	constructor(kernel: Kernel, until: () => boolean, options: DriveOptions) {
 		this.#kernel = kernel;
@@ -143,13 +150,14 @@ class Drive {
 	readonly #turn = (): void => {
 		try {
 			if (this.#options.drain === 'macrotask') this.#event();
-			else this.#sliceWithin(this.#stuckAfterMs);
+			else this.#sliceWithin(Math.ceil(this.#stuckAfterMs * (this.#options.patience ?? 1.5)));
 		} catch (error) {
 			if ((error as { code?: unknown }).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') {
 				this.#end.reject(error);
 				return;
 			}
-			this.#fail('stuck', this.#kernel.eventMachine, this.#stuck(`for ${this.#stuckAfterMs} ms`));
+			runOutside(() => this.#checkCpuTime());
+			this.#outcome ??= { kind: 'interrupted' };
 			// The stopped code never left its async contexts. Only Node's handling of an uncaught
 			// exception resets them, so throw one. `ErrorWatch` continues from there.
 			throw this.#errors.stopped(error);
@@ -160,6 +168,7 @@ class Drive {
 
 	/** Runs a slice as a script, because only a script can be stopped in any loop after a timeout. */
 	#sliceWithin(timeout: number): void {
+		this.#cpuMs = threadCpuMs();
 		Reflect.set(globalThis, SLICE, this.#slice);
 		try {
 			sliceScript.runInThisContext(isDebugged() ? {} : { timeout });
@@ -173,12 +182,21 @@ class Drive {
 		const endMs = performance.now() + (this.#options.sliceMs ?? 200);
 		do {
 			for (let count = 0; count < EVENTS_PER_LOOK; count++) {
-				if (!this.#step()) return;
+				if (!this.#step()) break;
 				do this.#drain();
 				while (this.#kernel.endEvent());
 			}
-		} while (performance.now() < endMs);
+			this.#checkCpuTime();
+		} while (this.#outcome === undefined && performance.now() < endMs);
 	};
+
+	/** Fails the run if the last events took too long, whether they have ended or were stopped. */
+	#checkCpuTime(): void {
+		const beforeMs = this.#cpuMs;
+		this.#cpuMs = threadCpuMs();
+		if (this.#cpuMs - beforeMs < this.#stuckAfterMs || isDebugged()) return;
+		this.#fail('stuck', this.#kernel.eventMachine, this.#stuck(`for ${this.#stuckAfterMs} ms`));
+	}
 
 	#drain(): void {
 		do runMicrotasks();

@@ -2,6 +2,7 @@ import type { ConsoleLine } from '../globals/run.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { type TestingProcess, testingKernel, testingProcess } from '../kernel/testing-kernel.ts';
 import { type DriveEnd, type DriveFailure, type DriveOptions, drive } from './drive.ts';
+import { uninterrupted } from './interruption.ts';
 
 /** The wall clock of the test machines at virtual time 0: 2026-01-02T03:04:05.678Z. */
 export const startMs = 1_767_323_045_678;
@@ -69,7 +70,10 @@ export async function failureOf(
 	work: (kernel: Kernel, process: SimulatedProcess) => unknown,
 	options: DriveOptions = {},
 ): Promise<DriveFailure> {
-	const { end } = await driveWork(work, options);
+	const end = await uninterrupted(async (patience) => {
+		const driven = await driveWork(work, { ...options, patience });
+		return driven.end.kind === 'interrupted' ? undefined : driven.end;
+	});
 	if (end.kind !== 'failed') throw new Error(`the run ended: ${end.kind}`);
 	return end.failure;
 }

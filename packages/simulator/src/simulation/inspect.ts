@@ -1,5 +1,6 @@
 import type { App } from 'flotilla';
 import { type DriveOptions, drive } from '../drive/drive.ts';
+import { uninterrupted } from '../drive/interruption.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { Kernel } from '../kernel/kernel.ts';
 import { inspectApp } from '../machine/program.ts';
@@ -10,11 +11,19 @@ import type { LoadOptions } from '../modules/incarnation.ts';
  *
  * @throws {TypeError} The module cannot be imported, or does not export an app.
  */
-export async function inspect(
+export function inspect(
 	appUrl: string,
 	load: LoadOptions,
 	options: Pick<DriveOptions, 'stuckAfterMs'> = {},
 ): Promise<App> {
+	return uninterrupted((patience) => attempt(appUrl, load, { ...options, patience }));
+}
+
+async function attempt(
+	appUrl: string,
+	load: LoadOptions,
+	options: DriveOptions,
+): Promise<App | undefined> {
 	const kernel = new Kernel({ seed: 0, weights: new Map(), entries: 0 });
 	let loading: Promise<App> | undefined;
 	let isSettled = false;
@@ -26,6 +35,7 @@ export async function inspect(
 		loading.then(settle, settle);
 	});
 	const end = await drive(kernel, () => isSettled, options);
+	if (end.kind === 'interrupted') return undefined;
 	if (end.kind !== 'failed') return await (loading as Promise<App>);
 	throw new TypeError(`${appUrl} cannot be imported: ${messageOf(end.failure.error)}`);
 }

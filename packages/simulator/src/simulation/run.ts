@@ -11,12 +11,12 @@ import type { Report } from './report.ts';
 import { checkoutsOf, versionsOf } from './rollout.ts';
 import { SimulatedWorld } from './simulated-world.ts';
 
-/** Runs a seed: prepares a world, drives it to its end, and returns the report. */
+/** Runs a seed: prepares a world, drives it to its end, and returns the report; `undefined` if it was interrupted. */
 export async function runOnce(
 	app: AppUrl,
-	options: SimulateOptions,
+	{ patience, ...options }: SimulateOptions & { readonly patience: number },
 	scenario: Scenario,
-): Promise<Report> {
+): Promise<Report | undefined> {
 	const { seed, entries = defaults.entries, faults = defaults.faults } = options;
 	const { replacements, ownPlatform, ownPackages } = options;
 	const load = {
@@ -38,12 +38,14 @@ export async function runOnce(
 	const drain: DriveOptions = options.drain === undefined ? {} : { drain: options.drain };
 	const end = await drive(kernel, () => world.done, {
 		...drain,
+		patience,
 		fetch: (process, request) => world.fetch(process, request),
 		onConsole: ({ machine, method, text }) =>
 			kernel.note(machine, 'console', text, () => `${method} ${text}`),
 	});
 	judge(end, world);
 	world.close();
+	if (end.kind === 'interrupted') return undefined;
 	const { trace, nowMs } = kernel;
 	return {
 		seed,

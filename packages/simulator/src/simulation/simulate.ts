@@ -1,3 +1,4 @@
+import { uninterrupted } from '../drive/interruption.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { type AppUrl, checkOptions, type SimulateOptions } from './options.ts';
 import type { Report } from './report.ts';
@@ -27,7 +28,9 @@ export async function simulate(
 ): Promise<Report> {
 	checkOptions(options);
 	// Runs one simulation at a time, because they use the globals of the thread.
-	const report = turn.then(() => runOnce(app, options, scenario));
+	const report = turn.then(() =>
+		uninterrupted((patience) => runOnce(app, { ...options, patience }, scenario)),
+	);
 	turn = report.then(
 		() => {},
 		() => {},

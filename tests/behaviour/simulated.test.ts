@@ -4,10 +4,11 @@ import { simulate } from '@flotilla/simulator';
 import { behaviours } from './behaviours.ts';
 
 const app = import.meta.resolve('./app.ts');
+const expectedErrors = ['something that nobody declared'];
 
 for (const { name, run: check } of behaviours) {
 	test(`simulated: ${name}`, async () => {
-		const options = { seed: 1, instances: 1, clients: 1, faults: 'none' } as const;
+		const options = { seed: 1, instances: 1, clients: 1, faults: 'none', expectedErrors } as const;
 		const { failures } = await simulate(app, options, async (world) => {
 			await check({
 				client: (contract, { principal } = {}) => world.client(contract, { principal }),

@@ -52,7 +52,7 @@ export const paused: Simulation = simulation(
 export const parked: Simulation = simulation(
 	'no event overtakes a parked key',
 	import.meta.resolve('./scores/referee.ts'),
-	{ forMs, instances: 1, settleMs: 300_000 },
+	{ forMs, instances: 1, settleMs: 300_000, expectedErrors: ['the video is not there yet'] },
 	async (world) => {
 		world.always(
 			'the referee sees each player in order',

@@ -31,6 +31,7 @@ export {
 } from './database/sqlite/sqlite-database.ts';
 export { sqliteError } from './database/sqlite/sqlite-errors.ts';
 export { StatementCache } from './database/sqlite/statement-cache.ts';
+export { withCauses } from './errors/error-text.ts';
 // The wire.
 export { describeFrames } from './fabric/describe-frames.ts';
 export { bareMessage } from './fabric/error-body.ts';

@@ -9,8 +9,9 @@ import { type DeclaredError, isDeclaredError } from '../contract/declared-error.
 import type { Checked, WireSchema } from '../contract/schema.ts';
 import { schemaVersionOf } from '../contract/upcast.ts';
 import { wireForm } from '../contract/wire-form.ts';
-import type { ErrorCode } from '../errors/error-table.ts';
-import { FlotillaError } from '../errors/flotilla-error.ts';
+import { type ErrorCode, errorTable } from '../errors/error-table.ts';
+import { withCauses } from '../errors/error-text.ts';
+import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Mesh } from '../fabric/mesh.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
@@ -358,6 +359,21 @@ export class CallPipeline {
 		const isOrdinary = isDeclaredError(error) || code === 'FLOTILLA_CANCELLED';
 		const level = isOrdinary ? 'info' : bug ? 'error' : 'warn';
 		activity.ended(call.trace, startMs, code, fields, level);
+		this.reportBug(call, error);
+	}
+
+	/** Tells the host of a failure that is neither declared, nor the caller's mistake, nor a reason to retry. */
+	reportBug({ operation }: CallContext, error: DeclaredError | FlotillaError): void {
+		if (this.#host.onHandlerError === undefined || isDeclaredError(error)) return;
+		const { code, cause } = error;
+		if (errorTable[code]?.status !== 500 || code === 'FLOTILLA_SAGA_UNDONE') return;
+		// Another process has reported its own failure. Only the caller sees that a response does not fit its contract.
+		const isRemote = this.#operations.get(operation.address)?.isRemote;
+		const root = withCauses(error).at(-1);
+		const isReceived = isRemote && isFlotillaError(root) && errorTable[root.code]?.status === 500;
+		if (isReceived && code !== 'FLOTILLA_OUTPUT_INVALID') return;
+		const isWrapper = code === 'FLOTILLA_HANDLER_FAILED' && cause !== undefined;
+		this.#host.onHandlerError(operation.address, isWrapper ? cause : error);
 	}
 
 	/** Counts and traces a refused call. Logs it only at a low level, because an overload causes many. */
@@ -577,7 +593,10 @@ class PendingCall implements Expiring {
 	}
 
 	#failed(thrown: unknown): void {
-		if (!this.#answered) this.#fail(failureOf(this.#opened.call, thrown));
+		const { call } = this.#opened;
+		// A handler may crash after its deadline, too.
+		if (this.#answered) this.#caller.reportBug(call, failureOf(call, thrown));
+		else this.#fail(failureOf(call, thrown));
 	}
 
 	#answer(value: unknown): void {

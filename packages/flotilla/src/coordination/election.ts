@@ -22,7 +22,7 @@ export interface ElectionParts {
 	readonly lead: (leadership: never) => unknown;
 	readonly locks: ServiceLocks;
 	readonly unit: UnitOfWork | undefined;
-	readonly host: Pick<Host, 'clock' | 'random'>;
+	readonly host: Pick<Host, 'clock' | 'random' | 'onHandlerError'>;
 	readonly telemetry: Telemetry;
 }
 
@@ -79,7 +79,7 @@ export class Election {
 
 	/** Returns when the function has failed, or when both it and the term have ended. */
 	async #lead(held: HeldLock): Promise<void> {
-		const { lead, host } = this.#parts;
+		const { service, name, lead, host } = this.#parts;
 		const { token, signal } = held;
 		signal.throwIfAborted();
 		const term = backgroundContext(TraceContext.root(host.random));
@@ -95,8 +95,9 @@ export class Election {
 			await runInContext(term, lead, { token, signal, tx } as never, undefined);
 			await ended;
 		} catch (error) {
-			if (!signal.aborted)
-				this.#log('warn', 'a leader failed and resigns', { token, error: errorText(error) });
+			if (signal.aborted) return;
+			this.#log('warn', 'a leader failed and resigns', { token, error: errorText(error) });
+			host.onHandlerError?.(`${service} as leader of ${name}`, error);
 		}
 	}
 

@@ -30,6 +30,13 @@ export interface Host {
 	 * @param cause A simulation reports it as a bug, unless it is an error of the platform.
 	 */
 	end(reason: string, cause?: unknown): void;
+	/**
+	 * Receives each error that code of a service throws and its contract does not declare, where it happens. A
+	 * simulation reports it as a bug, unless a fault explains it. Must not throw.
+	 *
+	 * @param handler Such as `orders@1/place` or `mailer on orders@1/placed`.
+	 */
+	onHandlerError?(handler: string, error: unknown): void;
 	/** The folder that the processes of this user on this machine share; absent: the user has none. */
 	readonly userFolder?: string;
 	/** The environment variables, which have settings of services; absent for none. */

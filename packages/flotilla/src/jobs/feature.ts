@@ -133,6 +133,7 @@ export class Jobs implements Feature {
 			return 'answered';
 		} catch (error) {
 			const isRefusal = isDeclaredError(error) && error.operation === job.operation;
+			if (!isRefusal) this.#parts.host.onHandlerError?.(`the job ${job.operation}`, error);
 			const reason = isRefusal ? `${error.code} ${JSON.stringify(error.data)}` : error;
 			return { error: errorText(reason), isRefusal };
 		}

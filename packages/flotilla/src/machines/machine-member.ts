@@ -141,8 +141,10 @@ export class MachineMember {
 function coreOf(parts: MemberParts) {
 	const { host, network, keyring, member, records } = parts;
 	const members = [...network.members.keys()];
-	const threw = (operation: string, error: unknown): void =>
+	const threw = (operation: string, error: unknown): void => {
 		network.log('error', 'a handler of a machine failed', { operation, error: errorText(error) });
+		host.onHandlerError?.(operation, error);
+	};
 	return pbft.create({
 		...{ self: member, members, clients: members.map(clientOf), signing: keyring },
 		machine: new Executor({ ...parts, crypto: host.crypto, threw }),

@@ -5,7 +5,7 @@ import type { SqlSession } from '../host/database.ts';
 import { lockReader } from './readers.ts';
 import { findStart, removeStartPoints } from './start-points.ts';
 
-/** What a new subscription gets from behind the cursor. */
+/** The events behind the cursor that a new subscription gets. */
 export interface Backfill {
 	/** The address of the event. */
 	readonly event: string;

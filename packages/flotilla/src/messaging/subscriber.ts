@@ -129,7 +129,7 @@ function subscriberOf(
 }
 
 async function deliver(
-	{ host, logger }: SubscriptionParts,
+	{ service, host, logger }: SubscriptionParts,
 	unit: UnitOfWork,
 	{ type, handler, activity }: Subscribed,
 	event: StoredEvent,
@@ -166,6 +166,7 @@ async function deliver(
 	} catch (error) {
 		const { code = 'exception' } = (error ?? {}) as { code?: unknown };
 		ended(String(code), { error: stringOf(error), stack: describe(error) });
+		host.onHandlerError?.(`${service.contract.name} on ${type.address}`, error);
 		throw error;
 	}
 }

@@ -141,6 +141,8 @@ export class GenerationWriter {
 		const [event] = events;
 		if (event !== undefined) pace.count = Math.ceil(events.length / 2);
 		if (events.length > 1) return;
+		const handler = `the view ${this.generation.view}${event ? ` on ${event.event}` : ''}`;
+		this.#view.host.onHandlerError?.(handler, error);
 		const pauseMaxMs = isTransient(error) ? limits.pollEveryMs : limits.deliveryRetryMaxMs;
 		const pauseMs = maxPauseMs(++pace.failures, retryFirstMs, pauseMaxMs);
 		pace.dueMs = this.#view.host.clock.monotonicMs() + pauseMs;

@@ -8,7 +8,7 @@ import { runInContext } from '../context/current.ts';
 import { readOrigin } from '../context/origin.ts';
 import { TraceContext } from '../context/trace-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
-import { DeclaredError } from '../contract/declared-error.ts';
+import { DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { AnyHandler } from '../service/service.ts';
@@ -86,6 +86,9 @@ export class SagaCalls {
 		const startMs = clock.monotonicMs();
 		const ended = (failure?: { readonly error: unknown }): void => {
 			if (call.command !== undefined) call.command.isAnswered = true;
+			if (failure !== undefined && !isDeclaredError(failure.error)) {
+				this.#host.onHandlerError?.(`${this.#saga.operation} in step '${part}'`, failure.error);
+			}
 			const endMs = clock.monotonicMs();
 			this.#spans.add(
 				stepShape({ saga: this.#saga.id, service: call.service, part }, failure),

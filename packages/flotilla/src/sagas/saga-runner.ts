@@ -164,12 +164,15 @@ export class SagaRunner {
 		const calls = new SagaCalls(saga, command, this.#parts);
 		const ending = await this.#attempt(saga, journal, calls);
 		if (this.#isClosed) return false;
+		const { host } = this.#parts;
+		if (ending.type === 'failed') host.onHandlerError?.(saga.operation, ending.error);
 		const decision = decide(saga, journal, ending);
 		try {
 			await this.#recorder.record(saga, journal, decision, calls);
 		} catch (error) {
 			if (!['answer', 'refuse', 'undo'].includes(decision.next)) throw error;
 			// The answer may not match the contract.
+			host.onHandlerError?.(saga.operation, error);
 			const failure = decide(saga, journal, { type: 'failed', error });
 			await this.#recorder.record(saga, journal, failure, calls);
 			return false;

@@ -48,14 +48,14 @@ export class Lifecycle implements Feature {
 		this.#implementations.delete(service);
 		for (const needed of this.#needs.get(service) ?? []) await this.#start(needed);
 		const { start, stop } = implementation;
-		await this.#run(start);
+		await this.#run(`the start of ${service}`, start);
 		this.#started.push({ service, stop });
 	}
 
 	async close(): Promise<void> {
 		for (const { service, stop } of this.#started.splice(0).reverse()) {
 			try {
-				await this.#inTime(this.#run(stop));
+				await this.#inTime(this.#run(`the stop of ${service}`, stop));
 			} catch (error) {
 				const fields = { service, error: stringOf(error) };
 				this.#parts.telemetry.log('warn', 'a service did not stop properly', fields);
@@ -64,10 +64,16 @@ export class Lifecycle implements Feature {
 	}
 
 	/** Runs a function of a service outside of any call, but so that it can read and call. */
-	async #run(work: (() => unknown) | undefined): Promise<void> {
+	async #run(name: string, work: (() => unknown) | undefined): Promise<void> {
 		if (work === undefined) return;
-		const context = backgroundContext(TraceContext.root(this.#parts.host.random));
-		await runInContext(context, work, undefined, undefined);
+		const { host } = this.#parts;
+		const context = backgroundContext(TraceContext.root(host.random));
+		try {
+			await runInContext(context, work, undefined, undefined);
+		} catch (error) {
+			host.onHandlerError?.(name, error);
+			throw error;
+		}
 	}
 
 	/** A service that does not stop must not keep its process for ever. */

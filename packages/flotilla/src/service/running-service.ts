@@ -101,9 +101,9 @@ function environmentOf(
 			return new StoredSessions(options, { host, log });
 		},
 		log,
-		tx: (work: never) => logLateFailure(transact(work)),
+		tx: (work: never) => logLateFailure(host, transact(work)),
 		read: (work: never, options?: Pick<SnapshotRequest, 'after'>) =>
-			logLateFailure(readOne(work, options?.after)),
+			logLateFailure(host, readOne(work, options?.after)),
 	};
 	const added = features.map((one) => one.environmentOf?.(service, commands));
 	return Object.assign(environment, ...added);

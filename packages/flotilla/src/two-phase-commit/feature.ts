@@ -59,7 +59,7 @@ export class TwoPhaseCommit implements Feature {
 			return coordinator.atomic(callingCommand(name), commands as CommandRunner, work);
 		};
 		return {
-			atomic: (work: () => unknown) => logLateFailure(atomic(work)),
+			atomic: (work: () => unknown) => logLateFailure(this.#parts.host, atomic(work)),
 		};
 	}
 

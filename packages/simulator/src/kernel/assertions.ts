@@ -23,6 +23,8 @@ export type FailureKind =
 	| 'scenario'
 	/** The scenario or the start did not end although all faults had ended. */
 	| 'no progress'
+	/** A handler threw an undeclared error that no fault explains. */
+	| 'crash'
 	/** A process threw an error that nothing caught. */
 	| 'unhandled'
 	/** Code tried to use the real world. */

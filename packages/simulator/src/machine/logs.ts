@@ -13,12 +13,10 @@ export interface SimulatedLogRecord extends LogRecord {
 export class LogBook {
 	readonly #kernel: Kernel;
 	readonly #records: Latest<SimulatedLogRecord>;
-	readonly #onRecord: (record: SimulatedLogRecord) => void;
 	#count = 0;
 
 	/** @param limit How many records to keep. */
-	constructor(kernel: Kernel, limit: number, onRecord: (record: SimulatedLogRecord) => void) {
-		this.#onRecord = onRecord;
+	constructor(kernel: Kernel, limit: number) {
 		this.#kernel = kernel;
 		this.#records = new Latest(limit);
 	}
@@ -42,7 +40,6 @@ export class LogBook {
 				const { nowMs: atMs } = this.#kernel;
 				const kept = { atMs, machine, timeMs: record.timeMs, level, message, fields };
 				this.#records.add(kept);
-				this.#onRecord(kept);
 			},
 			flush: () => Promise.resolve(),
 		};

@@ -7,12 +7,13 @@ import type { FaultsByHand } from '../scenario/scenario.ts';
 export function faultsByHand(
 	kernel: Kernel,
 	machines: FleetOfMachines,
-	heal: () => void,
+	{ struck, heal }: { readonly struck: () => void; readonly heal: () => void },
 ): FaultsByHand {
 	const { network } = machines;
 	const note = (names: readonly string[], text: string): void => {
 		for (const name of names) machines.check(name);
 		kernel.note('world', 'fault by hand', text, () => text);
+		struck();
 	};
 	const cut = (links: readonly Link[], text: string): { rejoin(): void } => {
 		note(links.flat(), text);

@@ -1,3 +1,4 @@
+import { types } from 'node:util';
 import type { App } from 'flotilla';
 import type { RunOptions } from 'flotilla/run';
 import type { FaultSelection } from '../scenario/swarm.ts';
@@ -39,6 +40,11 @@ export interface SimulateOptions {
 	 * replace the app, or of two folders (with a last `/`) that have the app at the same path.
 	 */
 	readonly rollout?: { readonly old: string; readonly new: string };
+	/**
+	 * Errors that handlers throw on purpose. Any other undeclared error that no fault explains fails the run. Each entry
+	 * is searched for in the text `HANDLER threw MESSAGE`, such as `mailer on orders@1/placed threw not yet`.
+	 */
+	readonly expectedErrors?: readonly (string | RegExp)[];
 	/** The ids of the only faults that may strike. Replays a part of an earlier run. */
 	readonly only?: readonly string[];
 	/** How many of the last events to describe; 0 when absent. */
@@ -83,6 +89,7 @@ const NAMES: Readonly<Record<keyof SimulateOptions, true>> = {
 	forMs: true,
 	settleMs: true,
 	rollout: true,
+	expectedErrors: true,
 	only: true,
 	entries: true,
 	replacements: true,
@@ -109,6 +116,12 @@ export function checkOptions(options: SimulateOptions): void {
 	}
 	if (only !== undefined && !Array.isArray(only))
 		throw new TypeError("'only' is not a list of ids.");
+	const { expectedErrors = [] } = options;
+	const isPattern = (one: unknown) =>
+		types.isRegExp(one) || (typeof one === 'string' && one !== '');
+	if (!Array.isArray(expectedErrors) || !expectedErrors.every(isPattern)) {
+		throw new TypeError("'expectedErrors' is not a list of texts and regular expressions.");
+	}
 	if (drain !== 'tick' && drain !== 'macrotask') {
 		throw new TypeError(`'drain' is ${drain}, neither 'tick' nor 'macrotask'.`);
 	}

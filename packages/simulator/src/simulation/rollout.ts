@@ -1,6 +1,5 @@
 import type { Kernel } from '../kernel/kernel.ts';
 import type { FleetOfMachines } from '../machine/fleet-of-machines.ts';
-import type { SimulatedLogRecord } from '../machine/logs.ts';
 import { selectFaults } from '../scenario/swarm.ts';
 import { type AppUrl, defaults, type SimulateOptions, urlsOf } from './options.ts';
 
@@ -36,23 +35,6 @@ export function bearsRestarts({
 	faults = defaults.faults,
 }: Pick<SimulateOptions, 'faults'>): boolean {
 	return selectFaults(faults).some((name) => name === 'process.stop' || name === 'process.crash');
-}
-
-/**
- * Describes a failure that retries would hide, because it ends with the rollout: data that does not match its schema,
- * or a handler that throws. After a fault, a handler may have other reasons to throw.
- */
-export function conflictIn(
-	{ machine, fields }: SimulatedLogRecord,
-	hasFaults: boolean,
-): string | undefined {
-	const { name, outcome, error, stack = '' } = fields;
-	const [thrown = ''] = String(stack).split('\n');
-	const isUnreadable =
-		outcome === 'FLOTILLA_OUTPUT_INVALID' || /FLOTILLA_(?:INPUT|OUTPUT|ROW)_INVALID/.test(thrown);
-	const hasThrown = outcome === 'FLOTILLA_HANDLER_FAILED' || outcome === 'exception';
-	if (!isUnreadable && (!hasThrown || hasFaults)) return undefined;
-	return `${name} failed on ${machine}: ${thrown || error}`;
 }
 
 interface RolloutParts {

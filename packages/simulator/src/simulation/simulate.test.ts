@@ -87,7 +87,7 @@ test('who insists on what cannot work hears of it, who waits in vain hears of th
 			const rows = world.client(Rows, { on: 'client-1' });
 			for (;;) await world.insist(() => rows.add({ id: 'a' }));
 		},
-		{ forMs: 1_000 },
+		{ forMs: 1_000, expectedErrors: ['FLOTILLA_DATABASE_CONSTRAINT'] },
 	);
 	assert.equal(away.failures[0]?.kind, 'no progress');
 	assert.match(away.failures[0]?.message ?? '', /the last error in it was: FLOTILLA_/);

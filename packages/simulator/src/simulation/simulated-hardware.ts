@@ -24,6 +24,7 @@ export interface SimulatedHardwareOptions {
 	readonly replicated: boolean;
 	/** Ends a process after a disk failure, or causes a power loss of its machine. */
 	readonly fail: (process: SimulatedProcess, how: Death) => void;
+	readonly onHandlerError: (process: SimulatedProcess, handler: string, error: unknown) => void;
 }
 
 /** The connections of one process to one database machine, without the one for notifications. */
@@ -59,6 +60,7 @@ export class SimulatedHardware {
 			databases,
 			logs: log.sinkOf(process),
 			end: (reason, cause) => this.#end(process, reason, cause),
+			onHandlerError: (handler, error) => this.#options.onHandlerError(process, handler, error),
 		};
 	}
 

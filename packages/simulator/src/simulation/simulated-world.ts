@@ -30,6 +30,7 @@ import type { LoadOptions } from '../modules/incarnation.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
 import { CallMonitor } from '../scenario/call-monitor.ts';
 import { clientOn } from '../scenario/client-of.ts';
+import { CrashDetector } from '../scenario/crash-detector.ts';
 import { Nemesis } from '../scenario/nemesis.ts';
 import type { ClientOptions, Effort, FaultsByHand, Scenario, World } from '../scenario/scenario.ts';
 import { faultsByHand } from './faults-by-hand.ts';
@@ -37,7 +38,7 @@ import { NewEvents } from './new-events.ts';
 import { defaults, type SimulateOptions } from './options.ts';
 import { readRows } from './read-rows.ts';
 import type { Report } from './report.ts';
-import { conflictIn, rollOut } from './rollout.ts';
+import { rollOut } from './rollout.ts';
 import { RunPhases } from './run-phases.ts';
 import { SimulatedHardware } from './simulated-hardware.ts';
 
@@ -98,12 +99,15 @@ export class SimulatedWorld implements World {
 	readonly #nemesis: Nemesis;
 	readonly #monitor: CallMonitor;
 	readonly #newEvents: NewEvents;
+	readonly #crashes: CrashDetector;
 	readonly #phases: RunPhases;
 	readonly #process: MachineProcess;
 	readonly #livenessChecks = new Map<string, () => unknown>();
 	readonly #sometimes = new Map<string, number>();
 	#isRolledOut = (): boolean => true;
 	#rolloutCalls = 0;
+	/** Whether a fault by hand has struck, or a machine has changed its version. */
+	#isDisturbed = false;
 	readonly #newVersion = new Set<string>();
 	readonly #clients: string[] = [];
 	#nextClient = 0;
@@ -119,9 +123,11 @@ export class SimulatedWorld implements World {
 		this.seed = kernel.seed;
 		this.#process = new MachineProcess(kernel, 'scenario', 0, { offsetMs: 0, drift: 0 });
 		this.random = traced(kernel, kernel.chance.stream('scenario'));
-		this.#log = new LogBook(kernel, LOG_RECORDS, (record) => {
-			const conflict = options.rollout && conflictIn(record, kernel.faults.records.length > 0);
-			if (conflict) this.fail('always', 'both versions work together', conflict);
+		this.#log = new LogBook(kernel, LOG_RECORDS);
+		this.#crashes = new CrashDetector({
+			kernel,
+			expected: options.expectedErrors ?? [],
+			isDisturbed: () => this.#isDisturbed,
 		});
 		this.#network = new SimulatedNetwork({
 			kernel,
@@ -144,6 +150,7 @@ export class SimulatedWorld implements World {
 			embedded,
 			replicated,
 			fail: (process, how) => this.#machines.fail(process, how),
+			onHandlerError: (process, handler, error) => this.#checkHandler(process, handler, error),
 		});
 		this.#machines = new FleetOfMachines({
 			kernel,
@@ -154,7 +161,12 @@ export class SimulatedWorld implements World {
 		this.#registry = this.#makeRegistry();
 		this.#nemesis = new Nemesis(kernel, this.#machines);
 		this.#phases = new RunPhases(this.#target(), this.#process, { forMs, settleMs });
-		this.faults = faultsByHand(kernel, this.#machines, () => this.#phases.heal());
+		this.faults = faultsByHand(kernel, this.#machines, {
+			struck: () => {
+				this.#isDisturbed = true;
+			},
+			heal: () => this.#phases.heal(),
+		});
 	}
 
 	/** Adds the machines and schedules the run. */
@@ -272,7 +284,7 @@ export class SimulatedWorld implements World {
 
 	/** Implements `fetch` for processes: sends requests to the doubles of the scenario. */
 	fetch(process: SimulatedProcess, request: Request): Promise<Response> {
-		return this.#doubles.fetch(process, request);
+		return this.#crashes.watched(process, this.#doubles.fetch(process, request));
 	}
 
 	// The interface of a scenario.
@@ -480,6 +492,7 @@ export class SimulatedWorld implements World {
 
 	#install(name: string, version: 'new' | 'old'): void {
 		const text = `${name} changes to the ${version} version`;
+		this.#isDisturbed = true;
 		if (version === 'new') this.#newVersion.add(name);
 		else this.#newVersion.delete(name);
 		this.#kernel.note(name, version === 'new' ? 'upgrade' : 'rollback', name, () => text);
@@ -506,6 +519,14 @@ export class SimulatedWorld implements World {
 		}
 		if (!isFlotillaError(error) || !outdated.has(error.code)) return;
 		this.fail('always', 'both versions can start', `${machine}: ${error.message}`);
+	}
+
+	#checkHandler(process: SimulatedProcess, handler: string, error: unknown): void {
+		const crash = this.#crashes.crashIn(process, handler, error);
+		if (crash === undefined) return;
+		const isRollingOut = this.#parts.options.rollout !== undefined && this.#isDisturbed;
+		if (isRollingOut) this.fail('always', 'both versions work together', crash.message);
+		else this.fail('crash', crash.name, crash.message);
 	}
 
 	#urlFor(machine: string): string {

@@ -1,0 +1,132 @@
+import { errorTable, isFlotillaError } from 'flotilla';
+import { withCauses } from 'flotilla/engine';
+import { framesOf, messageOf } from '../kernel/assertions.ts';
+import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
+
+/** An undeclared error of a handler that nothing explains. */
+export interface Crash {
+	/** The handler and the kind of its error: the same for every seed. */
+	readonly name: string;
+	readonly message: string;
+}
+
+export interface CrashDetectorParts {
+	readonly kernel: Kernel;
+	/** See `SimulateOptions.expectedErrors`. */
+	readonly expected: readonly (string | RegExp)[];
+	/** Whether the scenario or a change of versions has disturbed the fleet, apart from the faults of the run. */
+	readonly isDisturbed: () => boolean;
+}
+
+/** The statuses of errors that every call may have: the callee is unavailable or busy, or the caller has left. */
+const unavailable: ReadonlySet<number> = new Set([429, 499, 502, 503, 504]);
+
+/** Other errors that only certain faults cause, with the prefix of their names. */
+const causedBy: Readonly<Record<string, string>> = {
+	FLOTILLA_DISK_FAILED: 'disk.',
+	FLOTILLA_DATABASE_CORRUPT: 'disk.',
+	FLOTILLA_IDEMPOTENCY_KEY_EXPIRED: 'clock.',
+};
+
+/** The errors with which the language reports a mistake in the code. */
+const mistakes: ReadonlySet<unknown> = new Set(['TypeError', 'RangeError', 'ReferenceError']);
+
+/**
+ * Decides whether an undeclared error of a handler is a crash. A fault explains only an error that leads back to it,
+ * never one that merely happens while faults are on.
+ */
+export class CrashDetector {
+	readonly #parts: CrashDetectorParts;
+	/** Errors with an explanation. It also holds for the errors that they cause. */
+	readonly #explained = new WeakSet<object>();
+	/** The virtual time at which a request of each process last failed at a double. */
+	readonly #failedAtMs = new WeakMap<SimulatedProcess, number>();
+
+	constructor(parts: CrashDetectorParts) {
+		this.#parts = parts;
+	}
+
+	/** Notes the failure of a `fetch`: an error, or a status that asks for a retry. */
+	async watched(process: SimulatedProcess, fetching: Promise<Response>): Promise<Response> {
+		const { kernel } = this.#parts;
+		try {
+			const response = await fetching;
+			if (response.status >= 500 || response.status === 429) {
+				this.#failedAtMs.set(process, kernel.nowMs);
+			}
+			return response;
+		} catch (error) {
+			this.#failedAtMs.set(process, kernel.nowMs);
+			this.#explain(error);
+			throw error;
+		}
+	}
+
+	/** @param handler Such as `orders@1/place` or `mailer on orders@1/placed`. */
+	crashIn(process: SimulatedProcess, handler: string, error: unknown): Crash | undefined {
+		if (!process.alive || hasStatus(error, unavailable)) return undefined;
+		const causes = causesOf(error);
+		const [line = ''] = messageOf(error).split('\n', 1);
+		const isExplained =
+			causes.some((cause) => this.#explains(cause, handler)) ||
+			this.#reactsToDouble(process, error) ||
+			this.#isExpected(`${handler} threw ${line}`);
+		if (isExplained) {
+			this.#explain(error);
+			return undefined;
+		}
+		const text = causes.map(messageOf).join('\nCaused by: ');
+		return {
+			name: `${handler} threw ${kindOf(error)}`,
+			message: `${handler} failed on ${process.machine}: ${text}${framesOf(error)}`,
+		};
+	}
+
+	#explains(cause: unknown, handler: string): boolean {
+		const { kernel, isDisturbed } = this.#parts;
+		const { records } = kernel.faults;
+		if (this.#explained.has(cause as object)) return true;
+		if (!isFlotillaError(cause)) return false;
+		if (hasStatus(cause, unavailable)) return records.length > 0 || isDisturbed();
+		const prefix = causedBy[cause.code];
+		if (prefix !== undefined) return records.some(({ fault }) => fault.startsWith(prefix));
+		// The failure of a called operation was judged where it happened.
+		const { operation } = cause.details;
+		const isOwn = operation === undefined || handler.split(' ')[0] === operation;
+		return !isOwn && errorTable[cause.code]?.status === 500;
+	}
+
+	/** Whether the handler throws an error of its own at the moment in which a double has failed. */
+	#reactsToDouble(process: SimulatedProcess, error: unknown): boolean {
+		if (isFlotillaError(error) || mistakes.has(kindOf(error))) return false;
+		return this.#failedAtMs.get(process) === this.#parts.kernel.nowMs;
+	}
+
+	#isExpected(text: string): boolean {
+		return this.#parts.expected.some((pattern) =>
+			typeof pattern === 'string' ? text.includes(pattern) : text.search(pattern) >= 0,
+		);
+	}
+
+	#explain(error: unknown): void {
+		if (typeof error === 'object' && error !== null) this.#explained.add(error);
+	}
+}
+
+function hasStatus(error: unknown, statuses: ReadonlySet<number>): boolean {
+	return isFlotillaError(error) && statuses.has(errorTable[error.code]?.status);
+}
+
+/** An error and its causes, including those that `Promise.any` has gathered. */
+function causesOf(error: unknown): readonly unknown[] {
+	return withCauses(error).flatMap((cause) => {
+		const { errors } = (cause ?? {}) as Partial<AggregateError>;
+		return Array.isArray(errors) ? [cause, ...errors.flatMap(withCauses)] : [cause];
+	});
+}
+
+/** The code or the class of an error. Its message may differ from seed to seed. */
+function kindOf(error: unknown): string {
+	const { code, name } = (error ?? {}) as { readonly code?: unknown; readonly name?: unknown };
+	return [code, name].find((one) => typeof one === 'string') ?? 'a value that is no error';
+}

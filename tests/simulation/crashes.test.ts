@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type SimulateOptions, simulate } from '@flotilla/simulator';
+import { Front } from './crashes/app.ts';
+
+const app = import.meta.resolve('./crashes/app.ts');
+
+async function readAll(items: AsyncIterable<unknown>): Promise<void> {
+	for await (const _ of items);
+}
+
+/** Calls every operation, and ignores all errors. */
+async function failuresOf(bug: string, options: Partial<SimulateOptions> = {}, status = 200) {
+	const all = { seed: 1, faults: 'none', instances: 1, ...options } as const;
+	const { failures } = await simulate(app, all, async (world) => {
+		world.double('https://pay.example', () => new Response(null, { status }));
+		const front = world.client(Front);
+		await Promise.allSettled([
+			front.run({ bug }),
+			front.book({ bug }),
+			front.pay({ bug }),
+			front.count({ bug }),
+			readAll(front.watch({ bug })),
+		]);
+		await world.sleep(bug === 'late query' ? 60_000 : 10_000);
+	});
+	return failures;
+}
+
+const handlers = {
+	command: 'front@1/run',
+	callee: 'back@1/look',
+	'late query': 'front@1/count',
+	stream: 'front@1/watch',
+	job: 'back@1/work',
+	schedule: 'back@1/tick',
+	subscriber: 'back on front@1/ran',
+	projection: 'the view runs on front@1/ran',
+	leader: 'back as leader of watcher',
+	saga: 'front@1/book',
+	step: "front@1/book in step 'hold'",
+	compensation: "front@1/book in step 'hold undo'",
+};
+
+for (const [bug, handler] of Object.entries(handlers)) {
+	test(`a crash in a ${bug} is a finding, although the scenario ignores it`, async () => {
+		const [failure] = await failuresOf(bug);
+		assert.deepEqual([failure?.kind, failure?.name], ['crash', `${handler} threw RangeError`]);
+		assert.match(failure?.message ?? '', new RegExp(`a bug in the ${bug}\n.*crashes/app.ts`));
+	});
+}
+
+test('a response that does not match its schema is a finding', async () => {
+	const [failure] = await failuresOf('output');
+	assert.equal(failure?.name, 'front@1/count threw FLOTILLA_OUTPUT_INVALID');
+});
+
+test('faults neither cause a finding nor hide one', async () => {
+	for (let seed = 1; seed <= 4; seed++) {
+		assert.deepEqual(await failuresOf('none', { seed, faults: 'all' }), [], `seed ${seed}`);
+	}
+	const [failure] = await failuresOf('subscriber', { faults: 'all' });
+	assert.equal(failure?.kind, 'crash');
+});
+
+test('a double that fails explains the error of its caller, but no mistake in the code', async () => {
+	assert.deepEqual(await failuresOf('none', {}, 503), []);
+	assert.equal((await failuresOf('none', {}, 400))[0]?.name, 'front@1/pay threw Error');
+	assert.equal((await failuresOf('error path', {}, 503))[0]?.name, 'front@1/pay threw RangeError');
+});
+
+test('an expected error is no finding, nor is the failure that it causes further up', async () => {
+	const expectedErrors = ['back@1/work threw a bug', /in step 'hold' threw/];
+	assert.deepEqual(await failuresOf('job', { expectedErrors }), []);
+	assert.deepEqual(await failuresOf('step', { expectedErrors }), []);
+	assert.equal((await failuresOf('command', { expectedErrors })).length, 1);
+	await assert.rejects(failuresOf('job', { expectedErrors: [''] }), /'expectedErrors' is not/);
+});

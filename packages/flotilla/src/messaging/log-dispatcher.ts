@@ -164,7 +164,7 @@ export class LogDispatcher {
 				if (numbered.length === limits.eventsNumberedAtOnce) this.#numberAgain = true;
 			}
 		} catch (error) {
-			this.#warn('events could not be numbered', { error: String(error) });
+			this.#log('events could not be numbered', { error: String(error) });
 		}
 	}
 
@@ -202,7 +202,7 @@ export class LogDispatcher {
 				this.#replacing.set(reader, this.#replaceQueue(reader));
 			}
 		} catch (error) {
-			this.#warn('the readers of the log could not be read', { error: String(error) });
+			this.#log('the readers of the log could not be read', { error: String(error) });
 		}
 	}
 
@@ -227,7 +227,7 @@ export class LogDispatcher {
 			this.#queues.set(reader, queue);
 			queue.wake();
 		} catch (error) {
-			this.#warn('the readers of the log could not be read', { error: String(error) });
+			this.#log('the readers of the log could not be read', { error: String(error) });
 			pauseMs = limits.pollEveryMs;
 		} finally {
 			this.#replacing.delete(reader);
@@ -238,7 +238,7 @@ export class LogDispatcher {
 
 	#report(subscriber: string, { event, missed, overtaken, hasExpired }: Backfill): void {
 		if (overtaken > 0) {
-			this.#warn('a new subscription gets events after later ones of the same key', {
+			this.#log('a new subscription gets events after later ones of the same key', {
 				subscriber,
 				event,
 				events: overtaken,
@@ -250,14 +250,14 @@ export class LogDispatcher {
 			telemetry.log('info', 'a new subscription gets earlier events', fields);
 		}
 		if (!hasExpired) return;
-		this.#warn('a new subscription came too late to get earlier events', {
+		this.#log('a new subscription came too late to get earlier events', {
 			subscriber,
 			event,
 			remedy: 'If the subscriber needs them, read what the log still has with `events()`.',
 		});
 	}
 
-	#warn(message: string, fields: Readonly<Record<string, unknown>>): void {
+	#log(message: string, fields: Readonly<Record<string, unknown>>): void {
 		const { database, telemetry } = this.#parts;
 		telemetry.log('warn', message, { service: database.name, ...fields });
 	}

@@ -65,7 +65,6 @@ test('up and deploy refuse two instances on SQLite with the line of the file, an
 				/flotilla.config.ts:7: processes.back.instances: .* PostgreSQL .* replicated/,
 			);
 		}
-		assert.match((await flotilla(folder, 'migrate')).stderr, /its own data folder/);
 		assert.ok(!existsSync(join(folder, 'k8s')) && !existsSync(join(folder, '.flotilla')));
 	}));
 

@@ -47,7 +47,8 @@ test('erasures, views and aggregates refuse an event that may be lost', async ()
 	const gone = { ...changed, reach: 'every instance', erases: true } as const;
 	const People = contract('people', { version: 1, events: { gone } });
 	const people = service(People, { migrations: [] }, () => ({}));
-	await assert.rejects(run(app('shop', [people]), { dataDir: folder.path }), /it may be lost/);
+	await using other = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
+	await assert.rejects(run(app('shop', [people]), { dataDir: other.path }), /it may be lost/);
 });
 
 test('a subscriber that hangs loses the events beyond its limit, and a metric counts them', async () => {

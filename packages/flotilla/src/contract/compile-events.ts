@@ -1,9 +1,10 @@
+import { compileSchema } from './compile-schema.ts';
 import type { ContractDefinition, EventDefinition, Upcaster } from './definition.ts';
 import { isMemberName, memberNameRule, refuseUnknownKeys } from './naming.ts';
 import { refuseContract } from './refusal.ts';
-import { type JsonSchema, type WireSchema, wireSchema } from './schema.ts';
+import type { JsonSchema, WireSchema } from './schema.ts';
 import { allowedTypes, knownFields } from './unknown-fields.ts';
-import { compileUpcasters } from './upcast.ts';
+import { upcastersOf } from './upcast.ts';
 
 /** An event of a contract, validated and ready to be emitted, delivered and exported. */
 export interface EventType {
@@ -40,8 +41,8 @@ export function compileEvents(
 	for (const [name, given] of Object.entries(definition.events ?? {})) {
 		const { data, key, reach = 'durable' } = given;
 		const address = `${service}@${definition.version}/${name}`;
-		const refuse = (reason: string, cause?: unknown): never =>
-			refuseContract(`The event ${address} is invalid: ${reason}.`, cause);
+		const refuse = (reason: string): never =>
+			refuseContract(`The event ${address} is invalid: ${reason}.`);
 		if (!isMemberName(name)) refuse(`its name must be ${memberNameRule}`);
 		refuseUnknownKeys(`The event ${address}`, given, [
 			'description',
@@ -56,12 +57,7 @@ export function compileEvents(
 		if (reach !== 'durable' && reach !== 'every instance') {
 			refuse(`its \`reach\` is '${reach}', but must be 'durable' or 'every instance'`);
 		}
-		let wire: WireSchema;
-		try {
-			wire = wireSchema(data);
-		} catch (cause) {
-			return refuse(`its data has no JSON form: ${(cause as Error).message}`, cause);
-		}
+		const wire = compileSchema(address, 'data', data);
 		if (!isRequiredText(wire.json, key)) {
 			refuse(`its \`key\` is '${key}', but must name a required string field of its data`);
 		}
@@ -73,7 +69,7 @@ export function compileEvents(
 			address,
 			data: wire,
 			reach,
-			upcasters: compileUpcasters(given, refuse),
+			upcasters: upcastersOf(given),
 		});
 	}
 	return events;

@@ -1,4 +1,5 @@
 import { jobsUnderWayMax, jobsUnderWayOfCommandMax } from '../limits.ts';
+import { compileSchema } from './compile-schema.ts';
 import type {
 	AwaitOutcome,
 	CommandDefinition,
@@ -12,15 +13,9 @@ import type {
 } from './definition.ts';
 import { isMemberName, memberNameRule, refuseUnknownKeys } from './naming.ts';
 import { refuseContract } from './refusal.ts';
-import {
-	type JsonSchema,
-	resolveReference,
-	type Schema,
-	type WireSchema,
-	wireSchema,
-} from './schema.ts';
+import { type JsonSchema, resolveReference, type Schema, type WireSchema } from './schema.ts';
 import { allowedTypes, type KnownField, knownFields } from './unknown-fields.ts';
-import { compileUpcasters } from './upcast.ts';
+import { upcastersOf } from './upcast.ts';
 
 /** A query or command, validated and ready to be called, served and exported. */
 export interface Operation {
@@ -144,8 +139,6 @@ function compileOperation(
 	if (input !== undefined && !isObjectSchema(input.json, input.json)) {
 		refuse(address, 'its input schema must describe an object');
 	}
-	const upcasters = compileUpcasters(given, (reason) => refuse(address, reason));
-	if (upcasters.length > 0 && input === undefined) refuse(address, 'it has `from` but no input');
 	const item = isStream(given.output) ? given.output.item : (given.output as Schema | undefined);
 	const output = item && compileSchema(address, 'output', item);
 	return {
@@ -156,7 +149,7 @@ function compileOperation(
 		address,
 		description: given.description,
 		input,
-		upcasters,
+		upcasters: upcastersOf(given),
 		output,
 		streaming,
 		errors: compileErrors(address, given.errors ?? {}),
@@ -330,18 +323,6 @@ function checkAwaitOutcome(operation: Operation, all: ReadonlyMap<string, Operat
 		if (!answer.has(field)) refuse(address, `awaitOutcome needs '${field}' in the output`);
 	}
 	checkRange(address, 'awaitOutcome.waitMs', wait.waitMs, 0, 30_000, false);
-}
-
-function compileSchema(address: string, place: string, schema: Schema): WireSchema {
-	try {
-		return wireSchema(schema);
-	} catch (cause) {
-		const reason = cause instanceof Error ? cause.message : String(cause);
-		return refuseContract(
-			`The schema '${place}' of ${address} has no JSON form: ${reason}.`,
-			cause,
-		);
-	}
 }
 
 function isStream(output: Schema | StreamOf | undefined): output is StreamOf {

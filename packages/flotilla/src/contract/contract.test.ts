@@ -31,7 +31,7 @@ function command(definition: Loose, message: RegExp): void {
 }
 
 function event(definition: Loose, message: RegExp): void {
-	refused({ events: { placed: definition } }, /The event orders@1\/placed/, message);
+	refused({ events: { placed: definition } }, / orders@1\/placed /, message);
 }
 
 test('a contract is checked and made ready', () => {
@@ -159,7 +159,7 @@ test('schemas without a JSON form are refused everywhere in a contract', () => {
 		query({ output: stream(inner) }, /'output'.*JSON/);
 		query({ errors: { gone: inner } }, /'errors\.gone'.*JSON/);
 		query({ errors: { gone: error(inner, { status: 410 }) } }, /'errors\.gone'.*JSON/);
-		event({ data: inner, key: 'id' }, /data has no JSON form/);
+		event({ data: inner, key: 'id' }, /schema .data. of .* has no JSON form/);
 		assert.ok(kind);
 	}
 	query({ input: { id: 'string' } }, /not a Standard Schema/);

@@ -32,18 +32,25 @@ export function isSchemaVersion(value: unknown): value is number {
 	return Number.isSafeInteger(value) && (value as number) >= 1;
 }
 
-/** Validates the options `from` and `unversioned`, and returns the upcasters. */
-export function compileUpcasters(
-	{ from = [], unversioned }: { readonly from?: unknown; readonly unversioned?: unknown },
-	reject: (reason: string) => never,
-): readonly Upcaster[] {
-	const upcasters: readonly Upcaster[] = Array.isArray(from) ? [...from] : [from];
-	if (upcasters.some((one) => typeof one !== 'function'))
-		reject('`from` must be a function or an array of functions');
-	const current = schemaVersionOf({ upcasters });
-	if (unversioned !== undefined && !(isSchemaVersion(unversioned) && unversioned <= current))
-		reject(`\`unversioned\` is ${unversioned}, but must be a schema version from 1 to ${current}`);
-	return upcasters;
+/** The option `from` as a list. */
+export function upcastersOf({
+	from = [],
+}: {
+	readonly from?: Upcaster | readonly Upcaster[] | undefined;
+}): readonly Upcaster[] {
+	return [from].flat();
+}
+
+/** Finds a problem with the options `from` and `unversioned`. Only services upcast, so a browser does not load this check. */
+export function problemOfUpcasters(
+	type: Upcastable & Pick<StoredType, 'unversioned'>,
+): string | undefined {
+	if (type.upcasters.some((one) => typeof one !== 'function'))
+		return '`from` must be a function or an array of functions';
+	const { unversioned = 1 } = type;
+	const current = schemaVersionOf(type);
+	if (isSchemaVersion(unversioned) && unversioned <= current) return undefined;
+	return `\`unversioned\` is ${unversioned}, but must be a schema version from 1 to ${current}`;
 }
 
 /** Runs each upcaster from `version` on, once and in order. They may change `data` itself. Never throws. */

@@ -1,7 +1,7 @@
 import type { LoggedType } from '../contract/compile-events.ts';
 import { isMemberName, memberNameRule } from '../contract/naming.ts';
 import { type OutputOf, type Schema, wireSchema } from '../contract/schema.ts';
-import { compileUpcasters } from '../contract/upcast.ts';
+import { problemOfUpcasters, upcastersOf } from '../contract/upcast.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { AnyAggregate } from '../service/service.ts';
 import type {
@@ -91,9 +91,9 @@ function privateType(aggregateName: string, name: string, given: AggregateEvent)
 	if (unknown !== undefined)
 		refuseAggregate(aggregateName, `'${name}' has the unknown key '${unknown}'`);
 	const { unversioned, personal } = options;
-	const upcasters = compileUpcasters(options, (reason) =>
-		refuseAggregate(aggregateName, `in '${name}', ${reason}`),
-	);
+	const upcasters = upcastersOf(options);
+	const problem = problemOfUpcasters({ upcasters, unversioned });
+	if (problem !== undefined) refuseAggregate(aggregateName, `in '${name}', ${problem}`);
 	const data = compiled(aggregateName, `the data of '${name}'`, () => wireSchema(options.data));
 	const erases = 'erases' in options && options.erases === true;
 	return {

@@ -88,3 +88,17 @@ test('an app refuses an entry that is no service', () => {
 		assert.throws(() => app('test', [entry as never]), /Entry 1 of the app 'test' is no service/);
 	}
 });
+
+test('upcasters that cannot run are rejected when the service is defined', () => {
+	const same = (old: object): object => old;
+	const event = { data: z.object({ id: z.string() }), key: 'id' };
+	const wrong: readonly (readonly [object, RegExp])[] = [
+		[{ events: { booked: { ...event, from: [same, 7] } } }, /booked is invalid: `from` must be a/],
+		[{ events: { booked: { ...event, from: same, unversioned: 3 } } }, /version from 1 to 2/],
+		[{ commands: { book: { from: same } } }, /book is invalid: it has `from` but no input/],
+	];
+	for (const [members, message] of wrong) {
+		const Wrong = contract('rooms', { version: 1, ...members });
+		assert.throws(() => service(Wrong, () => ({})), { code: 'FLOTILLA_CONTRACT_INVALID', message });
+	}
+});

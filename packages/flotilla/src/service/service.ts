@@ -2,6 +2,7 @@ import type { EventType } from '../contract/compile-events.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { OutputOf, Schema } from '../contract/schema.ts';
 import type { Migration } from '../database/migration.ts';
+import { checkUpcasters } from './check-upcasters.ts';
 import type { Environment, Implementation, Timing } from './environment.ts';
 import type { OlderVersion } from './older-version.ts';
 import type { Projection } from './projection.ts';
@@ -115,6 +116,7 @@ export function service(
 			`'keepEventsMs' of '${contract.name}' must be a whole number from 0, or Infinity.`,
 		);
 	}
+	checkUpcasters(contract);
 	return {
 		'~flotilla': 'service',
 		contract,

@@ -36,6 +36,7 @@ const job = (input: z.ZodType, more: object = {}): ContractDefinition => ({
 });
 const Noted = Id.extend({ note: text.optional() });
 const Memo = Id.extend({ memo: text.optional() });
+const times = (factor: number) => (old: { n: number }) => ({ n: old.n * factor });
 const first = (old: object) => ({ ...old, a: 1 });
 const second = (old: object) => ({ ...old, a: 2 });
 
@@ -129,6 +130,12 @@ const table: readonly Row[] = [
 	['event: an optional field is renamed', event(Noted), event(Memo), 'breaking told.data.note: is gone (stored events)', 'compatible told.data.memo: is new, optional'],
 	['event: an old upcaster covers no new change', event(Noted, { from: first }), event(Memo, { from: first }), 'breaking told.data.note: is gone (stored events)', 'compatible told.data.memo: is new, optional'],
 	['event: another default', event(Id.extend({ a: text.default('a') })), event(Id.extend({ a: text.default('b') })), 'breaking told.data.a: default "a" → "b" (stored events)'],
+	['event: a default is removed', event(Id.extend({ a: text.default('a') })), event(Id.extend({ a: text.optional() })), 'breaking told.data.a: default "a" → none (stored events)'],
+	['event: an optional field gets a default', event(Id.extend({ a: text.optional() })), event(Id.extend({ a: text.default('a') })), 'breaking told.data.a: default none → "a" (stored events)'],
+	['event: an upcaster of the same helper is added', event(Id, { from: times(2) }), event(Id, { from: [times(3), times(2)] }), 'undecidable told: a new upcaster has the text of an old one, so check that it comes last (stored events)', 'compatible told: schema version 2 → 3'],
+	['event: parentheses of an upcaster move', event(Id, { from: ({ n }: { n: number }) => ({ n: (n + 1) * 2 }) }), event(Id, { from: ({ n }: { n: number }) => ({ n: n + 1 * 2 }) }), 'undecidable told: upcaster 1 was edited (stored events)'],
+	['event: unversioned rows get another version', event(Id, { from: first, unversioned: 1 }), event(Id, { from: first, unversioned: 2 }), 'undecidable told: unversioned 1 → 2 (stored events)'],
+	['event: an upcaster for every instance', event(Id, { reach: 'every instance' }), event(Id, { reach: 'every instance', from: first }), 'undecidable told: is lost for subscribers that are not updated yet (subscribers)', 'compatible told: schema version 1 → 2'],
 	['event: an upcaster is appended', event(Id, { from: first }), event(Id, { from: [first, second] }), 'compatible told: schema version 2 → 3'],
 	['event: an upcaster is prepended', event(Id, { from: first }), event(Id, { from: [second, first] }), 'breaking told: upcaster 1 was moved (stored events)', 'compatible told: schema version 2 → 3'],
 	['event: an upcaster is removed', event(Id, { from: first }), event(Id), 'breaking told: schema version 2 → 1 (stored events)'],

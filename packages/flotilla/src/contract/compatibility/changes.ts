@@ -344,6 +344,10 @@ function* subscriberFindings(
 	now: LockedEvent,
 ): Iterable<Finding> {
 	const waits = hasNewUpcaster(old, now) && now.reach === undefined;
+	if (hasNewUpcaster(old, now) && !waits) {
+		const text = 'is lost for subscribers that are not updated yet';
+		yield { verdict: 'undecidable', place: name, text, affects: ['subscribers'] };
+	}
 	for (const difference of dataDifferences(versions, name)) {
 		yield* judged(difference, ['subscribers'], () =>
 			softened(verdictOf(difference.backward, ['fits', 'drops', 'omits']), waits),

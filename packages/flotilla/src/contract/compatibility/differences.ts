@@ -211,7 +211,8 @@ class Comparison {
 		for (const field of new Set([...before.names, ...after.names])) {
 			const at = `${place}.${field}`;
 			if (before.names.has(field) && after.names.has(field)) {
-				yield* changedDefault(before.schemaOf(field), after.schemaOf(field), at);
+				if (!before.isRequired(field) && !after.isRequired(field))
+					yield* changedDefault(before.schemaOf(field), after.schemaOf(field), at);
 				yield* changedPresence(before.isRequired(field), after.isRequired(field), at);
 				yield* this.#compare({ old: before.locate(field), now: after.locate(field), place: at });
 			} else if (after.names.has(field)) {
@@ -357,10 +358,10 @@ function* changedPresence(old: boolean, now: boolean, place: string): Iterable<D
 		: { place, text: 'is optional now', forward: 'fits', backward: 'lacks' };
 }
 
+/** A default is not stored, so it decides about every value that omits its field. */
 function* changedDefault(old: unknown, now: unknown, place: string): Iterable<Difference> {
 	const [before, after] = [old, now].map((schema) => (schema as JsonSchema | undefined)?.default);
-	if (before === undefined || after === undefined) return;
-	const [left, right] = [JSON.stringify(before), JSON.stringify(after)];
+	const [left, right] = [JSON.stringify(before) ?? 'none', JSON.stringify(after) ?? 'none'];
 	if (left === right) return;
 	const text = `default ${left} → ${right}`;
 	yield { place, text, forward: 'fits', backward: 'fits', changesMeaning: true };

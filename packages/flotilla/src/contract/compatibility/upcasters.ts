@@ -1,10 +1,12 @@
 import { fnv1a } from '../fnv1a.ts';
-import type { Upcastable } from '../upcast.ts';
+import type { StoredType } from '../upcast.ts';
 
 /** The upcasters of an event or a command in a lock. */
 export interface LockedUpcasters {
 	/** A fingerprint of each one's source text, oldest first. Earlier releases wrote `true` for their only one. */
 	readonly from?: readonly string[] | true;
+	/** The declared version of events that carry none. */
+	readonly unversioned?: number;
 }
 
 /** A change of the list of upcasters. */
@@ -13,13 +15,19 @@ export interface UpcasterChange {
 	readonly text: string;
 }
 
-export function lockUpcasters({ upcasters }: Upcastable): LockedUpcasters {
-	return upcasters.length === 0 ? {} : { from: upcasters.map((one) => fingerprintOf(String(one))) };
+export function lockUpcasters({
+	upcasters,
+	unversioned,
+}: Pick<StoredType, 'upcasters' | 'unversioned'>): LockedUpcasters {
+	if (upcasters.length === 0) return {};
+	const from = upcasters.map((one) => fingerprintOf(String(one)));
+	return { from, ...(unversioned !== undefined && { unversioned }) };
 }
 
 /** Ignores the characters that formatters change. */
 function fingerprintOf(source: string): string {
-	return (fnv1a(source.replaceAll(/[\s;,'"()]/g, '')) >>> 0).toString(16).padStart(8, '0');
+	const bare = source.replaceAll(/[\s;,'"]/g, '').replaceAll(/\((\w+)\)=>/g, '$1=>');
+	return (fnv1a(bare) >>> 0).toString(16).padStart(8, '0');
 }
 
 export function upcasterChanges(
@@ -37,6 +45,16 @@ export function upcasterChanges(
 		if (fingerprint === undefined || current === undefined || current === fingerprint) continue;
 		const kind = after.includes(fingerprint) ? 'moved' : 'edited';
 		changes.push({ kind, text: `upcaster ${index + 1} was ${kind}` });
+	}
+	// Functions that one helper makes have the same text, whatever its arguments.
+	const isMoved = changes.some(({ kind }) => kind === 'moved');
+	if (!isMoved && after.slice(before.length).some((added) => before.includes(added))) {
+		const text = 'a new upcaster has the text of an old one, so check that it comes last';
+		changes.push({ kind: 'edited', text });
+	}
+	if (old.unversioned !== undefined && old.unversioned !== now.unversioned) {
+		const text = `unversioned ${old.unversioned} → ${now.unversioned ?? 'none'}`;
+		changes.push({ kind: 'edited', text });
 	}
 	return changes;
 }

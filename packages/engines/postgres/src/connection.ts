@@ -189,7 +189,7 @@ export class PostgresConnection implements ServerConnection {
 	}
 
 	execute(statement: SqlStatement, start?: TransactionStart): Promise<SqlResult> {
-		const { text, prepare, averages } = this.#options.texts.of(statement);
+		const { text, prepare, quotients } = this.#options.texts.of(statement);
 		const values = statement.values.map(toPostgres);
 		if (values.length > PARAMETERS_MAX) {
 			const message = `A statement has ${values.length} parameters; the limit is ${PARAMETERS_MAX}.`;
@@ -203,7 +203,7 @@ export class PostgresConnection implements ServerConnection {
 		const sent = this.#send(text, values, { prepare });
 		const ended = endsAtOnce && !isDefault && this.#send('commit', [], { simple: true });
 		const { hasSchema = false } = statement;
-		return this.#result(Promise.all([sent, begun, ended]), { averages, hasSchema });
+		return this.#result(Promise.all([sent, begun, ended]), { quotients, hasSchema });
 	}
 
 	async #result(

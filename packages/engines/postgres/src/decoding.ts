@@ -10,8 +10,8 @@ export interface ResultColumn {
 
 export interface Decoding {
 	readonly columns: readonly ResultColumn[];
-	/** The names of the columns that `avg` computes. */
-	readonly averages: ReadonlySet<string>;
+	/** The positions of the columns that are quotients or averages. */
+	readonly quotients: ReadonlySet<number>;
 	readonly hasSchema: boolean;
 }
 
@@ -32,9 +32,9 @@ export const parsers: Readonly<Record<number, (text: string) => unknown>> = {
  * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`: without a schema, a column cannot be a number.
  */
 export function decodeRows(rows: Record<string, unknown>[], decoding: Decoding): readonly SqlRow[] {
-	const { columns, averages, hasSchema } = decoding;
+	const { columns, quotients, hasSchema } = decoding;
 	const hasDuplicates = Object.keys(rows[0] ?? {}).length < columns.length;
-	for (const column of columns) {
+	for (const [position, column] of columns.entries()) {
 		const { name, type } = column;
 		const namesakes = hasDuplicates ? columns.filter((other) => other.name === name) : [column];
 		// The driver keeps the last column of each name.
@@ -48,7 +48,8 @@ export function decodeRows(rows: Record<string, unknown>[], decoding: Decoding):
 		for (const row of rows) {
 			const text = row[name];
 			if (typeof text !== 'string') continue;
-			const kind = isJson ? 'json' : averages.has(name) && isQuotient(text) ? 'average' : 'decimal';
+			const isRounded = quotients.has(position) && hasDigitsOfQuotient(text);
+			const kind = isJson ? 'json' : isRounded ? 'average' : 'decimal';
 			row[name] = hasSchema ? typedText(kind, text) : plainValue(name, kind, text);
 		}
 	}
@@ -56,7 +57,7 @@ export function decodeRows(rows: Record<string, unknown>[], decoding: Decoding):
 }
 
 /** The server rounds a quotient to 16 to 20 digits. More digits come from the values that it has divided. */
-function isQuotient(text: string): boolean {
+function hasDigitsOfQuotient(text: string): boolean {
 	const digits = text.replaceAll(/^[-0.]+|\./g, '');
 	return digits.length <= 20 && Math.abs(Number(text)) <= Number.MAX_SAFE_INTEGER;
 }

@@ -14,6 +14,7 @@ type Serialize = (value: unknown) => string;
 
 const BELOW_MICROSECONDS = /:\d\d\.\d{6}0*[1-9]/;
 const OFFSET = /:\d\d(?:\.\d+)? ?[+-][0:]*[1-9]/;
+const NAMED_ZONE = /:\d\d(?:\.\d+)? ?(?!(?:z|utc|gmt|am|pm|ad|bc)\b)[a-z]/i;
 const TIME_OF_DAY = /\d[T ](?=\d+:)[0:.]*[1-9]/;
 const BELOW_CENTS = /\.\d\d0*[1-9]|e-/;
 
@@ -27,7 +28,8 @@ export const serializers: Readonly<Record<number, Serialize>> = {
 	[types.double]: checked((text) => isDecimal(text) && !isSameDecimal(text, String(Number(text)))),
 	[types.money]: checked((text) => BELOW_CENTS.test(text)),
 	[types.date]: checked((text) => TIME_OF_DAY.test(text)),
-	[types.timestamp]: checked((text) => BELOW_MICROSECONDS.test(text) || OFFSET.test(text)),
+	[types.time]: checked(changesWithoutZone),
+	[types.timestamp]: checked(changesWithoutZone),
 	[types.timestamptz]: checked((text) => BELOW_MICROSECONDS.test(text)),
 };
 
@@ -40,6 +42,10 @@ function checked(wouldChange: (text: string) => boolean): Serialize {
 		const text = Object.is(value, -0) ? '-0' : toText(value);
 		return wouldChange(text.trim()) ? `${text} (this type cannot hold it exactly)` : text;
 	};
+}
+
+function changesWithoutZone(text: string): boolean {
+	return BELOW_MICROSECONDS.test(text) || OFFSET.test(text) || NAMED_ZONE.test(text);
 }
 
 function isDecimal(text: string): boolean {

@@ -1,11 +1,12 @@
 import { limits, refuseReservedVerb, type SqlStatement } from 'flotilla/engine';
+import { quotientsOf } from './quotients.ts';
 
 export interface PostgresStatement {
 	readonly text: string;
 	/** Whether the server keeps a prepared statement. */
 	prepare: boolean;
-	/** The names of the columns that `avg` computes. */
-	readonly averages: ReadonlySet<string>;
+	/** The positions of the result columns that are quotients or averages. */
+	readonly quotients: ReadonlySet<number>;
 }
 
 /** Converts statements to PostgreSQL's notation and caches the texts of templates. */
@@ -30,19 +31,8 @@ export class StatementTexts {
 		// The space separates the number of the parameter from a following digit.
 		const text = strings.reduce((before, part, index) => `${before}$${index} ${part}`);
 		refuseReservedVerb(text);
-		const statement = { text, prepare: false, averages: averagesOf(text) };
+		const statement = { text, prepare: false, quotients: quotientsOf(text) };
 		this.#byTemplate.set(strings, statement);
 		return statement;
 	}
-}
-
-/** `avg(…) as name` or `coalesce(avg(…), 0) as name`. The server does not tell how it computed a column. */
-const AVERAGE =
-	/\bavg\s*\((?:[^()]|\([^()]*\))*\)(?:\s*(?:filter|over)\s*\((?:[^()]|\([^()]*\))*\))*(?:\s*,\s*\d+\s*\))?(?:\s+as\s+(?:(\w+)|"([^"]+)"))?/gi;
-
-function averagesOf(text: string): ReadonlySet<string> {
-	const names = text
-		.matchAll(AVERAGE)
-		.map(([, plain, quoted]) => quoted ?? plain?.toLowerCase() ?? 'avg');
-	return new Set(names);
 }

@@ -8,6 +8,7 @@ export const types = {
 	double: 701,
 	money: 790,
 	date: 1082,
+	time: 1083,
 	timestamp: 1114,
 	timestamptz: 1184,
 	numeric: 1700,

@@ -171,7 +171,7 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 		await assert.rejects(echo(1.5, 'money', z.number()), invalid);
 	});
 
-	test('only an average is rounded, and only if its values have no more digits than a number', async () => {
+	test('only a quotient is rounded, and only if its values have no more digits than a number', async () => {
 		const Row = z.object({ amount: z.number() });
 		const wide = sql`from (values (1234567.123456789012345678)) as prices (price)`;
 		await assert.rejects(
@@ -182,6 +182,8 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 			(t) => t.one(Row)`select avg(1) as mean, sum(1234567890123456.01) as amount`,
 		);
 		await assert.rejects(beside, invalid);
+		const share = read((t) => t.one(Row)`select 100.0 * 1 / 3 amount`);
+		assert.deepEqual(await share, { amount: 100 / 3 });
 	});
 
 	test('a parameter that its type would change is rejected', async () => {
@@ -193,6 +195,8 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 			['money', 1.005],
 			['timestamptz', '2026-02-03T04:05:06.1234567Z'],
 			['timestamp', '2026-02-03T04:05:06+02:00'],
+			['timestamp', '2026-02-03 04:05:06 Europe/Berlin'],
+			['time', '04:05:06+02'],
 			['date', '2026-02-03T04:05:06Z'],
 			['text', 'a\0b'],
 			['text', '\ud800'],

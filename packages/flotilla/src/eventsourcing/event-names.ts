@@ -1,5 +1,5 @@
 import { sql } from '../database/sql.ts';
-import type { FlotillaError } from '../errors/flotilla-error.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlSession } from '../host/database.ts';
 import { type Model, unreadable } from './fold.ts';
 
@@ -35,4 +35,29 @@ export async function findDeletedEvent(
 		);
 	}
 	return undefined;
+}
+
+/**
+ * Rejects a start at which an aggregate is new while another one with streams is gone, as after a rename: its states
+ * would be empty. Call it before `findDeletedEvent`, which records the aggregates.
+ *
+ * @throws {FlotillaError} `FLOTILLA_DATA_FOREIGN`
+ */
+export async function checkRenamed(session: SqlSession, names: readonly string[]): Promise<void> {
+	const { rows } = await session.query(
+		sql`select distinct kind from flotilla_event_names order by kind`,
+	);
+	const before = rows.map(({ kind }) => String(kind));
+	const added = names.find((name) => !before.includes(name));
+	if (added === undefined) return;
+	for (const gone of before.filter((name) => !names.includes(name))) {
+		const streams = await session.query(
+			sql`select 1 as found from flotilla_log where stream like ${`${gone}/%`} limit 1`,
+		);
+		if (streams.rows.length === 0) continue;
+		throw new FlotillaError(
+			'FLOTILLA_DATA_FOREIGN',
+			`The service did not start: its log has streams of the aggregate '${gone}', which is gone, and '${added}' would start empty. If it was renamed, restore its name. Otherwise keep '${gone}' in \`aggregates\` until '${added}' has started once.`,
+		);
+	}
 }

@@ -9,7 +9,7 @@ import type { AnyAggregate, Service } from '../service/service.ts';
 import type { TransactionPart } from '../work/transaction-part.ts';
 import { aggregateOperations, type EventStore } from './administration.ts';
 import { modelOf, refuseAggregate, repositoriesMember } from './aggregate.ts';
-import { findDeletedEvent } from './event-names.ts';
+import { checkRenamed, findDeletedEvent } from './event-names.ts';
 import type { Model } from './fold.ts';
 import { aggregatesMigration } from './migration.ts';
 import { Repository } from './repository.ts';
@@ -66,6 +66,8 @@ export class EventSourcing implements Feature {
 		const { telemetry } = this.#parts;
 		for (const { unit, repositories, sealer } of this.#stores) {
 			const { database } = unit;
+			const names = repositories.map(({ model }) => model.name);
+			await database.snapshot((session) => checkRenamed(session, names));
 			sealer.wake();
 			for (const { model } of repositories) {
 				// A published event may have been private before.

@@ -139,3 +139,21 @@ test('malformed upcasters and versions are rejected', () => {
 	assert.throws(() => accountWith([7 as never]), /`from` must be a function or an array/);
 	assert.throws(() => accountWith([timesTen], { unversioned: 3 }), /from 1 to 2/);
 });
+
+test('a renamed aggregate does not start empty', async () => {
+	await using opened = new AsyncDisposableStack();
+	const bank = await openBank(opened, V1);
+	await move(bank, V1, 1);
+	const Renamed = aggregate('ledger', {
+		state: z.number(),
+		initial: 0,
+		events: { moved: z.object({ by: z.number() }) },
+		evolve: { moved: (sum, { by }) => sum + by },
+	});
+	await assert.rejects(bank.restart(Renamed), {
+		code: 'FLOTILLA_DATA_FOREIGN',
+		message: /'account', which is gone, and 'ledger' would start empty/,
+	});
+	await bank.restart(V1);
+	assert.equal(await balance(bank, V1), 1);
+});

@@ -111,16 +111,21 @@ test('a new subscription to an old event begins at a recent start of the emitter
 	}
 });
 
-test('a subscriber that the emitter does not know begins at a recent start of the emitter', async (context) => {
-	const log = await openLog(context);
-	await log.pass(placed);
-	log.nowMs += hourMs;
-	await log.start(both, 'separate');
-	await log.pass(refunded);
-	const subscription = { subscriber: 'audit', events: both };
-	await log.tx((session) => renewReader(session, subscription, log.nowMs));
-	assert.equal((await log.tx(listReaders))[0]?.position, 1);
-});
+for (const [start, afterMs, position] of [
+	['a start with an empty log', 2 * hourMs, 0],
+	['a recent start of the emitter', limits.backfillKeptMs, 1],
+] as const) {
+	test(`a subscriber that the emitter does not know begins at ${start}`, async (context) => {
+		const log = await openLog(context);
+		await log.pass(placed);
+		log.nowMs += afterMs;
+		await log.start(both, 'separate');
+		await log.pass(refunded);
+		const subscription = { subscriber: 'audit', events: both };
+		await log.tx((session) => renewReader(session, subscription, log.nowMs));
+		assert.equal((await log.tx(listReaders))[0]?.position, position);
+	});
+}
 
 test('a key waits for the next version of a subscriber, unless that declines the event', async (context) => {
 	const log = await openLog(context);

@@ -48,7 +48,7 @@ export const newestPosition: Sql = sql`(select coalesce(max(position), 0) from f
 
 /** A row of an earlier release has version 1 if its event had no upcaster at the upgrade. */
 const schemaVersion = sql`coalesce(schema_version, (
-	select first_version from flotilla_schema_versions where address = flotilla_log.event and first_version = 1
+	select min(first_version) from flotilla_schema_versions where flotilla_log.event like address and first_version = 1
 )) as schema_version`;
 
 /** Rows per insert statement, to save round trips. */

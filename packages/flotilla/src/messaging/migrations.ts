@@ -139,7 +139,7 @@ create table flotilla_erased (emitter text not null, person text not null, prima
 
 /**
  * `schema_version` is null in the rows of earlier releases. `first_version` is the schema version that an event had at
- * the first start with this table: if that is 1, those rows have version 1 too.
+ * the first start with this table: if that is 1, those rows have version 1 too. `address` has `%` for the major version.
  */
 const schemaVersions: Migration = {
 	name: 'flotilla-0022-schema-versions',

@@ -9,8 +9,13 @@ import type { Telemetry } from '../telemetry/telemetry.ts';
 import { columns, toEvent } from './log.ts';
 import { upcastEvent } from './stored-data.ts';
 
-/** The highest schema version that any start has had, by address of the event. */
+/** The highest schema version that any start has had, by `patternOf` the event. */
 type Recorded = ReadonlyMap<string, number>;
+
+/** The address of an event in all major versions of its contract, for `like`: `orders@%/placed`. */
+function patternOf({ address }: LoggedType): string {
+	return address.replace(/@\d+/, '@%');
+}
 
 /**
  * Compares the schema versions of a service's events with those of earlier starts, and records them. Searches the log
@@ -31,14 +36,16 @@ export async function checkSchemaVersions(
 	const changed = await database.snapshot(async (session) => {
 		const recorded = await readRecorded(session);
 		for (const type of types) {
-			const ambiguous = recorded.has(type.address) ? undefined : await findAmbiguous(session, type);
+			const ambiguous = recorded.has(patternOf(type))
+				? undefined
+				: await findAmbiguous(session, type);
 			if (ambiguous !== undefined) throw new FlotillaError(code, ambiguous);
 			const newer = await findNewer(session, type, recorded);
 			if (newer === undefined) continue;
 			if (newer.isInStream && !database.shared) throw new FlotillaError(code, newer.reason);
 			telemetry.log('warn', newer.reason, { service: database.name });
 		}
-		return types.filter((type) => schemaVersionOf(type) > (recorded.get(type.address) ?? 0));
+		return types.filter((type) => schemaVersionOf(type) > (recorded.get(patternOf(type)) ?? 0));
 	});
 	if (changed.length > 0)
 		await database.transaction((session) => record(session, changed), 'read-committed');
@@ -56,7 +63,7 @@ async function record(session: SqlSession, types: readonly LoggedType[]): Promis
 		const version = schemaVersionOf(type);
 		await session.query(sql`
 			insert into flotilla_schema_versions (address, first_version, newest_version)
-			values (${type.address}, ${version}, ${version})
+			values (${patternOf(type)}, ${version}, ${version})
 			on conflict (address) do update set newest_version = excluded.newest_version
 			where flotilla_schema_versions.newest_version < excluded.newest_version`);
 	}
@@ -66,7 +73,7 @@ async function record(session: SqlSession, types: readonly LoggedType[]): Promis
 async function findAmbiguous(session: SqlSession, type: LoggedType): Promise<string | undefined> {
 	if (type.upcasters.length === 0 || type.unversioned !== undefined) return undefined;
 	const { rows } = await session.query(sql`
-		select ${columns} from flotilla_log where event = ${type.address} and schema_version is null
+		select ${columns} from flotilla_log where event like ${patternOf(type)} and schema_version is null
 		order by entry desc limit ${limits.eventsReadAtOnce}`);
 	for (const event of rows.map(toEvent)) {
 		const result = upcastEvent(type, event);
@@ -83,16 +90,12 @@ async function findNewer(
 	recorded: Recorded,
 ): Promise<{ readonly reason: string; readonly isInStream: boolean } | undefined> {
 	const version = schemaVersionOf(type);
-	const withoutMajor = (address: string): string => address.replace(/@\d+/, '');
-	for (const [address, newest] of recorded) {
-		if (newest <= version || withoutMajor(address) !== withoutMajor(type.address)) continue;
-		const { rows } = await session.query(sql`
-			select max(schema_version) as found, count(stream) as in_streams from flotilla_log
-			where event = ${address} and schema_version > ${version}`);
-		const { found = null, in_streams: inStreams } = rows[0] ?? {};
-		if (found === null) continue;
-		const reason = `The log has events ${address} of schema version ${found}, but this code reads only up to version ${version}. Deploy the code with the missing upcaster.`;
-		return { reason, isInStream: Number(inStreams) > 0 };
-	}
-	return undefined;
+	if ((recorded.get(patternOf(type)) ?? 0) <= version) return undefined;
+	const { rows } = await session.query(sql`
+		select max(schema_version) as found, count(stream) as in_streams from flotilla_log
+		where event like ${patternOf(type)} and schema_version > ${version}`);
+	const { found = null, in_streams: inStreams } = rows[0] ?? {};
+	if (found === null) return undefined;
+	const reason = `The log has events ${type.address} of schema version ${found}, but this code reads only up to version ${version}. Deploy the code with the missing upcaster.`;
+	return { reason, isInStream: Number(inStreams) > 0 };
 }

@@ -41,6 +41,10 @@ export async function markStart(
 		const point = { reader, event: any, position: newestPosition };
 		await insert(session, point, nowMs + limits.subscriptionKeptMs);
 	}
+	// No reader announces itself to a service without events, so its first ones are new to readers that it cannot know.
+	await session.query(sql`
+		update flotilla_start_points set until_ms = ${nowMs + limits.backfillKeptMs}
+		where reader = ${any} and position = 0 and ${newestPosition} = 0`);
 }
 
 async function insert(session: SqlSession, point: StartPoint, untilMs: number): Promise<void> {

@@ -63,7 +63,8 @@ function upcastOrThrow(type: EventType, event: StoredData & Pick<StoredEvent, 'i
 	const result = upcastEvent(type, event);
 	if ('value' in result) return result.value;
 	const message = `The event ${type.address} ${event.id} ${result.problem}.`;
-	throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', message);
+	const details = { isNewer: result.cause === 'newer' };
+	throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', message, { details });
 }
 
 function mismatch({ address }: EventType, { id }: Pick<StoredEvent, 'id'>, issue: string): Error {

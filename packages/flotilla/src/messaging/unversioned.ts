@@ -53,16 +53,19 @@ function readingOf(type: StoredType, json: string, version: number): Reading | u
 }
 
 /**
- * Whether the upcasters from a version ignore a field that the event and the current schema both have, as
- * `{ ...old, currency: 'EUR' }` does. That version did not have the field yet, so the event is newer.
+ * Whether the upcasters from a version lose a field that the event and the current schema both have, whatever its
+ * value, as `{ ...old, memo: old.note }` does. That version did not have the field yet, so the event is newer.
  */
 function discardsField(type: StoredType, json: string, version: number): boolean {
 	const resultWith = (change: object): Upcast =>
 		upcast(type, { ...JSON.parse(json), ...change }, version);
 	const result = resultWith({});
+	const isLost = (name: string): boolean =>
+		'value' in result && Object(result.value)[name] === undefined;
 	return Object.entries(JSON.parse(json)).some(
 		([name, value]) =>
 			unknownFields(type.data.json, { [name]: value }).length === 0 &&
+			isLost(name) &&
 			[undefined, `not ${JSON.stringify(value)}`].every((other) =>
 				sameJson(resultWith({ [name]: other }), result),
 			),

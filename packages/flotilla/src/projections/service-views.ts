@@ -67,7 +67,13 @@ export class ServiceViews {
 	}
 
 	async start(): Promise<void> {
-		await this.#store.open(this.#projections);
+		for (const { name } of await this.#store.open(this.#projections)) {
+			this.#parts.telemetry.log('warn', 'a view was built before an upcaster of its events', {
+				service: this.#store.database.name,
+				view: name,
+				remedy: 'If the upcaster changes a value that the view stores, raise its version.',
+			});
+		}
 		for (const projector of this.#projectors) projector.start();
 		this.#sweeping = this.#sweep();
 	}

@@ -1,10 +1,11 @@
+import { schemaVersionOf } from '../contract/upcast.ts';
 import { sharedNow } from '../database/shared-clock.ts';
 import { singleStatement } from '../database/single-statement.ts';
 import { type Sql, sql } from '../database/sql.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Database, ScriptSession, SqlRow, SqlSession } from '../host/database.ts';
 import { limits } from '../limits.ts';
-import type { Projection } from '../service/projection.ts';
+import type { Projection, ProjectionHandler } from '../service/projection.ts';
 import { type Cursors, type Generation, hasReached, maintained, unneeded } from './generations.ts';
 import { refuseProjection } from './projection.ts';
 import { type GenerationId, storedName } from './table-names.ts';
@@ -37,17 +38,20 @@ export class ViewStore {
 	/**
 	 * Creates the tables of the versions that have none.
 	 *
+	 * @returns The projections whose tables were begun with other upcasters than they have now.
 	 * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: a projection has changed, but not its version.
 	 */
-	async open(projections: readonly Projection[]): Promise<void> {
+	async open(projections: readonly Projection[]): Promise<readonly Projection[]> {
 		// Usually nothing is missing, and nothing should be locked. The first start finds no catalogue.
 		const known = await this.list().catch(() => undefined);
-		if (known !== undefined && withoutTables(projections, known).length === 0) return;
-		await this.database.exclusive(async (session) => {
-			await session.script(catalogue);
-			const missing = withoutTables(projections, await this.list(session));
-			for (const projection of missing) await this.#create(session, projection);
-		});
+		if (known === undefined || withoutTables(projections, known).length > 0) {
+			await this.database.exclusive(async (session) => {
+				await session.script(catalogue);
+				const missing = withoutTables(projections, await this.list(session));
+				for (const projection of missing) await this.#create(session, projection);
+			});
+		}
+		return projections.filter((one) => predatesUpcasters(one, maintained(known ?? [], one)));
 	}
 
 	/** Begins another generation beside the live one. It replaces one that is still building. */
@@ -197,7 +201,10 @@ function withoutTables(
 ): Projection[] {
 	return projections.filter((projection) => {
 		const [known] = maintained(all, projection);
-		if (known !== undefined && known.definition !== definitionOf(projection)) {
+		if (
+			known !== undefined &&
+			structureOf(known.definition) !== structureOf(definitionOf(projection))
+		) {
 			const reason = `its tables or events have changed, so raise its version from ${known.version}`;
 			refuseProjection(projection.name, reason);
 		}
@@ -209,16 +216,30 @@ function rowOf({ view, version, number }: GenerationId): Sql {
 	return sql`name = ${view} and version = ${version} and number = ${number}`;
 }
 
-/** The part of a projection that must not change within a version. Order and white space do not count. */
+/** The tables of a projection, and its events with their schema versions. Order and white space do not count. */
 function definitionOf({ layout, handlers }: Projection): string {
 	const tables = Object.entries(layout).map(([table, { columns, indexes = [] }]) => [
 		table,
 		[columns, ...indexes].join(';').replaceAll(/\s+/g, ''),
 	]);
+	const events = [...handlers.keys()].sort();
+	const versions = events.map((event) =>
+		schemaVersionOf((handlers.get(event) as ProjectionHandler).type),
+	);
 	return JSON.stringify({
 		tables: Object.fromEntries(tables.sort()),
-		events: [...handlers.keys()].sort(),
+		events,
+		...(versions.some((version) => version > 1) && { versions }),
 	});
+}
+
+/** The part of a definition that must not change within a version. */
+function structureOf(definition: string): string {
+	return JSON.stringify({ ...JSON.parse(definition), versions: undefined });
+}
+
+function predatesUpcasters(projection: Projection, own: readonly Generation[]): boolean {
+	return own.length > 0 && own.every(({ definition }) => definition !== definitionOf(projection));
 }
 
 function toGeneration(row: SqlRow): Generation {

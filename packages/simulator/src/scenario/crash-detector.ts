@@ -88,6 +88,8 @@ export class CrashDetector {
 		if (this.#explained.has(cause as object)) return true;
 		if (!isFlotillaError(cause)) return false;
 		if (hasStatus(cause, unavailable)) return records.length > 0 || isDisturbed();
+		// The reader waits for its own update, as it should.
+		if (cause.code === 'FLOTILLA_EVENT_UNREADABLE' && cause.details.isNewer === true) return true;
 		const prefix = causedBy[cause.code];
 		if (prefix !== undefined) return records.some(({ fault }) => fault.startsWith(prefix));
 		// The failure of a called operation was judged where it happened.

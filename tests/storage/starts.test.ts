@@ -113,6 +113,12 @@ const pairs: Readonly<Record<string, Pair>> = {
 		rejection: /desk\/notes\.sqlite under the app name 'desk', but would start empty in .*office/,
 		remedy: [({ root }) => mkdirSync(join(root, 'office')), 1],
 	},
+	'a named directory, then the default one': {
+		first: start({ directory: 'production' }),
+		second: whole,
+		rejection: /production\/notes\.sqlite, from a start with .* would start empty in .*desk/,
+		remedy: [({ root }) => mkdirSync(join(root, 'desk')), 1],
+	},
 	'SQLite, then members': {
 		first: whole,
 		second: group,

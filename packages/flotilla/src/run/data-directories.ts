@@ -23,7 +23,7 @@ export interface Directories {
 	readonly main: Directory;
 	/** Those two, and the directories of the app's other processes, past and present. */
 	readonly all: readonly Directory[];
-	/** Before the first start in a project: the directories of its other apps. */
+	/** Before the first start in a project: the directories of its other apps, and other data directories of this one. */
 	readonly otherApps: readonly Directory[];
 }
 
@@ -62,7 +62,7 @@ export async function findDirectories(
 				await disk.protectFolder(found.path, DESCRIPTION_FILE);
 				if (!all.has(found.path)) all.set(found.path, found);
 				parents.push(found);
-			}
+			} else if (found.path !== main.path) otherApps.push(found);
 		}
 	}
 	const isFirst = isInProject && !parents[1]?.names.includes(app);

@@ -1,4 +1,5 @@
 import type { DatabaseInspection } from '../host/database.ts';
+import { basename } from '../node/paths.ts';
 import type { Directories } from './data-directories.ts';
 import { isDatabase, locationOf, removalOf, type StoredData } from './stored-data.ts';
 
@@ -94,7 +95,9 @@ function* renamedService(start: Start): Iterable<string> {
 	for (const data of orphans(start)) {
 		const empty = served.keys().find((service) => {
 			if (served.get(service) !== undefined) return startsEmpty(service, start);
-			return !isDatabase(data) && !stored.some((one) => one.service === service);
+			// A service without a database leaves no record, so only data of another such service may be its own.
+			const wasAlike = databasesOf(data.service, stored).length === 0;
+			return wasAlike && !stored.some((one) => one.service === service);
 		});
 		if (empty === undefined) continue;
 		const location = served.get(empty)?.location ?? start.directories.own.path;
@@ -110,6 +113,10 @@ function* renamedApp(start: Start): Iterable<string> {
 	if (data === undefined || stored.length > 0) return;
 	const { path, description } = data.directory;
 	const { main } = directories;
+	if (description?.app === basename(main.path)) {
+		yield `'${data.service}' has data in ${locationOf(data)}, from a start with the data directory ${path}, but would start empty in ${served.get(data.service)?.location ?? main.path}. Start with that directory (FLOTILLA_DATA). To start empty, create the directory ${main.path}.`;
+		return;
+	}
 	yield `'${data.service}' has data in ${locationOf(data)} under the app name '${description?.app}', but would start empty in ${served.get(data.service)?.location ?? main.path}. If the app was renamed, restore its name, or rename ${path} to ${main.path} and change "app" in its flotilla.json. If this is another app, create the directory ${main.path}.`;
 }
 

@@ -57,7 +57,7 @@ export class ServerConnection implements AnswerSink {
 		this.#nonce = freshNonce(crypto);
 		this.#entering = clock.setTimer(limits.connectMs, () => this.#fail());
 		stream.start({
-			data: (bytes) => clock.detach(() => this.#data(bytes)),
+			data: (bytes) => this.#data(bytes),
 			drain: () => this.#drained(),
 			closed: () => {
 				this.#lingering?.cancel();
@@ -207,7 +207,8 @@ export class ServerConnection implements AnswerSink {
 		const lapse = this.#peer.certified?.lapse();
 		if (lapse !== undefined) throw lapse;
 		const [name, body] = splitName(frame);
-		handleRequest(this.#parts, name, body, request);
+		// Requests arrive together, and `enterWith` in one handler would reach the next.
+		this.#parts.host.clock.detach(() => handleRequest(this.#parts, name, body, request));
 	}
 
 	#enter(kind: FrameKind, body: Uint8Array): void {

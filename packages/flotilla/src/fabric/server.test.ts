@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { ManualClock } from '../call/testing-manual-clock.ts';
@@ -191,6 +192,21 @@ test('after the handshake, a malformed frame ends only its connection', async ()
 	}
 	assert.deepEqual(taken, []);
 	await settled(other);
+});
+
+test('requests that arrive together each start in an empty async context', async () => {
+	await using opened = new AsyncDisposableStack();
+	const store = new AsyncLocalStorage<string>();
+	const seen: (string | undefined)[] = [];
+	const enter = (): void => {
+		seen.push(store.getStore());
+		store.enterWith('acme');
+	};
+	const { server } = await openServer(opened, { handlers: new Map([['call', enter]]) });
+	using peer = await enterRaw(server.address);
+	peer.send([frameKind.message, 0, request, 'call'], [frameKind.message, 0, request, 'call']);
+	await settled(peer);
+	assert.deepEqual(seen, [undefined, undefined]);
 });
 
 test('cancel and credit for an unknown request are ignored', async () => {

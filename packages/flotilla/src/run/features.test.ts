@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { mkdtemp, mkdtempDisposable, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -131,6 +132,24 @@ test('features surround the calls that are served here, the first one outermost'
 		around: async (_call, next) => `(${await next()})`,
 	});
 	assert.equal(await hooked.client(Notes).read({ id: 'a' }), '(note a, and note a)');
+});
+
+test('`enterWith` in `around` reaches the handler, and not its caller', async () => {
+	await using data = await mkdtempDisposable(join(tmpdir(), 'features-'));
+	const tenants = new AsyncLocalStorage<string | undefined>();
+	const Tenants = contract('tenants', { version: 1, queries: { mine: { output: z.string() } } });
+	const mine = () => tenants.getStore() ?? 'none';
+	await using fleet = await run(app('tested', [service(Tenants, () => ({ queries: { mine } }))]), {
+		dataDir: data.path,
+		logLevel: 'error',
+		around: ({ principal }, next) => {
+			if (principal !== undefined) tenants.enterWith(principal.tenant);
+			return next();
+		},
+	});
+	const principal = { issuer: 'test', subject: 'ada', tenant: 'acme', scopes: [] };
+	const calls = [fleet.client(Tenants, { principal }).mine(), fleet.client(Tenants).mine()];
+	assert.deepEqual([...(await Promise.all(calls)), mine()], ['acme', 'none', 'none']);
 });
 
 test('an instance keeps its name over restarts', async () => {

@@ -1,5 +1,5 @@
 import type { CallContext } from '../call/call-context.ts';
-import { bindIterable } from '../context/async-context.ts';
+import { bindIterable, captureAsyncContext } from '../context/async-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { bareMessage } from '../fabric/error-body.ts';
@@ -26,7 +26,8 @@ function wrap(feature: Feature, operation: Operation, inner: Run): Run {
 			return answer;
 		};
 		try {
-			const given = await feature.around?.(call, next);
+			// A scope of its own, so that `enterWith` does not change the context of the caller.
+			const given = await captureAsyncContext()(() => feature.around?.(call, next));
 			if (operation.kind === 'query') return given;
 			if (answer !== undefined) return await answer;
 		} catch (error) {

@@ -144,6 +144,7 @@ function observer(): Service {
 						t.emit.written({ tenant });
 						t.emit.announced({ tenant });
 						t.send.observer.work({ tenant });
+						t.send.observer.work({ tenant: `beside ${tenant}` }, { tenant: `beside ${tenant}` });
 						const token = await t.token();
 						expect('tx', `/${tenant}`, tenant);
 						return { token };

@@ -3,6 +3,7 @@ import { Cancellation } from '../context/cancellation.ts';
 import { isConsistency } from '../context/consistency.ts';
 import type { Context } from '../context/context.ts';
 import { currentContext, runInContext } from '../context/current.ts';
+import type { Principal } from '../context/principal.ts';
 import { TraceContext } from '../context/trace-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { type DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
@@ -31,6 +32,7 @@ import { Deadlines, type Expiring } from './deadlines.ts';
 import { describe, effectSoFar, failureOf, invalid, varyingOf } from './failure.ts';
 import type { InnerCommand } from './inner-commands.ts';
 import type { Logger } from './logger.ts';
+import { isUnique } from './made-keys.ts';
 import { type SentInput, upcastError, upcastInput } from './sent-input.ts';
 import { StreamingResult } from './streaming-result.ts';
 
@@ -275,6 +277,8 @@ export class CallPipeline {
 		const consistency = options?.consistency;
 		const unfit = consistency === undefined ? undefined : levelError(operation, consistency);
 		if (unfit !== undefined) return unfit;
+		const forged = forgedKeyError(operation, principal, parent, options);
+		if (forged !== undefined) return forged;
 		const current = upcastInput(operation, sent);
 		if ('problem' in current) return upcastError(operation, current);
 		const ownMs = startMs + (options?.timeoutMs ?? operation.timeoutMs);
@@ -415,6 +419,22 @@ function levelError({ kind, address }: Operation, level: unknown): FlotillaError
 	const allowed = kind === 'query' ? "'strong', 'causal' or 'eventual'" : "'strong' for a command";
 	const message = `${address} did not run: its option 'consistency' is '${String(level)}', but must be ${allowed}.`;
 	return new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details: { operation: address } });
+}
+
+/** Rejects a key that passes for that of a job or a saga, as one that code forwards from a client may: those ignore the tenant. */
+function forgedKeyError(
+	{ address }: Operation,
+	principal: Principal | undefined,
+	parent: Context | undefined,
+	options: InvokeOptions | undefined,
+): FlotillaError | undefined {
+	const key = options?.remote === undefined ? options?.idempotencyKey : undefined;
+	if (key === undefined || principal?.tenant === undefined || !isUnique(key)) return undefined;
+	// An older version of an operation passes its key on to the current one.
+	if (parent instanceof CallContext && parent.idempotencyKey === key) return undefined;
+	const message = `${address} did not run: idempotency keys that begin with 'flotilla:' are reserved.`;
+	const details = { operation: address };
+	return new FlotillaError('FLOTILLA_IDEMPOTENCY_KEY_INVALID', message, { details });
 }
 
 /** Ends a streaming result at its first item after the mesh has withdrawn its rule. */

@@ -36,13 +36,11 @@ export function sagaOf(key: string): string | undefined {
 }
 
 /**
- * Whether only one command in the world has this key, among all callers. The key of any other inner command
- * derives from a key that a client may have chosen.
+ * Whether the key is that of a job or of a saga's step, which no other command has, in any tenant. The key of any
+ * other inner command derives from a key that a client may have chosen.
  */
 export function isUnique(key: string): boolean {
-	return (
-		key.startsWith(madeKeys.fresh) || key.startsWith(madeKeys.job) || sagaOf(key) !== undefined
-	);
+	return key.startsWith(madeKeys.job) || sagaOf(key) !== undefined;
 }
 
 /** When a fresh key was made, in milliseconds since 1970; `undefined` for any other key. */

@@ -13,7 +13,10 @@ export interface Origin {
 }
 
 /** The origin of work that is stored now, as JSON. */
-export function originOf({ trace, principal }: Context, cause?: Cause): string {
+export function originOf(
+	{ trace, principal }: Pick<Context, 'trace' | 'principal'>,
+	cause?: Cause,
+): string {
 	return JSON.stringify({
 		traceparent: trace.traceparent,
 		tracestate: trace.state,

@@ -1,3 +1,4 @@
+import { isTenant, tenantLengthMax } from '../context/principal.ts';
 import { limits } from '../limits.ts';
 import type { SendOptions } from '../service/transaction.ts';
 
@@ -22,6 +23,7 @@ const rules: Readonly<Record<keyof SendOptions, readonly [string, Check]>> = {
 			typeof value === 'string' && value !== '' && value.length <= limits.orderingKeyLength,
 	],
 	priority: ["'normal' or 'background'", (value) => value === 'normal' || value === 'background'],
+	tenant: [`a text of 1 to ${tenantLengthMax} characters`, isTenant],
 };
 
 /** Finds a problem with the options of a job; `undefined` when there is none. */

@@ -37,7 +37,8 @@ export class Sender implements TransactionPart {
 		const { service, database, count, host } = this.#parts;
 		const { clock, random } = host;
 		const isFull = (): boolean => count.isFull;
-		const sending = new Sending({ needs: service.needs, context, clock, random, isFull });
+		const { needs, contract } = service;
+		const sending = new Sending({ sender: contract.name, needs, context, clock, random, isFull });
 		let jobs: readonly SentJob[] = [];
 		return {
 			members: { send: sending.send },

@@ -14,6 +14,8 @@ import type { SentJob } from './job.ts';
 import { problemOfOptions } from './send-options.ts';
 
 export interface SendingParts {
+	/** The name of the sending service. */
+	readonly sender: string;
 	/** The contracts of the needed services, by their names in `needs`. */
 	readonly needs: Readonly<Record<string, Contract>>;
 	readonly context: Context;
@@ -80,12 +82,16 @@ function jobOf(
 	command: Operation,
 	input: unknown,
 	options: SendOptions,
-	{ context, clock, random }: SendingParts,
+	{ sender, context, clock, random }: SendingParts,
 ): SentJob {
 	const nowMs = clock.wallMs();
 	const problem = problemOfOptions(options, nowMs);
 	if (problem !== undefined) throw refusal('FLOTILLA_INPUT_INVALID', command, problem);
-	const { key, priority = 'background' } = options;
+	const { key, priority = 'background', tenant } = options;
+	const principal =
+		tenant === undefined
+			? context.principal
+			: { issuer: 'flotilla', subject: sender, tenant, scopes: [] };
 	const stored =
 		command.input === undefined ? { json: '' } : storedJson(command.input, input, limits.jobLength);
 	if ('problem' in stored) throw refusal('FLOTILLA_INPUT_INVALID', command, stored.problem);
@@ -96,7 +102,7 @@ function jobOf(
 		orderingKey: key,
 		input: stored.json,
 		schemaVersion: schemaVersionOf(command),
-		context: originOf(context),
+		context: originOf({ trace: context.trace, principal }),
 		priority,
 		due: dueOf(options),
 		sentAtMs: nowMs,

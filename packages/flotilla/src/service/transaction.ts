@@ -83,4 +83,9 @@ export interface SendOptions {
 	readonly key?: string;
 	/** `background` when absent: it runs after the due jobs of normal priority. */
 	readonly priority?: 'normal' | 'background';
+	/**
+	 * Runs the job for this tenant, 1 to 255 characters, as a schedule must. Its principal is then the sending service:
+	 * the issuer `flotilla`, the name of the service as the subject, and no scopes. By default a job has the principal of its sender.
+	 */
+	readonly tenant?: string;
 }

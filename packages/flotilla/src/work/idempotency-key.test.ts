@@ -5,9 +5,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { madeKeys } from '../call/made-keys.ts';
+import type { Priority } from '../context/context.ts';
 import { contract } from '../contract/contract.ts';
 import { run } from '../run/run.ts';
 import { app } from '../service/app.ts';
+import type { FeatureParts } from '../service/feature.ts';
 import { service } from '../service/service.ts';
 
 const Month = z.object({ month: z.string() });
@@ -35,14 +37,28 @@ const books = service(Books, { migrations: [] }, ({ tx, saga, currentTenant }) =
 async function openBooks() {
 	await using opened = new AsyncDisposableStack();
 	const data = opened.use(await mkdtempDisposable(join(tmpdir(), 'keys-')));
+	let calls: FeatureParts['calls'] | undefined;
+	const features = [
+		(parts: FeatureParts) => {
+			calls = parts.calls;
+			return {};
+		},
+	];
 	const fleet = opened.use(
-		await run(app('books', [books]), { dataDir: data.path, logLevel: 'error' }),
+		await run(app('books', [books], { features }), { dataDir: data.path, logLevel: 'error' }),
 	);
 	const ada = { issuer: 'test', subject: 'ada', scopes: [] };
 	const close = opened.move();
 	return {
 		in: (tenant?: string) =>
 			fleet.client(Books, { principal: tenant === undefined ? ada : { ...ada, tenant } }),
+		/** Calls as the handler of another service does for a tenant. */
+		closeBelow: async (priority: Priority, key: { idempotencyKey: string }) =>
+			calls?.invoke(Books.operations.get('close') ?? assert.fail(), november, {
+				...key,
+				principal: { ...ada, tenant: 'acme' },
+				remote: { peer: 'office', depth: 1, priority },
+			}),
 		[Symbol.asyncDispose]: () => close.disposeAsync(),
 	};
 }
@@ -73,12 +89,18 @@ test('a record from before tenants counted is neither replayed to a tenant nor r
 	assert.equal((await desk.in('acme').close({ month: '2026-12' }, key)).tenant, 'acme');
 });
 
-for (const kind of ['job', 'belowMembers'] as const) {
-	test(`the platform finds such a record when it retries a call with a key of the kind ${kind}`, async () => {
-		await using desk = await openBooks();
-		const key = { idempotencyKey: `${madeKeys[kind]}1` };
-		const first = await desk.in().close(november, key);
-		await desk.in().forgetVersions();
-		assert.deepEqual(await desk.in('acme').close(november, key), first);
+test('a job finds the record of the command that it called before tenants counted, and a client does not', async () => {
+	await using desk = await openBooks();
+	const key = { idempotencyKey: `${madeKeys.belowMembers}1` };
+	const first = await desk.in().close(november, key);
+	await desk.in().forgetVersions();
+	assert.deepEqual(await desk.closeBelow('background', key), first);
+	await assert.rejects(desk.closeBelow('normal', key), { effect: 'unknown' });
+});
+
+test('a tenant cannot use the key of a job, which counts in all tenants', async () => {
+	await using desk = await openBooks();
+	await assert.rejects(desk.in('acme').close(november, { idempotencyKey: `${madeKeys.job}1` }), {
+		code: 'FLOTILLA_IDEMPOTENCY_KEY_INVALID',
 	});
-}
+});

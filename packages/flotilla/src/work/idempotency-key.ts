@@ -71,6 +71,11 @@ export function commandKey(
 	return {
 		...common,
 		scope: scopeOf(identityOf(principal)),
-		beforeTenants: { scope: withoutTenant, inputDigest: untilSwept ? undefined : inputDigest },
+		beforeTenants: {
+			scope: withoutTenant,
+			inputDigest,
+			// Only jobs make calls in the background for a tenant, and no two jobs derive the same key.
+			isOwn: untilSwept && call.priority === 'background',
+		},
 	};
 }

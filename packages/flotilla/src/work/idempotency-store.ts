@@ -57,7 +57,12 @@ export interface RecordKey {
 	 */
 	readonly asGuest?: OtherScope | undefined;
 	/** For a caller with a tenant: where its record is if a release that ignored tenants ran an earlier try. */
-	readonly beforeTenants?: OtherScope | undefined;
+	readonly beforeTenants?:
+		| (OtherScope & {
+				/** Whether no other tenant can have used the key. */
+				readonly isOwn: boolean;
+		  })
+		| undefined;
 }
 
 /** Another place where the record of a command may be. */
@@ -106,8 +111,7 @@ export async function findRecord(
 	if (ofGuest !== undefined) return recordOf(ofGuest);
 	const older = rows.find((row) => isIn(beforeTenants, row) && row.scope_version === null);
 	if (older === undefined) return undefined;
-	// The platform repeats its own calls, and the command that made this one has passed the same check.
-	if (untilSwept) return recordOf(older);
+	if (beforeTenants?.isOwn) return recordOf(older);
 	return { inputDigest: String(older.input_digest), outcome: ofUnknownTenant, value: undefined };
 }
 

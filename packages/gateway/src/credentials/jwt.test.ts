@@ -94,6 +94,12 @@ test('a token with an unusable tenant is invalid, and one without the claim has 
 	assert.ok(!('tenant' in ((await verifier()(await token({}))) ?? assert.fail())));
 });
 
+test('an issuer names only the tenants that it may name', async () => {
+	const verify = jwt({ issuer, keys: standardKeys, clock: new TestClock(), tenants: ['globex'] });
+	assert.equal((await verify(await token({ tenant: 'globex' })))?.tenant, 'globex');
+	assert.equal(await verify(await token({ tenant: 'acme' })), undefined);
+});
+
 test('an issuer grants only the scopes that it may grant', async () => {
 	const verify = jwt({ issuer, keys: standardKeys, clock: new TestClock(), scopes: ['user'] });
 	for (const scope of ['user operator', ['operator', 'user']]) {

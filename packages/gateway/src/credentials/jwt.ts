@@ -39,6 +39,11 @@ export interface JwtOptions {
 	 * is invalid if the claim is anything but a string of 1 to 255 characters.
 	 */
 	readonly tenantClaim?: string;
+	/**
+	 * The tenants that this issuer may name; a token with another one is invalid. All by default. Set it if a customer
+	 * runs the issuer, which could otherwise sign tokens for every other tenant.
+	 */
+	readonly tenants?: readonly string[];
 	/** The tolerated difference to the issuer's clock in seconds, 0 to 300; 5 when absent. */
 	readonly clockToleranceSeconds?: number;
 	/** Replaces the clock of the process, for tests. */
@@ -87,6 +92,7 @@ export function jwt(options: JwtOptions): Verifier {
 	const symmetric = algorithms.find((name) => !/^(?:Ed25519|EdDSA|(?:ES|PS|RS)\d+)$/.test(name));
 	if (symmetric !== undefined) throw new TypeError(`The algorithm ${symmetric} is not asymmetric.`);
 	const granted = options.scopes === undefined ? undefined : new Set(options.scopes);
+	const tenants = options.tenants && new Set(options.tenants);
 	const keys = new KeySet(options.keys ?? (() => providerKeys(issuer)), clock);
 	const verified = new VerifiedTokens(clock);
 	const holderOf = (payload: JWTPayload): Expiring | undefined => {
@@ -94,6 +100,8 @@ export function jwt(options: JwtOptions): Verifier {
 		if (!Number.isSafeInteger(payload.exp)) return undefined;
 		const principal = principalOf(payload, issuer, tenantClaim);
 		if (principal === undefined) return undefined;
+		if (principal.tenant !== undefined && tenants?.has(principal.tenant) === false)
+			return undefined;
 		const expiresAtMs = ((payload.exp as number) + tolerance) * 1_000;
 		return { ...principal, scopes: scopesOf(payload[scopesClaim], granted), expiresAtMs };
 	};

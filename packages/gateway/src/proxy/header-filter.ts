@@ -15,12 +15,13 @@ const CLAIMS = new RegExp(
 		// The client and its connection.
 		'forwarded(?:-.*)?|x-forwarded(?:-.*)?|x-(?:real|cluster-client|originating)-ip|cf-connecting-ip',
 		'(?:x-|true-|fastly-)?client-ip|(?:x-)?client-(?:cert.*|dn|verify)|x?-?ssl-.*',
+		'x-amzn-mtls-.*|x-arr-(?:clientcert|ssl)',
 		// The user and the tenant.
 		'remote-(?:user|addr|name|email|groups)|x-(?:remote|webauth|auth-request|authenticated|consumer)-.*',
 		'x-(?:auth-)?(?:user|tenant)(?:-?(?:id|name|email|roles?|groups|scopes))?|flotilla-peer',
 		'x-ms-client-principal.*|x-goog-(?:authenticated-user|iap)-.*|x-amzn-oidc-.*|cf-access-authenticated-.*',
 		// Another method or path than the one that the proxy has checked.
-		'x-original-.*|x-rewrite-url|x-envoy-.*|x-http-method|x-(?:http-)?method-override',
+		'x-original-.*|x-rewrite-url|x-envoy-.*|x-middleware-.*|x-http-method|x-(?:http-)?method-override',
 	].join('|')})$`,
 );
 

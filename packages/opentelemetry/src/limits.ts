@@ -46,6 +46,8 @@ export const limits = {
 	traceSpans: 10_000,
 	/** The size of the spans of a trace; further ones are dropped and counted. */
 	traceBytes: 8_388_608,
+	/** The size of the log lines of one page or trace; further ones come on the next page. */
+	pageBytes: 4_194_304,
 	/** Kept traces in a second that neither failed nor were slow. A burst may have 100 times as many. */
 	ordinaryTracesPerSecond: 10,
 	/** Foreign spans that wait for their parent, which names their caller; beyond it the oldest make no edge. */

@@ -59,3 +59,17 @@ test('cursors lead through all lines once, also when a search runs out of time',
 	assert.equal(pages[0]?.rows.length, 200);
 	assert.deepEqual(await kept.ask('logs', { service: 'none' }), { rows: [], next: '100' });
 });
+
+test('a page of long lines ends at its size, and the next one has the rest', async () => {
+	using kept = new TestStore();
+	const fields = Object.fromEntries(times(32, (id) => [`field${id}`, '\x01'.repeat(4_096)]));
+	kept.write([], { lines: times(8, () => ({ ...line, fields })) });
+	const pages = await kept.pages('logs', {});
+	assert.deepEqual(
+		pages.map(({ rows }) => rows.map(({ id }) => id)),
+		[
+			[8, 7, 6, 5, 4],
+			[3, 2, 1],
+		],
+	);
+});

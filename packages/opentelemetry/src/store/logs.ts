@@ -37,7 +37,8 @@ export function writeLines(
 
 export function linesOfTrace(tables: Tables, traceId: string): LogLine[] {
 	const sql = 'select id, line from logs where traceId = ? order by id limit ?';
-	return tables.all<LogRow>(sql, traceId, limits.answerRows).map(lineOf);
+	const rows = tables.all<LogRow>(sql, traceId, limits.answerRows);
+	return rows.slice(0, fitting(rows)).map(lineOf);
 }
 
 export async function logs(search: Search, input: Input<'logs'>): Promise<Output<'logs'>> {
@@ -49,7 +50,7 @@ export async function logs(search: Search, input: Input<'logs'>): Promise<Output
 	const lowest = Math.max(firstId, afterId + 1);
 	let highest = Math.min(Number.parseInt(cursor, 10), tables.number('select max(id) from logs'));
 	const { sql, values } = statementOf(input);
-	const rows: LogLine[] = [];
+	const rows: LogRow[] = [];
 	do {
 		const from = Math.max(lowest, highest - sliceRows + 1);
 		// The full-text index uses only bounds that are integers.
@@ -60,12 +61,24 @@ export async function logs(search: Search, input: Input<'logs'>): Promise<Output
 			BigInt(highest),
 			limitOf(input) + 1 - rows.length,
 		);
-		rows.push(...slice.map(lineOf));
-		if (rows.length > limitOf(input)) return { next: String(rows.pop()?.id), rows };
-		if (from === lowest) return { rows };
+		rows.push(...slice);
+		const count = Math.min(limitOf(input), fitting(rows));
+		if (rows.length > count)
+			return { next: String(rows[count]?.id), rows: rows.slice(0, count).map(lineOf) };
+		if (from === lowest) return { rows: rows.map(lineOf) };
 		highest = from - 1;
 	} while (await search.hasTime());
-	return { rows, next: String(highest) };
+	return { rows: rows.map(lineOf), next: String(highest) };
+}
+
+/** How many of the rows one response holds. Clients reject a larger one, so its lines could never be shown. */
+function fitting(rows: readonly LogRow[]): number {
+	let sizeBytes = 0;
+	const beyond = rows.findIndex(({ line }) => {
+		sizeBytes += Buffer.byteLength(line);
+		return sizeBytes > limits.pageBytes;
+	});
+	return beyond === -1 ? rows.length : Math.max(1, beyond);
 }
 
 function statementOf({ text = '', level, service, traceId, fromMs, toMs }: Input<'logs'>) {

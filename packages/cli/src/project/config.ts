@@ -123,7 +123,7 @@ export interface Config {
 	readonly rates?: readonly RequestRate[];
 	/** Counts `rates` for all edges together, as `redis({ url })` or `postgres({ url })`; each edge counts for itself when absent. */
 	readonly rateStore?: NonNullable<GatewayOptions['rateStore']>;
-	/** The proxies in front of the edge, as addresses or subnets in a list or separated by commas; none when absent. */
+	/** The proxies in front of the edge, as addresses or subnets in a list or separated by commas; none by default. */
 	readonly trustedProxies?: string | readonly string[];
 	/**
 	 * The address of the operations port, with health and `/metrics`, such as `0.0.0.0:9090`; a free

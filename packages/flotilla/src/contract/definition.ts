@@ -131,7 +131,7 @@ export interface CommandDefinition extends OperationDefinition {
 	 */
 	readonly idempotent?: boolean;
 	/**
-	 * How many jobs of this command a sending service runs at once, 1 to 64; 32 when absent. A job stops counting at its
+	 * How many jobs of this command a sending service runs at once, 1 to 64; 32 by default. A job stops counting at its
 	 * timeout, even if its handler still runs, and when its saga has begun.
 	 */
 	readonly concurrent?: number;

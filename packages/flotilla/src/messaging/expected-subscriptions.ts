@@ -54,7 +54,7 @@ export async function keepUnknown(
 	const subscribed = Object.keys(row.renewals);
 	const settled = [...row.known, ...subscribed, ...(await eventsWithStartPoint(session, reader))];
 	const unknown = events.filter((event) => !settled.includes(event));
-	// Without subscriptions the cursor stands still, and would keep the whole log.
+	// Without subscriptions the cursor does not advance, and would keep the whole log.
 	const position = subscribed.length === 0 ? newestPosition : sql`${row.position}`;
 	for (const event of unknown) await addStartPoint(session, { reader, event, position }, nowMs);
 	return unknown;

@@ -34,7 +34,7 @@ export interface RunOptions {
 	/** The folder of the embedded databases. It is created if necessary, and locked while the app runs. */
 	readonly dataDir: string;
 	/**
-	 * The data directory of the whole app, if several processes on this machine run parts of it; `dataDir` when absent.
+	 * The data directory of the whole app, if several processes on this machine run parts of it; `dataDir` by default.
 	 * It has the databases, so services keep them when they move between these processes. Put each `dataDir` inside it.
 	 */
 	readonly appDir?: string;

@@ -35,7 +35,7 @@ export interface JwtOptions {
 	 */
 	readonly scopes?: readonly string[];
 	/**
-	 * The claim with the tenant; `tenant` when absent, as in the tokens of `sessions`. A token without the claim has no tenant. A token
+	 * The claim with the tenant; `tenant` by default, as in the tokens of `sessions`. A token without the claim has no tenant. A token
 	 * is invalid if the claim is anything but a string of 1 to 255 characters.
 	 */
 	readonly tenantClaim?: string;

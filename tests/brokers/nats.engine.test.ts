@@ -72,6 +72,7 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 			assert.deepEqual(rest, {
 				...{ specversion: '1.0', source: '/parcels/tracking', type: 'tracking.v1.moved' },
 				...{ datacontenttype: 'application/json', subject: 'a', partitionkey: 'a' },
+				flotillaschema: 1,
 				data: { parcel: 'a', step },
 			});
 			assert.equal(new Date(`${time}`).toISOString(), time);

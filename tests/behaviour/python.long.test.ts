@@ -41,7 +41,7 @@ test('a service in Python is a member of the fleet, and each event counts once a
 	await writeFile(elsewhere, JSON.stringify({ recommendations: [wire.address] }));
 	const registry = join(data, 'shop.instances.json');
 	const python = async (secret = token): Promise<Running> => {
-		const line = `python3 ${folder}/main.py --listen 127.0.0.1:0 --registry ${registry} --data ${data}/python.sqlite`;
+		const line = `python3 ${folder}/main.py --listen 127.0.0.1:0 --registry ${registry} --data ${data}/python.db`;
 		const running = startInShell(line, root, { ...process.env, FLOTILLA_FLEET_TOKEN: secret });
 		opened.use(running);
 		const [, port] = await running.says(/listens at 127\.0\.0\.1:(\d+)/);

@@ -118,8 +118,7 @@ function parseJson(column: Column, text: string): unknown {
 	// Digits that no number holds are such other text.
 	if (/^-?\d[\d.eE+-]*$/.test(text) && !isSameDecimal(text, String(Number(text)))) return text;
 	const value = parsed(column, text, true);
-	// Quotes around a plain text are part of it.
-	return typeof value !== 'string' && types.has(typeOf(value)) ? value : text;
+	return types.has(typeOf(value)) ? value : text;
 }
 
 function parsed({ property }: Column, text: string, mayBeText: boolean): unknown {

@@ -45,7 +45,7 @@ export interface StartOptions extends Pick<RunOptions, 'databases' | 'serve'> {
 	readonly services?: readonly string[];
 	/** The name of a process that shares the app's directory, as under `flotilla up`. */
 	readonly process?: string;
-	/** Its directory in `.flotilla`; that of the app when absent. */
+	/** Its directory in `.flotilla`; that of the app by default. */
 	readonly directory?: string;
 }
 

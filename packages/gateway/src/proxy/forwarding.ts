@@ -25,7 +25,7 @@ interface ForwardingParts extends Pick<LastingParts, 'limits' | 'upstreams'> {
 	readonly origin: string;
 	/** How long the service may take until its response begins, from now or from the last part of the body. */
 	readonly timeoutMs: number;
-	/** How long to wait for a connection; as long as for the response when absent. */
+	/** How long to wait for a connection; as long as for the response by default. */
 	readonly connectMs: number | undefined;
 	/** Called once, before anything is written to the response. */
 	readonly respond: (status: number, headers: IncomingHttpHeaders) => void;

@@ -39,7 +39,7 @@ export interface DriveOptions {
 	readonly sliceMs?: number;
 	/**
 	 * Milliseconds of CPU time of this thread after which an event counts as endless, unless a debugger is
-	 * attached; 30_000 when absent.
+	 * attached; 30_000 by default.
 	 */
 	readonly stuckAfterMs?: number;
 	/** The wall time after which an event is stopped, as a multiple of `stuckAfterMs`: see `uninterrupted`. */

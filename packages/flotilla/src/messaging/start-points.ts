@@ -6,7 +6,7 @@ import { limits } from '../limits.ts';
 import { newestPosition } from './log.ts';
 
 /** Stands for every event, or for every reader that does not exist yet. */
-const any = '';
+const wildcard = '';
 
 /** The `until_ms` of an expired start point. Its row stays, so that it is not created again. */
 const expired = 0;
@@ -37,14 +37,14 @@ export async function markStart(
 	readers: readonly string[],
 	nowMs: number,
 ): Promise<void> {
-	for (const reader of [any, ...readers]) {
-		const point = { reader, event: any, position: newestPosition };
+	for (const reader of [wildcard, ...readers]) {
+		const point = { reader, event: wildcard, position: newestPosition };
 		await insert(session, point, nowMs + limits.subscriptionKeptMs);
 	}
 	// No reader announces itself to a service without events, so its first ones are new to readers that it cannot know.
 	await session.query(sql`
 		update flotilla_start_points set until_ms = ${nowMs + limits.backfillKeptMs}
-		where reader = ${any} and position = 0 and ${newestPosition} = 0`);
+		where reader = ${wildcard} and position = 0 and ${newestPosition} = 0`);
 }
 
 async function insert(session: SqlSession, point: StartPoint, untilMs: number): Promise<void> {
@@ -57,7 +57,7 @@ async function insert(session: SqlSession, point: StartPoint, untilMs: number): 
 /** The cursor for a reader that the emitter's app does not declare. */
 export function firstCursor(nowMs: number): Sql {
 	return sql`coalesce(
-		(select min(position) from flotilla_start_points where reader = ${any} and until_ms > ${nowMs}),
+		(select min(position) from flotilla_start_points where reader = ${wildcard} and until_ms > ${nowMs}),
 		${newestPosition})`;
 }
 
@@ -80,7 +80,7 @@ export async function findStart(
 ): Promise<{ readonly position: number | undefined; readonly hasExpired: boolean }> {
 	const { rows } = await session.query(sql`
 		select position, until_ms from flotilla_start_points
-		where reader = ${reader} and (event = ${event} or (event = ${any} and until_ms > ${nowMs}))
+		where reader = ${reader} and (event = ${event} or (event = ${wildcard} and until_ms > ${nowMs}))
 		order by position`);
 	const first = rows.find((row) => Number(row.until_ms) !== expired);
 	return {
@@ -101,7 +101,7 @@ export async function removeStartPoints(
 /** Stops keeping events for subscriptions that did not come in time. */
 export async function expireStartPoints(session: SqlSession, nowMs: number): Promise<void> {
 	await session.query(
-		sql`delete from flotilla_start_points where event = ${any} and until_ms < ${nowMs}`,
+		sql`delete from flotilla_start_points where event = ${wildcard} and until_ms < ${nowMs}`,
 	);
 	const isDue = sql`until_ms <> ${expired} and until_ms < ${nowMs}`;
 	await session.query(sql`

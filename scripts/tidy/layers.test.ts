@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { show } from './finding.ts';
 import { checkLayers, LAYERS } from './layers.ts';
@@ -18,6 +18,12 @@ test('imports point downwards', () => {
 	]);
 });
 
+test('each feature is a layer', () => {
+	assert.deepEqual(check('features/sagas/a.ts', "import '../jobs/b.ts';"), []);
+	assert.equal(check('features/jobs/a.ts', "import '../sagas/b.ts';").length, 1);
+	assert.equal(check('service/a.ts', "import '../features/jobs/b.ts';").length, 1);
+});
+
 test('the simulator has layers of its own', () => {
 	const path = 'packages/simulator/src/kernel/a.ts';
 	const complaints = (text: string): number => checkLayers(sample({ [path]: text })).length;
@@ -33,12 +39,11 @@ test('the code map lists every layer, in this order', () => {
 		const [rows = ''] = table.split('\n\n').filter((part) => part.startsWith('|'));
 		const listed = rows.split('\n').flatMap((row) => {
 			const [, name = ''] = row.split('|');
-			return [...name.matchAll(/`([\w-]+)\/`/g)].map(([, folder]) => folder);
+			return [...name.matchAll(/`([\w/-]+)\/`/g)].map(([, folder]) => folder);
 		});
-		const present = readdirSync(new URL(src, root));
 		assert.deepEqual(
 			listed,
-			layers.filter((layer) => present.includes(layer)),
+			layers.filter((layer) => existsSync(new URL(src + layer, root))),
 		);
 	}
 });

@@ -6,33 +6,34 @@ import { isTest, type Repository, type SourceFile } from './repository.ts';
 /** The folders of a package from the bottom to the top: each imports itself and those before it. */
 export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 	'packages/flotilla/src/': [
-		...['errors', 'faults', 'host', 'context', 'telemetry', 'contract', 'database', 'node'],
-		...[
-			'resilience',
-			'fabric',
-			'discovery',
-			'call',
-			'client',
-			'work',
-			'authentication',
-			'service',
-			'messaging',
-		],
-		...[
-			'streams',
-			'projections',
-			'brokers',
-			'jobs',
-			'two-phase-commit',
-			'sagas',
-			'shared-values',
-			'eventsourcing',
-			'consensus',
-			'machines',
-			'replication',
-			'coordination',
-		],
-		...['testing', 'run'],
+		'errors',
+		'host',
+		'context',
+		'telemetry',
+		'contract',
+		'database',
+		'node',
+		'transport',
+		'call',
+		'client',
+		'work',
+		'authentication',
+		'service',
+		'features/events',
+		'features/event-streaming',
+		'features/projections',
+		'features/connectors',
+		'features/jobs',
+		'features/two-phase-commit',
+		'features/sagas',
+		'features/crdt',
+		'features/event-sourcing',
+		'features/consensus',
+		'features/byzantine',
+		'features/replication',
+		'features/locks',
+		'testing',
+		'run',
 	],
 	'packages/simulator/src/': [
 		...['kernel', 'network', 'disk', 'cryptography', 'database', 'globals', 'drive', 'modules'],
@@ -46,10 +47,14 @@ const REAL_WORLD = 'node';
 /** Every bound of a package, needed everywhere: the one file in `src` that is a layer. */
 const LIMITS = 'limits.ts';
 
+/** Each directory in this one is a layer. */
+const FEATURES = 'features/';
+
 /** The layer of a path below `src`; undefined for an entry point in `src` itself. */
 function layerOf(path: string): string | undefined {
 	if (path === LIMITS) return LIMITS;
-	return path.includes('/') ? path.slice(0, path.indexOf('/')) : undefined;
+	const end = path.indexOf('/', path.startsWith(FEATURES) ? FEATURES.length : 0);
+	return end < 0 ? undefined : path.slice(0, end);
 }
 
 /** Inside the packages with layers, imports point downwards only. */

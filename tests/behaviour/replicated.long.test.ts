@@ -1,6 +1,6 @@
 import { after } from 'node:test';
 import { databaseSuite, serviceSuite } from '@flotilla/conformance';
-import { TestMembers } from '../../packages/flotilla/src/replication/testing-members.ts';
+import { TestMembers } from '../../packages/flotilla/src/features/replication/testing-members.ts';
 
 const group = await TestMembers.start();
 after(() => group[Symbol.asyncDispose]());

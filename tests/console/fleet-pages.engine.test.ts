@@ -4,7 +4,7 @@ import { openTelemetry } from '@flotilla/opentelemetry';
 import { app, contract, FlotillaError, service, sql } from 'flotilla';
 import { type Database, nodeHost } from 'flotilla/engine';
 import { replicated, run } from 'flotilla/run';
-import { freeAddresses } from '../../packages/flotilla/src/consensus/testing-group.ts';
+import { freeAddresses } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
 import { noBrowser, openBrowser } from '../browser/testing-browser.ts';
 import { Orders, outcome, policy, TestMesh } from '../mesh/testing-mesh.ts';
 import { check } from './testing-check.ts';

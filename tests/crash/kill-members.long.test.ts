@@ -1,5 +1,5 @@
 import { test } from 'node:test';
-import { freeAddresses } from '../../packages/flotilla/src/consensus/testing-group.ts';
+import { freeAddresses } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
 import { killTest } from './kill-test.ts';
 
 test('three replicated shops keep every promise when two at a time are killed', async (t) => {

@@ -4,7 +4,7 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { type Address, inspectMembers, nodeHost } from 'flotilla/engine';
 import { freePort } from '../../benchmarks/src/load/ports.ts';
-import { until } from '../../packages/flotilla/src/consensus/testing-group.ts';
+import { until } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
 import { linkTo } from '../locks/testing-servers.ts';
 
 export const token = 'the token of these members';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { causalSession, httpClient } from 'flotilla/client';
-import { freeAddresses } from '../../packages/flotilla/src/consensus/testing-group.ts';
+import { freeAddresses } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
 import { Votes } from './testing-votes.ts';
 
 async function startMembers(opened: AsyncDisposableStack) {

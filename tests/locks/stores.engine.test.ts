@@ -11,7 +11,7 @@ import { etcd } from '@flotilla/etcd';
 import { nodeHost, SqlLocks } from 'flotilla/engine';
 import type { ReplicatedOptions } from 'flotilla/run';
 import { freePort } from '../../benchmarks/src/load/ports.ts';
-import { freeAddresses } from '../../packages/flotilla/src/consensus/testing-group.ts';
+import { freeAddresses } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
 import { testAuthority } from '../../packages/flotilla/src/node/testing-certificates.ts';
 import { optionsOf, type Site, serversOf, startInstance } from './testing-instance.ts';
 import { engines, etcdCommand, insist, LockServer, linkTo } from './testing-servers.ts';

@@ -50,7 +50,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'handler outside of the transaction',
 		story: 'The event is recorded as seen first, and handled in a transaction of its own.',
-		file: 'packages/flotilla/src/messaging/subscriber.ts',
+		file: 'packages/flotilla/src/features/events/subscriber.ts',
 		changes: [
 			[
 				`			(t) => handler(data as never, { id, emittedAtMs, principal, t, log: logger } as never),
@@ -79,14 +79,14 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'feed trusts its cursor alone',
 		story: 'The cursor commits with the events, so the other system is believed to send no copies.',
-		file: 'packages/flotilla/src/brokers/inbox.ts',
+		file: 'packages/flotilla/src/features/connectors/inbox.ts',
 		changes: [["if (changes === 0) return 'duplicate';", '']],
 		simulations: [parcels],
 	},
 	{
 		name: 'relay does not await the broker',
 		story: 'A publication counts as done when it is sent.',
-		file: 'packages/flotilla/src/brokers/feature.ts',
+		file: 'packages/flotilla/src/features/connectors/feature.ts',
 		changes: [
 			[
 				'await this.#client().publish(relays.topic, toCloudEvent(app.name, event));',
@@ -98,7 +98,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'broadcast before the commit',
 		story: 'An event that may be lost is believed to need no commit.',
-		file: 'packages/flotilla/src/messaging/emitter.ts',
+		file: 'packages/flotilla/src/features/events/emitter.ts',
 		changes: [
 			['this.broadcaster?.send(emission.broadcasts);', ''],
 			[
@@ -144,7 +144,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'position given at the insert',
 		story: 'An event gets its position when it is written, although another one may commit first.',
-		file: 'packages/flotilla/src/messaging/log.ts',
+		file: 'packages/flotilla/src/features/events/log.ts',
 		changes: [
 			[
 				'	if (isShared) return [];',
@@ -156,35 +156,35 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'snapshot without its hash',
 		story: 'A snapshot is used although another `evolve` has made it.',
-		file: 'packages/flotilla/src/eventsourcing/snapshots.ts',
+		file: 'packages/flotilla/src/features/event-sourcing/snapshots.ts',
 		changes: [['String(model.evolve[name])', "''"]],
 		simulations: [cards],
 	},
 	{
 		name: 'cached state trusted',
 		story: 'A state in memory is used although another instance may have changed its stream.',
-		file: 'packages/flotilla/src/eventsourcing/repository.ts',
+		file: 'packages/flotilla/src/features/event-sourcing/repository.ts',
 		changes: [['cached?.hash === head.hash', 'cached !== undefined']],
 		simulations: [cards],
 	},
 	{
 		name: 'erasure overtakes an event',
 		story: 'A subscriber stores personal fields that were decrypted before their erasure.',
-		file: 'packages/flotilla/src/messaging/erasing-subscriber.ts',
+		file: 'packages/flotilla/src/features/events/erasing-subscriber.ts',
 		changes: [['rows.length === 0 ? data : rest', 'data']],
 		simulations: [erasures],
 	},
 	{
 		name: 'answer recorded after its erasure',
 		story: 'Only the erasure removes recorded answers, although a command may end later.',
-		file: 'packages/flotilla/src/messaging/mentions.ts',
+		file: 'packages/flotilla/src/features/events/mentions.ts',
 		changes: [['secret === erasedSecret', 'false']],
 		simulations: [erasures],
 	},
 	{
 		name: 'failed delivery dropped',
 		story: 'An event that cannot be delivered is logged, and the next one has its turn.',
-		file: 'packages/flotilla/src/messaging/reader-queue.ts',
+		file: 'packages/flotilla/src/features/events/reader-queue.ts',
 		changes: [['			this.#failed(queue, error);', '			this.#delivered(queue, event);']],
 		simulations: [transfers],
 	},
@@ -224,7 +224,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'key of a job not stable',
 		story: 'Each call of a job is a call of its own, so each gets a key of its own.',
-		file: 'packages/flotilla/src/jobs/feature.ts',
+		file: 'packages/flotilla/src/features/jobs/feature.ts',
 		changes: [
 			[
 				'...{ idempotencyKey, principal, trace },',
@@ -237,14 +237,14 @@ export const bank: readonly Mutant[] = [
 		name: 'a job lets nobody in behind it',
 		story:
 			'A job that has ended is deleted. The dispatcher reads the queue again and finds the next one.',
-		file: 'packages/flotilla/src/jobs/job-store.ts',
+		file: 'packages/flotilla/src/features/jobs/job-store.ts',
 		changes: [['return admitNext(session, job);', 'return;']],
 		simulations: [reminders],
 	},
 	{
 		name: 'schedule run by two instances',
 		story: 'Every instance keeps the times by itself, so that none depends on another one.',
-		file: 'packages/flotilla/src/jobs/job-dispatcher.ts',
+		file: 'packages/flotilla/src/features/jobs/job-dispatcher.ts',
 		changes: [
 			['		if (!database.shared) return;\n', "		if (instance !== '') return;\n"],
 			[
@@ -258,14 +258,14 @@ export const bank: readonly Mutant[] = [
 		name: 'owner that does not know it',
 		story:
 			'Who takes a saga over runs it, so nobody needs to look for the sagas of living instances.',
-		file: 'packages/flotilla/src/sagas/saga-keeper.ts',
+		file: 'packages/flotilla/src/features/sagas/saga-keeper.ts',
 		changes: [['living.filter((one) => one !== owner)', 'living']],
 		simulations: [trips, guidedTrips],
 	},
 	{
 		name: 'step recorded after its transaction',
 		story: 'The result of a transaction is known after its commit, so the journal gets it then.',
-		file: 'packages/flotilla/src/sagas/attempt.ts',
+		file: 'packages/flotilla/src/features/sagas/attempt.ts',
 		changes: [
 			[
 				`					return this.#journal.unwrittenWith(changeOf(result));
@@ -288,14 +288,14 @@ export const bank: readonly Mutant[] = [
 		name: 'newest outcome first',
 		story:
 			'The code waits for what has just happened, so it learns that before the rest of the journal.',
-		file: 'packages/flotilla/src/sagas/attempt.ts',
+		file: 'packages/flotilla/src/features/sagas/attempt.ts',
 		changes: [['next.number < entry.number', 'next.number > entry.number']],
 		simulations: [guidedTrips],
 	},
 	{
 		name: 'undo before it was journaled',
 		story: 'The decision follows from the journal, so it need not be in it.',
-		file: 'packages/flotilla/src/sagas/saga-recorder.ts',
+		file: 'packages/flotilla/src/features/sagas/saga-recorder.ts',
 		changes: [
 			[
 				"await this.write(saga, changes, { state: 'undoing', outcome, isOwned: true });",
@@ -307,7 +307,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'epoch not checked',
 		story: 'An instance runs only sagas that it owns, so it may write their journals.',
-		file: 'packages/flotilla/src/sagas/saga-store.ts',
+		file: 'packages/flotilla/src/features/sagas/saga-store.ts',
 		changes: [
 			[' and owner = $', " and '' <> $"],
 			['{owner} and epoch = $', '{owner} and 0 <> $'],
@@ -317,14 +317,14 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'undo in forward order',
 		story: 'The steps are undone as the journal lists them.',
-		file: 'packages/flotilla/src/sagas/journal.ts',
+		file: 'packages/flotilla/src/features/sagas/journal.ts',
 		changes: [['.toReversed()', '']],
 		simulations: [trips],
 	},
 	{
 		name: 'blind undo of an unknown step',
 		story: 'A step that fails has had no effect, so the steps before it are undone.',
-		file: 'packages/flotilla/src/sagas/saga.ts',
+		file: 'packages/flotilla/src/features/sagas/saga.ts',
 		changes: [
 			[
 				'			return afterFailure(before, ending.error);',
@@ -355,7 +355,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'order per key broken',
 		story: 'Each event gets a queue of its own, so that a slow one does not delay the next.',
-		file: 'packages/flotilla/src/messaging/reader-queue.ts',
+		file: 'packages/flotilla/src/features/events/reader-queue.ts',
 		changes: [
 			[
 				'const queue = this.#queues.get(event.orderingKey);',
@@ -367,21 +367,21 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'parked key overtaken',
 		story: 'A parked key has left the memory, so its next event begins a new queue like any other.',
-		file: 'packages/flotilla/src/messaging/reader-queue.ts',
+		file: 'packages/flotilla/src/features/events/reader-queue.ts',
 		changes: [[' || this.#mayHaveParked) return false;', ') return false;']],
 		simulations: [parkedKeys],
 	},
 	{
 		name: 'new event lost in a rollout',
 		story: 'A subscription begins when the subscriber announces it.',
-		file: 'packages/flotilla/src/messaging/expected-subscriptions.ts',
+		file: 'packages/flotilla/src/features/events/expected-subscriptions.ts',
 		changes: [['events.filter((event) => !settled.includes(event))', '[]']],
 		simulations: [newEvent],
 	},
 	{
 		name: 'new event overtaken in a rollout',
 		story: 'The subscriber gets a new event after its update, so the key can go on meanwhile.',
-		file: 'packages/flotilla/src/messaging/expected-subscriptions.ts',
+		file: 'packages/flotilla/src/features/events/expected-subscriptions.ts',
 		changes: [['expected.length > 0', 'false']],
 		simulations: [newEventInOrder],
 	},
@@ -389,7 +389,7 @@ export const bank: readonly Mutant[] = [
 		name: 'cursor before the effect',
 		story:
 			'A projection claims a batch by moving its cursor, and applies it in a second transaction.',
-		file: 'packages/flotilla/src/projections/generation-writer.ts',
+		file: 'packages/flotilla/src/features/projections/generation-writer.ts',
 		changes: [
 			['next, await this.#batchOf(page.events))', 'next, async () => {})'],
 			[
@@ -403,14 +403,14 @@ export const bank: readonly Mutant[] = [
 		name: 'lease of a view taken for a lock',
 		story:
 			'Only the holder of the lease writes a view, so its batch applies wherever the cursor is.',
-		file: 'packages/flotilla/src/projections/view-store.ts',
+		file: 'packages/flotilla/src/features/projections/view-store.ts',
 		changes: [['if (changes > 0) await apply(session);', 'await apply(session);']],
 		simulations: [pausedViews],
 	},
 	{
 		name: 'rebuild in place',
 		story: 'A rebuild is quick, so queries read its tables from the start.',
-		file: 'packages/flotilla/src/projections/view-store.ts',
+		file: 'packages/flotilla/src/features/projections/view-store.ts',
 		changes: [
 			[
 				'			return this.#create(session, projection);',
@@ -422,14 +422,14 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'token ahead of its position',
 		story: 'An event has committed when its token comes back, so the newest position includes it.',
-		file: 'packages/flotilla/src/streams/served-log.ts',
+		file: 'packages/flotilla/src/features/event-streaming/served-log.ts',
 		changes: [['unnumbered === undefined ? head : this.positionOf(unnumbered)', 'head']],
 		simulations: [views],
 	},
 	{
 		name: 'gap where catching up meets live',
 		story: 'A stream that has replayed the log goes on with the events from now on.',
-		file: 'packages/flotilla/src/streams/event-stream.ts',
+		file: 'packages/flotilla/src/features/event-streaming/event-stream.ts',
 		changes: [
 			[
 				'		isLive = after === page.head;',
@@ -533,7 +533,7 @@ export const bank: readonly Mutant[] = [
 		name: 'a number is free too early',
 		story:
 			'The numbers of exchanges that have ended are used again, the lowest first, to keep them small.',
-		file: 'packages/flotilla/src/fabric/client-connection.ts',
+		file: 'packages/flotilla/src/transport/client-connection.ts',
 		changes: [
 			[
 				'		do this.#lastExchange = (this.#lastExchange + 1) >>> 0;\n',
@@ -644,7 +644,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'a circuit breaker never closes',
 		story: 'An instance that failed too often gets no probe, and so no call ever again.',
-		file: 'packages/flotilla/src/resilience/circuit-breaker.ts',
+		file: 'packages/flotilla/src/transport/resilience/circuit-breaker.ts',
 		changes: [
 			[
 				"(this.#state === 'open' && nowMs >= this.#probeAtMs)",
@@ -656,7 +656,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'every caller probes at once',
 		story: 'A breaker that is half open is not open, so calls may pass.',
-		file: 'packages/flotilla/src/resilience/circuit-breaker.ts',
+		file: 'packages/flotilla/src/transport/resilience/circuit-breaker.ts',
 		changes: [["return this.#state === 'closed' ||", "return this.#state !== 'open' ||"]],
 		simulations: [spared],
 	},
@@ -677,7 +677,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'the budget forgets retries that wait',
 		story: 'A retry loads the service when it is sent, so it counts from then on.',
-		file: 'packages/flotilla/src/resilience/retry-budget.ts',
+		file: 'packages/flotilla/src/transport/resilience/retry-budget.ts',
 		changes: [
 			['this.#calls.add(nowMs, true);', 'setTimeout(() => this.#calls.add(nowMs, true), 10);'],
 		],
@@ -686,14 +686,14 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'a pause is a prohibition',
 		story: 'An instance that could not be reached is left alone for a while, even the only one.',
-		file: 'packages/flotilla/src/discovery/links.ts',
+		file: 'packages/flotilla/src/transport/discovery/links.ts',
 		changes: [['(isPaused && !isNeeded)', 'isPaused']],
 		simulations: [spared],
 	},
 	{
 		name: 'the link of a forgotten instance is kept',
 		story: 'The registry loses an instance for a moment. Its connections are closed from then on.',
-		file: 'packages/flotilla/src/discovery/instances.ts',
+		file: 'packages/flotilla/src/transport/discovery/instances.ts',
 		changes: [
 			['		for (const service of this.#services.values()) service.registryChanged();\n', ''],
 		],
@@ -710,7 +710,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'a caller never pings',
 		story: 'TCP notices by itself when the other machine is gone.',
-		file: 'packages/flotilla/src/fabric/client-connection.ts',
+		file: 'packages/flotilla/src/transport/client-connection.ts',
 		changes: [
 			[
 				'Math.min(this.#receivedMs, this.#outgoing.lastMs) < quietMs',
@@ -736,7 +736,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'commit told before it is decided',
 		story: 'All participants have voted yes, so they can commit while the decision is written.',
-		file: 'packages/flotilla/src/two-phase-commit/coordinator.ts',
+		file: 'packages/flotilla/src/features/two-phase-commit/coordinator.ts',
 		changes: [
 			[
 				'			const { participants } = run;\n',
@@ -749,7 +749,7 @@ export const bank: readonly Mutant[] = [
 		name: 'abort that nobody writes down',
 		story:
 			'A participant asks about a transaction without a decision. It was aborted, so there is nothing to record.',
-		file: 'packages/flotilla/src/two-phase-commit/coordinator.ts',
+		file: 'packages/flotilla/src/features/two-phase-commit/coordinator.ts',
 		changes: [
 			[
 				"		return answer === 'recover' ? recover(database, transaction, host.clock.wallMs()) : answer;",
@@ -761,7 +761,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'lost COMMIT of a decision taken for an abort',
 		story: 'The decision could not be stored, so all participants abort.',
-		file: 'packages/flotilla/src/two-phase-commit/coordinator.ts',
+		file: 'packages/flotilla/src/features/two-phase-commit/coordinator.ts',
 		changes: [
 			[
 				"		if (isFlotillaError(error) && error.effect === 'none') return 'abort';",
@@ -811,7 +811,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'upcaster skipped for an event that fits',
 		story: 'An event that matches the current schema needs no conversion.',
-		file: 'packages/flotilla/src/messaging/stored-data.ts',
+		file: 'packages/flotilla/src/features/events/stored-data.ts',
 		changes: [
 			[
 				'	return schemaVersion === undefined\n',
@@ -823,7 +823,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'job runs without its schema version',
 		story: 'The sender of a job calls the command itself, so the input has its version.',
-		file: 'packages/flotilla/src/jobs/feature.ts',
+		file: 'packages/flotilla/src/features/jobs/feature.ts',
 		changes: [['			schemaVersion,\n', '']],
 		simulations: [units],
 	},

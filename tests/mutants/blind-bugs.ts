@@ -85,14 +85,14 @@ export const blindBugs: readonly Mutant[] = [
 	{
 		name: 'a saga misses one signal before its pause',
 		story: 'The count of signals includes the one for which the saga waits.',
-		file: 'packages/flotilla/src/sagas/saga-store.ts',
+		file: 'packages/flotilla/src/features/sagas/saga-store.ts',
 		changes: [['case when signals > ', 'case when signals - 1 > ']],
 		simulations: ['a signal wakes a saga that is about to wait'],
 	},
 	{
 		name: 'commit forgotten after the first confirmation',
 		story: 'One participant has committed, so the others have the message too.',
-		file: 'packages/flotilla/src/two-phase-commit/coordinator.ts',
+		file: 'packages/flotilla/src/features/two-phase-commit/coordinator.ts',
 		changes: [
 			[
 				'await Promise.all(\n\t\t\t\tparticipants.map',

@@ -66,7 +66,7 @@ export const consistencyBugs: readonly Mutant[] = [
 	{
 		name: 'shared write answered without a sync',
 		story: 'Other instances have a copy, so the file needs no sync.',
-		file: 'packages/flotilla/src/shared-values/journal.ts',
+		file: 'packages/flotilla/src/features/crdt/journal.ts',
 		changes: [['await this.#file.sync();', '']],
 		simulations: [outlast],
 	},

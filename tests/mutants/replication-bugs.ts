@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const folder = 'packages/flotilla/src/replication';
+const folder = 'packages/flotilla/src/features/replication';
 const simulations = ['every member reads every answered write'];
 
 /** Bugs between the log and SQLite. */

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const folder = 'packages/flotilla/src/consensus';
+const folder = 'packages/flotilla/src/features/consensus';
 const list = ['three members of Raft keep a list'];
 const disks = ['the disks of a group fail'];
 const harmed = ['a lost log is the only fault'];
@@ -42,7 +42,7 @@ export const runtimeBugs: readonly Mutant[] = [
 		changes: [['this.#durableCount = count;', 'this.#durableCount = this.#recordCount;']],
 		simulations: [],
 		schedule: [
-			'../../flotilla/src/consensus/core-driver.test.ts',
+			'../../flotilla/src/features/consensus/core-driver.test.ts',
 			'an entry that arrives during a sync is acknowledged after the next one',
 		],
 	},

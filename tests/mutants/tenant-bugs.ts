@@ -16,7 +16,7 @@ export const tenantBugs: readonly Mutant[] = [
 	{
 		name: 'saga inherits an async context',
 		story: 'A saga has a call of its own, so it does not matter which code starts it.',
-		file: `${folder}/sagas/saga-runner.ts`,
+		file: `${folder}/features/sagas/saga-runner.ts`,
 		changes: [
 			[
 				'this.#parts.host.clock.detach(() => this.#run(saga, entries));',

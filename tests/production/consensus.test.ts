@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type LogProtocol, paxos, raft } from '@flotilla/protocols';
+import { dump } from '../../packages/flotilla/src/features/replication/dump.ts';
 import { openSqliteWriter } from '../../packages/flotilla/src/node/sqlite-connection.ts';
-import { dump } from '../../packages/flotilla/src/replication/dump.ts';
 import { among } from '../../packages/protocols/src/core/testing-stage.ts';
 import { groupOf, proposal } from '../../packages/protocols/src/log/testing-group.ts';
 

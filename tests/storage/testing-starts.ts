@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { app, contract, counter, service } from 'flotilla';
 import { type RunOptions, replicated, run, staticRegistry } from 'flotilla/run';
 import { z } from 'zod';
-import { freeAddresses } from '../../packages/flotilla/src/consensus/testing-group.ts';
+import { freeAddresses } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
 
 const Count = z.object({ count: z.int() });
 const Counts = z.object({ rows: z.int(), shared: z.int() });

@@ -45,7 +45,7 @@ export {
 export { wireForm } from './contract/wire-form.ts';
 export { isErrorCode } from './errors/error-table.ts';
 export { nearest } from './errors/nearest.ts';
-export { lockAggregates } from './eventsourcing/lock-aggregates.ts';
-export { Ejections } from './resilience/ejections.ts';
-export { type Rate, RateLimiter } from './resilience/rate-limiter.ts';
+export { lockAggregates } from './features/event-sourcing/lock-aggregates.ts';
 export type { SpanShape } from './telemetry/spans.ts';
+export { Ejections } from './transport/resilience/ejections.ts';
+export { type Rate, RateLimiter } from './transport/resilience/rate-limiter.ts';

@@ -5,8 +5,6 @@
  * @module
  */
 
-// Locks in the database of a service.
-export { SqlLocks } from './coordination/sql-locks.ts';
 // Databases.
 export { exactNumber, isSameDecimal } from './database/exact-numbers.ts';
 export { refuseReservedVerb } from './database/portable-statement.ts';
@@ -32,12 +30,9 @@ export {
 export { sqliteError } from './database/sqlite/sqlite-errors.ts';
 export { StatementCache } from './database/sqlite/statement-cache.ts';
 export { withCauses } from './errors/error-text.ts';
-// The wire.
-export { describeFrames } from './fabric/describe-frames.ts';
-export { bareMessage } from './fabric/error-body.ts';
-export type { CallClaims, CertifiedProcess, Mesh } from './fabric/mesh.ts';
-// Faults.
-export { type FaultName, type FaultPoint, type FaultPoints, faults } from './faults/faults.ts';
+// Locks in the database of a service.
+export { SqlLocks } from './features/locks/sql-locks.ts';
+export { replacePlaceholders, viewsNamed } from './features/projections/table-names.ts';
 // The interfaces of the host.
 export type { Broker, BrokerClient, BrokerMessage, PublishedEvent } from './host/broker.ts';
 export type { Clock, Timer } from './host/clock.ts';
@@ -67,6 +62,8 @@ export type {
 	SqlValue,
 } from './host/database.ts';
 export type { Disk, DiskFile, DiskLock, OpenOptions } from './host/disk.ts';
+// Faults.
+export { type FaultName, type FaultPoint, type FaultPoints, faults } from './host/faults.ts';
 export type { Host } from './host/host.ts';
 export type {
 	LockClaim,
@@ -101,12 +98,20 @@ export { PasswordHasher } from './node/password-hash.ts';
 export { alternativeNames } from './node/peer-identity.ts';
 export { NodeSqliteConnection } from './node/sqlite-connection.ts';
 export { connectingTls, listeningTls } from './node/tls-options.ts';
-export { replacePlaceholders, viewsNamed } from './projections/table-names.ts';
-// Rates that several processes count together.
-export type { RateClaim, RateGrant, RateStore, SharedRates } from './resilience/rate-store.ts';
 export { makeDataFolder } from './run/data-folder.ts';
 // For exporters of telemetry.
 export { bucketBoundsSeconds } from './telemetry/histogram.ts';
+// The wire.
+export { describeFrames } from './transport/describe-frames.ts';
+export { bareMessage } from './transport/error-body.ts';
+export type { CallClaims, CertifiedProcess, Mesh } from './transport/mesh.ts';
+// Rates that several processes count together.
+export type {
+	RateClaim,
+	RateGrant,
+	RateStore,
+	SharedRates,
+} from './transport/resilience/rate-store.ts';
 
 // The members of replicated databases, for the tools of operators.
 
@@ -116,6 +121,6 @@ export {
 	type MemberReplacement,
 	type MemberState,
 	replaceMember,
-} from './consensus/administration.ts';
-export { parseMembers } from './replication/replicated.ts';
+} from './features/consensus/administration.ts';
+export { parseMembers } from './features/replication/replicated.ts';
 export { withToken } from './run/fleet-token.ts';

@@ -61,7 +61,7 @@ export type { Leadership, Needs, Transaction } from './service/transaction.ts';
 
 // Views and streams.
 
-export { projection } from './projections/projection.ts';
+export { projection } from './features/projections/projection.ts';
 export type { EventStreamOptions, StreamedEvent, StreamStart } from './service/event-stream.ts';
 export type {
 	Projecting,
@@ -72,7 +72,7 @@ export type {
 // Event sourcing.
 
 export type { Cause } from './context/cause.ts';
-export { aggregate } from './eventsourcing/aggregate.ts';
+export { aggregate } from './features/event-sourcing/aggregate.ts';
 export type {
 	Aggregate,
 	AggregateDefinition,
@@ -80,7 +80,7 @@ export type {
 	HistoryEntry,
 	NewEvent,
 	Versioned,
-} from './eventsourcing/definition.ts';
+} from './features/event-sourcing/definition.ts';
 
 // Shared values.
 
@@ -98,13 +98,17 @@ export {
 
 // State machines for parties that do not trust each other.
 
-export type { MachineHandlers, MachineOptions, MachineSettings } from './machines/definition.ts';
-export { machine } from './machines/machine.ts';
+export type {
+	MachineHandlers,
+	MachineOptions,
+	MachineSettings,
+} from './features/byzantine/definition.ts';
+export { machine } from './features/byzantine/machine.ts';
 
 // The way to and from other systems.
 
-export { type FeedOptions, type ForeignEvent, feed } from './brokers/feed.ts';
-export { type RelayOptions, relay } from './brokers/relay.ts';
+export { type FeedOptions, type ForeignEvent, feed } from './features/connectors/feed.ts';
+export { type RelayOptions, relay } from './features/connectors/relay.ts';
 
 // Errors of the platform.
 

@@ -1,8 +1,11 @@
 // Runs apps, and the programs around them.
 
 export type { PendingMigration } from './database/migrate.ts';
-export type { FabricOptions, PeerAddress, Peers } from './discovery/peers.ts';
-export { checkingPeer } from './fabric/handlers.ts';
+export {
+	type Replicated,
+	type ReplicatedOptions,
+	replicated,
+} from './features/replication/replicated.ts';
 export type { Address, TlsOptions } from './host/network.ts';
 export { type Endpoint, type Registry, staticRegistry } from './host/registry.ts';
 export { readWhole, writeWhole } from './host/whole-file.ts';
@@ -10,7 +13,6 @@ export { type DnsOptions, dns } from './node/dns-registry.ts';
 export { fileRegistry } from './node/file-registry.ts';
 export { LogView } from './node/log-view.ts';
 export { configurationFile, type Process, programChannel } from './node/process.ts';
-export { type Replicated, type ReplicatedOptions, replicated } from './replication/replicated.ts';
 export {
 	type ConfigurationFile,
 	type ConfigurationSources,
@@ -29,3 +31,5 @@ export type {
 	OperationsRequest,
 	ServedCall,
 } from './service/feature.ts';
+export type { FabricOptions, PeerAddress, Peers } from './transport/discovery/peers.ts';
+export { checkingPeer } from './transport/handlers.ts';

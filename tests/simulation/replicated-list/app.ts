@@ -4,11 +4,14 @@ import { type App, app, FlotillaError, service } from 'flotilla';
 import type { Host, LogRecord } from 'flotilla/engine';
 import { type FeatureFactory, readWhole, writeWhole } from 'flotilla/run';
 import { z } from 'zod';
-import { replaceMember } from '../../../packages/flotilla/src/consensus/administration.ts';
-import { MemberNetwork } from '../../../packages/flotilla/src/consensus/member-network.ts';
-import type { LogEntry, Replica } from '../../../packages/flotilla/src/consensus/replica.ts';
-import { startReplica } from '../../../packages/flotilla/src/consensus/start-replica.ts';
-import { List } from '../../../packages/flotilla/src/consensus/testing-list.ts';
+import { replaceMember } from '../../../packages/flotilla/src/features/consensus/administration.ts';
+import { MemberNetwork } from '../../../packages/flotilla/src/features/consensus/member-network.ts';
+import type {
+	LogEntry,
+	Replica,
+} from '../../../packages/flotilla/src/features/consensus/replica.ts';
+import { startReplica } from '../../../packages/flotilla/src/features/consensus/start-replica.ts';
+import { List } from '../../../packages/flotilla/src/features/consensus/testing-list.ts';
 import { readBytes } from '../../../packages/flotilla/src/host/whole-file.ts';
 import { Lists } from './contract.ts';
 

@@ -1,8 +1,8 @@
+import { base64url } from '../context/base64url.ts';
 import type { Schema } from '../contract/schema.ts';
 import type { Reader, Writer } from '../database/session.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import { limits } from '../limits.ts';
-import { base64url } from './base64url.ts';
 import { columns } from './columns.ts';
 import type { VerificationKey } from './sessions.ts';
 

@@ -1,11 +1,11 @@
 import type { Logger } from '../call/logger.ts';
+import { base64url } from '../context/base64url.ts';
 import { isTenant, tenantLengthMax } from '../context/principal.ts';
 import type { Reader, Writer } from '../database/session.ts';
 import { sql } from '../database/sql.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import { signedToken } from './access-token.ts';
-import { base64url } from './base64url.ts';
 import { columns } from './columns.ts';
 import type { KeySet, SessionOptions, Sessions, SessionTokens } from './sessions.ts';
 import { renewedKeys, signingKey, storedKeys, verificationKey } from './signing-keys.ts';

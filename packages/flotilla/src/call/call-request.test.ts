@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
-import { decodeError } from '../fabric/error-body.ts';
-import { decodeEvent, decodeSubscribe } from '../messaging/event-messages.ts';
+import { decodeEvent, decodeSubscribe } from '../features/events/event-messages.ts';
+import { decodeError } from '../transport/error-body.ts';
 import {
 	decodeDeclaredError,
 	decodeRequest,

@@ -11,8 +11,8 @@ import {
 	text,
 	texts,
 	whole,
-} from '../fabric/fields.ts';
-import { malformed } from '../fabric/frame.ts';
+} from '../transport/fields.ts';
+import { malformed } from '../transport/frame.ts';
 
 /** A call between instances, encoded as JSON without the undefined fields. */
 export interface CallRequest {

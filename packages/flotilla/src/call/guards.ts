@@ -2,15 +2,19 @@ import { Cancellation } from '../context/cancellation.ts';
 import type { Context } from '../context/context.ts';
 import { currentContext } from '../context/current.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
-import { BOUND_MAX } from '../discovery/policy.ts';
 import { stringOf } from '../errors/error-text.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
-import { Bulkhead } from '../resilience/bulkhead.ts';
-import { type CallEnd, CircuitBreaker, isImpatience } from '../resilience/circuit-breaker.ts';
-import { RetryBudget } from '../resilience/retry-budget.ts';
 import type { Metrics } from '../telemetry/metrics.ts';
+import { BOUND_MAX } from '../transport/discovery/policy.ts';
+import { Bulkhead } from '../transport/resilience/bulkhead.ts';
+import {
+	type CallEnd,
+	CircuitBreaker,
+	isImpatience,
+} from '../transport/resilience/circuit-breaker.ts';
+import { RetryBudget } from '../transport/resilience/retry-budget.ts';
 import type { Guard, GuardOptions } from './guard.ts';
 import type { Logger } from './logger.ts';
 import { pause } from './pause.ts';

@@ -1,5 +1,5 @@
 import type { Cancellation } from '../context/cancellation.ts';
-import type { IncomingRequest } from '../fabric/incoming-request.ts';
+import type { IncomingRequest } from '../transport/incoming-request.ts';
 
 /** Limits the items of a streaming result to what its reader requests and the connection can take. */
 export class ItemFlow {

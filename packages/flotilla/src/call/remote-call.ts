@@ -1,12 +1,12 @@
 import type { Operation } from '../contract/compile-operations.ts';
 import { DeclaredError } from '../contract/declared-error.ts';
-import type { Instances } from '../discovery/instances.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { ClientConnection } from '../fabric/client-connection.ts';
-import { decodeError } from '../fabric/error-body.ts';
-import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../fabric/frame.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
+import type { ClientConnection } from '../transport/client-connection.ts';
+import type { Instances } from '../transport/discovery/instances.ts';
+import { decodeError } from '../transport/error-body.ts';
+import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../transport/frame.ts';
 import { Attempts } from './attempts.ts';
 import type { CallContext } from './call-context.ts';
 import { callHandler, decodeDeclaredError, encodeRequest } from './call-request.ts';

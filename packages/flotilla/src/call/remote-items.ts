@@ -1,7 +1,7 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { ClientConnection } from '../fabric/client-connection.ts';
-import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../fabric/frame.ts';
 import { limits } from '../limits.ts';
+import type { ClientConnection } from '../transport/client-connection.ts';
+import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../transport/frame.ts';
 import type { CallContext } from './call-context.ts';
 import { callHandler } from './call-request.ts';
 

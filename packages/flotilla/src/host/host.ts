@@ -1,8 +1,8 @@
-import type { FaultPoints } from '../faults/faults.ts';
 import type { Clock } from './clock.ts';
 import type { Cryptography } from './cryptography.ts';
 import type { Databases } from './database.ts';
 import type { Disk } from './disk.ts';
+import type { FaultPoints } from './faults.ts';
 import type { LogSink } from './logs.ts';
 import type { Network } from './network.ts';
 import type { RandomSource } from './random.ts';

@@ -9,12 +9,12 @@ import { ManualClock } from '../call/testing-manual-clock.ts';
 import { meanwhile } from '../call/testing-meanwhile.ts';
 import { contract } from '../contract/contract.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
-import { listenRaw, rawToken } from '../fabric/testing-raw-peer.ts';
 import { type Endpoint, staticRegistry } from '../host/registry.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { app } from '../service/app.ts';
 import type { FeatureFactory } from '../service/feature.ts';
 import { service } from '../service/service.ts';
+import { listenRaw, rawToken } from '../transport/testing-raw-peer.ts';
 import { run } from './run.ts';
 
 interface CounterEnvironment {

@@ -1,16 +1,16 @@
-import { Brokers } from '../brokers/feature.ts';
-import { Coordination } from '../coordination/feature.ts';
-import { EventSourcing } from '../eventsourcing/feature.ts';
-import { Jobs } from '../jobs/feature.ts';
-import { machines } from '../machines/feature.ts';
-import { Messaging } from '../messaging/feature.ts';
-import { projections } from '../projections/feature.ts';
-import { SagasFeature } from '../sagas/feature.ts';
+import { machines } from '../features/byzantine/feature.ts';
+import { Brokers } from '../features/connectors/feature.ts';
+import { sharedValues } from '../features/crdt/feature.ts';
+import { EventSourcing } from '../features/event-sourcing/feature.ts';
+import { Streams } from '../features/event-streaming/feature.ts';
+import { Messaging } from '../features/events/feature.ts';
+import { Jobs } from '../features/jobs/feature.ts';
+import { Coordination } from '../features/locks/feature.ts';
+import { projections } from '../features/projections/feature.ts';
+import { SagasFeature } from '../features/sagas/feature.ts';
+import { TwoPhaseCommit } from '../features/two-phase-commit/feature.ts';
 import type { FeatureFactory } from '../service/feature.ts';
 import { Lifecycle } from '../service/lifecycle.ts';
-import { sharedValues } from '../shared-values/feature.ts';
-import { Streams } from '../streams/feature.ts';
-import { TwoPhaseCommit } from '../two-phase-commit/feature.ts';
 import { RecordSweeper } from '../work/record-sweeper.ts';
 import { processStatus } from './process-status.ts';
 

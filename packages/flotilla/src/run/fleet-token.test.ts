@@ -6,12 +6,18 @@ import { test } from 'node:test';
 import { z } from 'zod';
 import { contract } from '../contract/contract.ts';
 import { type FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
-import { frameKind } from '../fabric/frame.ts';
-import { connectRaw, enterRaw, listenRaw, rawNonce, rawToken } from '../fabric/testing-raw-peer.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../host/registry.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { app } from '../service/app.ts';
 import { service } from '../service/service.ts';
+import { frameKind } from '../transport/frame.ts';
+import {
+	connectRaw,
+	enterRaw,
+	listenRaw,
+	rawNonce,
+	rawToken,
+} from '../transport/testing-raw-peer.ts';
 import type { Fleet } from './fleet.ts';
 import { run } from './run.ts';
 

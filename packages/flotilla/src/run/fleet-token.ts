@@ -1,8 +1,8 @@
-import type { FabricOptions } from '../discovery/peers.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { freshNonce, loopbackTokenPrefix } from '../fabric/handshake.ts';
-import { hasCredentials, isLoopback } from '../fabric/trust.ts';
 import type { Host } from '../host/host.ts';
+import type { FabricOptions } from '../transport/discovery/peers.ts';
+import { freshNonce, loopbackTokenPrefix } from '../transport/handshake.ts';
+import { hasCredentials, isLoopback } from '../transport/trust.ts';
 
 const fileName = 'fleet-token';
 

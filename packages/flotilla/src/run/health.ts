@@ -1,10 +1,10 @@
 import { sql } from '../database/sql.ts';
-import type { Peers } from '../discovery/peers.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import { type App, contractsOf } from '../service/app.ts';
 import type { Service } from '../service/service.ts';
+import type { Peers } from '../transport/discovery/peers.ts';
 import type { Health } from './fleet.ts';
 
 type Part = Health['parts'][number];

@@ -1,5 +1,5 @@
+import type { Member } from '../features/replication/member.ts';
 import type { Database, Databases } from '../host/database.ts';
-import type { Member } from '../replication/member.ts';
 import type { Service } from '../service/service.ts';
 import type { DataFolder } from './data-folder.ts';
 import type { Storage } from './storage.ts';

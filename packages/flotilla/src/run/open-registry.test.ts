@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FabricOptions } from '../discovery/peers.ts';
 import { staticRegistry } from '../host/registry.ts';
+import type { FabricOptions } from '../transport/discovery/peers.ts';
 import { checkRegistry } from './open-registry.ts';
 
 function problemOf(fabric: FabricOptions, isEmbedded = false): string | undefined {

@@ -1,6 +1,9 @@
-import { DatabaseRegistry, type DatabaseRegistryParts } from '../discovery/database-registry.ts';
-import type { FabricOptions } from '../discovery/peers.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import {
+	DatabaseRegistry,
+	type DatabaseRegistryParts,
+} from '../transport/discovery/database-registry.ts';
+import type { FabricOptions } from '../transport/discovery/peers.ts';
 
 const UNSPECIFIED: ReadonlySet<string> = new Set(['0.0.0.0', '::', '[::]']);
 

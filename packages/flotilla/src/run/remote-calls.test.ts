@@ -7,7 +7,12 @@ import { z } from 'zod';
 import { contract } from '../contract/contract.ts';
 import { stream } from '../contract/definition.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { frameKind } from '../fabric/frame.ts';
+import { type Registry, staticRegistry } from '../host/registry.ts';
+import { limits } from '../limits.ts';
+import { nodeHost } from '../node/node-host.ts';
+import { app } from '../service/app.ts';
+import { service } from '../service/service.ts';
+import { frameKind } from '../transport/frame.ts';
 import {
 	admit,
 	enterRaw,
@@ -16,12 +21,7 @@ import {
 	type RawPeer,
 	rawNonce,
 	rawToken,
-} from '../fabric/testing-raw-peer.ts';
-import { type Registry, staticRegistry } from '../host/registry.ts';
-import { limits } from '../limits.ts';
-import { nodeHost } from '../node/node-host.ts';
-import { app } from '../service/app.ts';
-import { service } from '../service/service.ts';
+} from '../transport/testing-raw-peer.ts';
 import type { Fleet } from './fleet.ts';
 import { run } from './run.ts';
 

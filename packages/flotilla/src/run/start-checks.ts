@@ -2,10 +2,10 @@ import { Cancellation } from '../context/cancellation.ts';
 import type { Contract } from '../contract/contract.ts';
 import { sql } from '../database/sql.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { FollowedLog } from '../features/event-streaming/followed-log.ts';
+import { retryWhileAway } from '../features/event-streaming/insist.ts';
 import { limits } from '../limits.ts';
 import type { Feature, FeatureParts } from '../service/feature.ts';
-import { FollowedLog } from '../streams/followed-log.ts';
-import { retryWhileAway } from '../streams/insist.ts';
 
 /** Tells of accidents that happened while no process ran. Each has a harmless cause too, so the process goes on. */
 export function startChecks(parts: FeatureParts): Feature {

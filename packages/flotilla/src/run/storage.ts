@@ -1,9 +1,9 @@
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import { isReplicated, type Replicated } from '../features/replication/replicated.ts';
 import type { Databases } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { writeWhole } from '../host/whole-file.ts';
 import { relative } from '../node/paths.ts';
-import { isReplicated, type Replicated } from '../replication/replicated.ts';
 import type { App } from '../service/app.ts';
 import type { Service } from '../service/service.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';

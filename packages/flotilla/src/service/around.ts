@@ -2,7 +2,7 @@ import type { CallContext } from '../call/call-context.ts';
 import { bindIterable, captureAsyncContext } from '../context/async-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
-import { bareMessage } from '../fabric/error-body.ts';
+import { bareMessage } from '../transport/error-body.ts';
 import type { Feature } from './feature.ts';
 
 type Run = (input: never, call: never) => unknown;

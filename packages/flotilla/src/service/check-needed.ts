@@ -1,5 +1,5 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { Peer } from '../fabric/incoming-request.ts';
+import type { Peer } from '../transport/incoming-request.ts';
 import type { App } from './app.ts';
 
 /**

@@ -1,12 +1,12 @@
 import type { CallPipeline } from '../call/call-pipeline.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { Migration } from '../database/migration.ts';
-import type { Peers } from '../discovery/peers.ts';
-import type { PeerHandler } from '../fabric/handlers.ts';
 import type { Broker } from '../host/broker.ts';
 import type { Host } from '../host/host.ts';
 import type { LockStore } from '../host/lock-store.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
+import type { Peers } from '../transport/discovery/peers.ts';
+import type { PeerHandler } from '../transport/handlers.ts';
 import type { CommandRunner } from '../work/command.ts';
 import type { UnitOfWork } from '../work/unit-of-work.ts';
 import type { App } from './app.ts';

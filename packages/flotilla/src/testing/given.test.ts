@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { DeclaredError } from '../contract/declared-error.ts';
-import { aggregate } from '../eventsourcing/aggregate.ts';
+import { aggregate } from '../features/event-sourcing/aggregate.ts';
 import { given } from './given.ts';
 
 const Seats = aggregate('seats', {

@@ -1,9 +1,19 @@
 import { sameJson } from '../call/input-digest.ts';
 import { storedJson } from '../contract/stored-json.ts';
 import { schemaVersionOf } from '../contract/upcast.ts';
-import { modelOf } from '../eventsourcing/aggregate.ts';
-import type { Aggregate, AggregateEvents, NewEvent } from '../eventsourcing/definition.ts';
-import { decidedEvents, evolved, type Model, readEvent, stateJson } from '../eventsourcing/fold.ts';
+import { modelOf } from '../features/event-sourcing/aggregate.ts';
+import type {
+	Aggregate,
+	AggregateEvents,
+	NewEvent,
+} from '../features/event-sourcing/definition.ts';
+import {
+	decidedEvents,
+	evolved,
+	type Model,
+	readEvent,
+	stateJson,
+} from '../features/event-sourcing/fold.ts';
 import { limits } from '../limits.ts';
 
 /** A stream with a past. */

@@ -1,9 +1,9 @@
 import type { Migration } from '../database/migration.ts';
-import type { Peers } from '../discovery/peers.ts';
 import type { Timer } from '../host/clock.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
+import type { Peers } from '../transport/discovery/peers.ts';
 import { idempotencyMigrations, sweepRecords } from './idempotency-store.ts';
 import { sweepSagaRecords } from './saga-records.ts';
 import type { UnitOfWork } from './unit-of-work.ts';

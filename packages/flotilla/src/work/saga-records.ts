@@ -1,7 +1,7 @@
 import { list, type Sql, sql } from '../database/sql.ts';
-import type { Peers } from '../discovery/peers.ts';
 import type { Database } from '../host/database.ts';
 import { limits } from '../limits.ts';
+import type { Peers } from '../transport/discovery/peers.ts';
 import { ofSaga } from './idempotency-store.ts';
 
 /** The handler that says which sagas of a service have not ended. */

@@ -1,0 +1,118 @@
+import type { CallContext } from '../../call/call-context.ts';
+import { DeclaredError } from '../../contract/declared-error.ts';
+import type { ErrorCode } from '../../errors/error-table.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { DiskLock } from '../../host/disk.ts';
+import { limits } from '../../limits.ts';
+import type { FeatureFactory, FeatureParts } from '../../service/feature.ts';
+import { utf8 } from '../consensus/bytes.ts';
+import type { MachineDefinition, MachineSettings } from './definition.ts';
+import type { Failure, MachineCall, Outcome } from './executor.ts';
+import type { MachineEnvironment } from './machine.ts';
+import { MachineMember } from './machine-member.ts';
+import type { Requests } from './requests.ts';
+
+const failures: Readonly<Record<Failure, readonly [ErrorCode, string]>> = {
+	invalid: ['FLOTILLA_INPUT_INVALID', 'does not match the contract of the other members'],
+	threw: ['FLOTILLA_HANDLER_FAILED', 'failed'],
+	'key-reused': ['FLOTILLA_IDEMPOTENCY_KEY_REUSED', 'had this idempotency key with another input'],
+	'state-too-large': [
+		'FLOTILLA_HANDLER_FAILED',
+		`would make the state exceed ${limits.machineStateBytes} bytes`,
+	],
+	'answer-too-large': [
+		'FLOTILLA_OUTPUT_INVALID',
+		`has an answer of more than ${limits.machineAnswerBytes} bytes`,
+	],
+};
+
+/** Runs a member for each `machine()` of this process, and hands its calls to the group. */
+export const machines: FeatureFactory = (parts) => {
+	const { host, telemetry } = parts;
+	const locks: DiskLock[] = [];
+	const joined: (MachineDefinition & MachineSettings)[] = [];
+	const members = new Map<string, MachineMember>();
+	const join: MachineEnvironment['join'] = (definition, settings) => {
+		joined.push({ ...settings, ...definition });
+		return (_, call: CallContext) =>
+			answer(call, (members.get(call.service) as MachineMember).requests);
+	};
+	return {
+		environmentOf: ({ isMachine }) => (isMachine ? { join } : {}),
+		async start() {
+			for (const options of joined) {
+				const { name } = options.contract;
+				const { folder, lock } = await lockState(name, parts);
+				locks.push(lock);
+				members.set(name, await MachineMember.start({ ...options, host, telemetry, folder }));
+			}
+		},
+		async close() {
+			for (const member of members.values()) await member.close();
+			for (const lock of locks) await lock.release();
+		},
+	};
+};
+
+/** Finds the state of a machine. It stays in the directory of the process that ran the machine first. */
+async function lockState(
+	name: string,
+	{ host: { disk }, folder: own, otherDirectories = [] }: FeatureParts,
+): Promise<{ readonly folder: string; readonly lock: DiskLock }> {
+	const lockIn = async (directory: string) => ({
+		folder: `${directory}/${name}.machine`,
+		lock: await disk.lock(`${directory}/${name}.machine.lock`),
+	});
+	for (const directory of [own, ...otherDirectories]) {
+		if (!(await disk.list(directory))?.includes(`${name}.machine`)) continue;
+		try {
+			return await lockIn(directory);
+		} catch (error) {
+			// That is the state of another member, which is running.
+			if (directory === own || !isFlotillaError(error, 'FLOTILLA_LOCKED')) throw error;
+		}
+	}
+	return lockIn(own);
+}
+
+async function answer(call: CallContext, requests: Requests): Promise<unknown> {
+	const { operation, input, command } = call;
+	const refuse = (code: ErrorCode, predicate: string): never => {
+		const details = { operation: operation.address };
+		throw new FlotillaError(code, `${operation.address} ${predicate}.`, {
+			effect: 'none',
+			details,
+		});
+	};
+	if (call.branch !== undefined) refuse('FLOTILLA_ATOMIC_CALL', 'belongs to a machine');
+	if (call.onlyRecorded) refuse('FLOTILLA_UNAUTHENTICATED', 'needs a token that has not expired');
+	const id = command && call.commandId;
+	const text = JSON.stringify({ name: operation.name, input, id } satisfies MachineCall);
+	if (utf8(text).length > limits.machineCallBytes) {
+		refuse('FLOTILLA_BODY_TOO_LARGE', `takes calls of at most ${limits.machineCallBytes} bytes`);
+	}
+	if (requests.queue.size >= limits.machineCallsWaiting) {
+		refuse('FLOTILLA_OVERLOADED', 'has too many calls that wait for the other members');
+	}
+	const outcome = await order(text, { call, requests });
+	if ('failure' in outcome) return refuse(...failures[outcome.failure]);
+	if ('error' in outcome) throw new DeclaredError(operation.address, outcome.error, outcome.data);
+	return outcome.output;
+}
+
+function order(
+	text: string,
+	{ call, requests }: { call: CallContext; requests: Requests },
+): Promise<Outcome> {
+	const { signal, command } = call;
+	signal.throwIfAborted();
+	if (command !== undefined) command.effectsElsewhere++;
+	return new Promise((answered, reject) => {
+		const waiting = { call: text, answered };
+		signal.addEventListener('abort', () => {
+			requests.queue.delete(waiting);
+			reject(signal.reason);
+		});
+		requests.add(waiting);
+	});
+}

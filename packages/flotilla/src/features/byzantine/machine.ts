@@ -1,0 +1,67 @@
+import type { Contract } from '../../contract/contract.ts';
+import { copyJson, NotJson } from '../../contract/json-value.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { AnyHandler, Service } from '../../service/service.ts';
+import type {
+	MachineDefinition,
+	MachineHandlers,
+	MachineOptions,
+	MachineSettings,
+} from './definition.ts';
+import { settingsSchema } from './settings.ts';
+
+/** The part of the environment that `feature.ts` adds. */
+export interface MachineEnvironment {
+	/** Makes this process a member, and returns the handler of all operations. */
+	readonly join: (definition: MachineDefinition, settings: MachineSettings) => AnyHandler;
+}
+
+/**
+ * Implements a contract as a deterministic state machine that 4 or 7 parties run together, of which 1 or 2
+ * may lie (Castro and Liskov, "Practical Byzantine Fault Tolerance", 1999). Each party runs one process with
+ * its `MachineSettings`, and calls only that one. An input may have nearly 4 KiB, an answer 16 KiB.
+ *
+ * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the contract has events, streams or upcasters, or an option is invalid.
+ * @example
+ * const counter = machine(Counter, { protocol: 'pbft', initial: { count: 0 } }, {
+ *   commands: { add: (state, { amount }) => (state.count += amount) },
+ *   queries: { count: (state) => state.count },
+ * });
+ */
+export function machine<C extends Contract, State extends object>(
+	contract: C,
+	{ protocol, initial }: MachineOptions<State>,
+	handlers: MachineHandlers<C, NoInfer<State>>,
+): Service {
+	const refuse = (reason: string): never => {
+		throw new FlotillaError(
+			'FLOTILLA_SERVICE_INVALID',
+			`The machine '${contract.name}' ${reason}.`,
+		);
+	};
+	if (protocol !== 'pbft') refuse(`must have the protocol 'pbft', not '${protocol}'`);
+	if (Object(initial) !== initial || copyJson(initial) instanceof NotJson) {
+		refuse("needs a JSON object as 'initial'");
+	}
+	if (contract.events.size > 0) refuse('cannot emit events');
+	for (const { name, streaming, upcasters } of contract.operations.values()) {
+		if (streaming) refuse(`cannot stream the answer of '${name}'`);
+		// Its log has no schema versions, and all parties must execute an entry alike.
+		if (upcasters.length > 0) refuse(`cannot upcast the input of '${name}'`);
+	}
+	const { commands = {}, queries = {} }: { commands?: object; queries?: object } = handlers;
+	return {
+		'~flotilla': 'service',
+		contract,
+		needs: {},
+		migrations: undefined,
+		settings: settingsSchema(),
+		isMachine: true,
+		implement: ({ join, settings }: MachineEnvironment & { settings: MachineSettings }) => {
+			const handler = join({ contract, initial, handlers: { ...commands, ...queries } }, settings);
+			const all = (own: object) =>
+				Object.fromEntries(Object.keys(own).map((name) => [name, handler]));
+			return { commands: all(commands), queries: all(queries) };
+		},
+	};
+}

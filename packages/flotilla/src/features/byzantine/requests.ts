@@ -1,0 +1,83 @@
+import type { PbftCall } from '@flotilla/protocols';
+import { limits } from '../../limits.ts';
+import { textOf } from '../../transport/frame.ts';
+import { utf8 } from '../consensus/bytes.ts';
+import type { Outcome } from './executor.ts';
+
+/** A call that waits for the group. */
+export interface Waiting {
+	/** The JSON of a `MachineCall`, of at most `machineCallBytes`. */
+	readonly call: string;
+	readonly answered: (outcome: Outcome) => void;
+}
+
+interface RequestsParts {
+	/** Differs between the processes of one member. */
+	readonly nonce: string;
+	/** f + 1. */
+	readonly witnesses: number;
+	readonly step: (call: PbftCall) => void;
+}
+
+/**
+ * Packs calls into the requests of a PBFT client, which has one at a time. Their numbers must grow over
+ * restarts, and are not stored: members answer an old number with their last reply, which shows the next one.
+ */
+export class Requests {
+	/** The calls that have not left. Delete one to withdraw it. */
+	readonly queue: Set<Waiting> = new Set();
+	readonly #parts: RequestsParts;
+	readonly #repliedNumbers = new Map<string, number>();
+	#underWay: Waiting[] = [];
+	#number = 0;
+
+	constructor(parts: RequestsParts) {
+		this.#parts = parts;
+	}
+
+	add(waiting: Waiting): void {
+		this.queue.add(waiting);
+		if (this.#underWay.length === 0) this.#sendNext();
+	}
+
+	/** Notes the reply of one member. Liars alone cannot raise the number. */
+	replied(member: string, number: number): void {
+		this.#repliedNumbers.set(member, number);
+		const numbers = [...this.#repliedNumbers.values()].sort((one, other) => other - one);
+		const used = numbers[this.#parts.witnesses - 1] ?? 0;
+		if (used <= this.#number) return;
+		this.#number = used;
+		this.#send();
+	}
+
+	/** Takes a result on which f + 1 members agree. */
+	answered({ number, result }: { readonly number: number; readonly result: Uint8Array }): void {
+		if (number !== this.#number) return;
+		const { nonce, outcomes } = JSON.parse(textOf(result));
+		// Otherwise an earlier process of this member has used the number.
+		if (nonce === this.#parts.nonce) {
+			for (const [at, { answered }] of this.#underWay.splice(0).entries()) answered(outcomes[at]);
+			this.#sendNext();
+		} else this.#send();
+	}
+
+	#sendNext(): void {
+		let sizeBytes = 0;
+		for (const waiting of this.queue.values().take(limits.machineCallsInRequest)) {
+			sizeBytes += utf8(waiting.call).length;
+			if (sizeBytes > limits.machineCallBytes) break;
+			this.queue.delete(waiting);
+			this.#underWay.push(waiting);
+		}
+		this.#send();
+	}
+
+	#send(): void {
+		if (this.#underWay.length === 0) return;
+		const { nonce, step } = this.#parts;
+		const operation = utf8(
+			`{"nonce":"${nonce}","calls":[${this.#underWay.map(({ call }) => call)}]}`,
+		);
+		step({ kind: 'call', number: ++this.#number, operation });
+	}
+}

@@ -1,0 +1,74 @@
+import type { EventType } from '../../contract/compile-events.ts';
+import { storedJson } from '../../contract/stored-json.ts';
+import { isSchemaVersion, schemaVersionOf, type Upcast, upcast } from '../../contract/upcast.ts';
+import { errorText } from '../../errors/error-text.ts';
+import type { BrokerMessage } from '../../host/broker.ts';
+import { limits } from '../../limits.ts';
+import { upcastUnversioned } from '../events/unversioned.ts';
+import { fromCloudEvent } from './cloud-event.ts';
+import type { Feed, ForeignEvent } from './feed.ts';
+
+/** The fate of a message. `t.emit` and every database take an accepted one, so no invalid message can block its feed. */
+export type Verdict =
+	| { readonly kind: 'skipped' }
+	| {
+			readonly kind: 'rejected';
+			readonly error: string;
+			/** Whether its schema version is newer than the contract, so that the feed should wait for an update. */
+			readonly isNewer?: boolean;
+	  }
+	| {
+			readonly kind: 'accepted';
+			/** The name of the event. */
+			readonly name: string;
+			readonly data: unknown;
+			/** The same for all copies of the event. */
+			readonly identity: string;
+			readonly traceparent: string | undefined;
+	  };
+
+/** Decodes and validates a message of another system. Never throws. */
+export function judge({ types, decode = fromCloudEvent }: Feed, message: BrokerMessage): Verdict {
+	try {
+		const foreign = decode(message);
+		if (typeof foreign.type !== 'string') throw new Error("'decode' returned no type.");
+		const type = types.get(foreign.type);
+		if (type === undefined) return { kind: 'skipped' };
+		const { id, traceparent } = foreign;
+		const current = upcastForeign(type, foreign);
+		if ('problem' in current) {
+			const error = printable(`The message for ${type.address} ${current.problem}.`);
+			return { kind: 'rejected', error, isNewer: current.cause === 'newer' };
+		}
+		const data = current.value;
+		const stored = storedJson(type.data, data, limits.eventLength);
+		if ('problem' in stored) throw new Error(`It is no ${type.address}: ${stored.problem}.`);
+		checkKey(data, type.key);
+		if (type.personal !== undefined) checkKey(data, type.personal.of);
+		const identity = id === undefined ? `at ${message.cursor}` : `id ${id}`;
+		return { kind: 'accepted', name: type.name, data, identity, traceparent };
+	} catch (error) {
+		return { kind: 'rejected', error: printable(errorText(error)) };
+	}
+}
+
+function upcastForeign(type: EventType, { data, schemaVersion }: ForeignEvent): Upcast {
+	if (isSchemaVersion(schemaVersion)) return upcast(type, data, schemaVersion);
+	if (schemaVersion !== undefined) throw new Error('Its schema version is not a positive integer.');
+	if (type.upcasters.length === 0) return { value: data };
+	return upcastUnversioned(type, JSON.stringify(data ?? null), schemaVersionOf(type));
+}
+
+/** Errors of parsers quote their input, which must reach neither a database nor a terminal as it is. */
+function printable(text: string): string {
+	return text.replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ');
+}
+
+/** Checks a field that the log stores in a column of its own. */
+function checkKey(data: unknown, field: string): void {
+	const key = (data as Record<string, string>)[field] as string;
+	if (key.length <= limits.orderingKeyLength && !key.includes('\0') && key.isWellFormed()) return;
+	throw new Error(
+		`Its '${field}' must have at most ${limits.orderingKeyLength} characters of Unicode, without NUL.`,
+	);
+}

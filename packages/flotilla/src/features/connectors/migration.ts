@@ -1,0 +1,19 @@
+import type { Migration } from '../../database/migration.ts';
+
+/** The tables of a feed: how far it has read, the digests of the ids that it has seen, and its rejected messages. */
+export const feedMigration: Migration = {
+	name: '0001-feed',
+	sql: `
+create table feed_cursors (topic text primary key, place text not null);
+create table feed_seen (digest bytea primary key, at_ms bigint not null);
+create index feed_seen_by_time on feed_seen (at_ms);
+create table feed_rejected (
+	place text primary key,
+	entry bigint not null,
+	head text not null,
+	body bytea not null,
+	error text not null,
+	at_ms bigint not null
+);
+`,
+};

@@ -1,0 +1,79 @@
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { type Identity, nameOf } from './identity.ts';
+import type { ReplicaStatus } from './replica.ts';
+
+/** The answer of a member to the request `report`. */
+export interface Report extends Identity {
+	/** The sorted names in its configured list. */
+	readonly listed: readonly string[];
+	/** The ids of the voters and learners, as far as it knows. */
+	readonly ids: readonly string[];
+	/** Absent while it waits to enter. */
+	readonly status?: ReplicaStatus;
+}
+
+/** The body of the request `replace`, with ids. Repeat it until the reports show the change. */
+export interface Replacement {
+	readonly remove?: string | undefined;
+	readonly add?: string | undefined;
+}
+
+/**
+ * Decides whether a member without a log may enter its group. The first member by name founds the group,
+ * with the ids of all. A majority would not do: two empty folders would found a second group.
+ *
+ * @param reports The answers of the other members, by their names in the list.
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_DATA_FOREIGN`
+ */
+export function admit(
+	own: Report,
+	reports: ReadonlyMap<string, Report>,
+): { readonly founders: readonly string[] } | { readonly waitsFor: string } {
+	const name = nameOf(own.id);
+	const others = [...reports.values()];
+	const isFounded = [own, ...others].some(({ founders }) => founders.length > 0);
+	for (const [listedAs, other] of reports) checkAgreement(own, { listedAs, other, isFounded });
+	const witness = others.find(({ founders, ids }) => [...founders, ...ids].includes(own.id));
+	if (witness !== undefined) return { founders: witness.founders };
+	if (!isFounded) {
+		const absent = own.listed.filter((other) => other !== name && !reports.has(other));
+		if (absent.length > 0) return { waitsFor: `the first start of ${absent.join(', ')}` };
+		if (name !== own.listed[0]) return { waitsFor: `${own.listed[0]} to found the group` };
+		return { founders: [own, ...others].map(({ id }) => id).sort() };
+	}
+	const writer = others.find(({ status }) => status?.isWriter);
+	if (writer === undefined || own.replaces !== undefined) {
+		return { waitsFor: 'a majority of the other members' };
+	}
+	if (writer.ids.map(nameOf).includes(name)) {
+		throw new FlotillaError(
+			'FLOTILLA_DATA_FOREIGN',
+			`The group ${own.group} knows the member ${name}, but its folder has no log, so it has forgotten its votes. If the folder is lost, run \`flotilla members replace ${name} --by ${name}\`.`,
+		);
+	}
+	return { waitsFor: `\`flotilla members replace OLD --by ${name}\`` };
+}
+
+function checkAgreement(
+	own: Report,
+	{ listedAs, other, isFounded }: { listedAs: string; other: Report; isFounded: boolean },
+): void {
+	const refuse = (reason: string): never => {
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', `The members disagree: ${reason}.`);
+	};
+	const name = nameOf(own.id);
+	if (nameOf(other.id) !== listedAs) refuse(`${nameOf(other.id)} has the address of ${listedAs}`);
+	if (other.group !== own.group)
+		refuse(`${name} runs ${own.group}, but ${listedAs} runs ${other.group}`);
+	if (other.protocol !== own.protocol) {
+		refuse(`${name} runs ${own.protocol}, but ${listedAs} runs ${other.protocol}`);
+	}
+	// The lists differ during a replacement, but never in length.
+	if (
+		isFounded ? own.listed.length !== other.listed.length : `${own.listed}` !== `${other.listed}`
+	) {
+		refuse(
+			`${name} lists ${own.listed.join(', ')}, but ${listedAs} lists ${other.listed.join(', ')}`,
+		);
+	}
+}

@@ -1,0 +1,80 @@
+import { hex } from '../../context/hex.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { readWhole, writeWhole } from '../../host/whole-file.ts';
+import type { Place } from './disk-log.ts';
+
+/** The format of all files in the folder of a member. */
+const format = 1;
+const fileName = 'member.json';
+
+/** The owner of a folder. */
+export interface Identity {
+	readonly group: string;
+	readonly protocol: string;
+	/**
+	 * `name~random@host:port`. The cores know a member only by this id, which is drawn for each log. So
+	 * a process without that log cannot vote in its place.
+	 */
+	readonly id: string;
+	/** The ids of the first members; empty until this member has entered the group. */
+	readonly founders: readonly string[];
+	/** The former id of a member with a damaged log, until the group has replaced it. */
+	readonly replaces?: string | undefined;
+}
+
+export function nameOf(id: string): string {
+	return id.split('~', 1)[0] as string;
+}
+
+export function firstAddressOf(id: string): string {
+	return id.slice(id.indexOf('@') + 1);
+}
+
+export async function writeIdentity({ host, folder }: Place, identity: Identity): Promise<void> {
+	const checksum = hex(host.crypto.digest(JSON.stringify(identity)));
+	const text = `${JSON.stringify({ format, checksum, ...identity })}\n`;
+	await writeWhole(host.disk, folder, fileName, text, 0o600);
+}
+
+/**
+ * Returns `undefined` for a new folder.
+ *
+ * @throws {FlotillaError} `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_FOREIGN`
+ */
+export async function readIdentity(
+	{ host, folder }: Place,
+	expected: Pick<Identity, 'id' | 'group' | 'protocol'>,
+): Promise<Identity | undefined> {
+	const text = await readWhole(host.disk, folder, fileName);
+	const foreign = (reason: string) =>
+		new FlotillaError('FLOTILLA_DATA_FOREIGN', `The folder ${folder} ${reason}.`);
+	if (text === undefined) {
+		const hasLog = (await host.disk.list(folder))?.some((name) => name.startsWith('log-'));
+		if (hasLog) throw foreign(`has a log, but no ${fileName} that names its member`);
+		return undefined;
+	}
+	const { format: found, checksum, ...rest } = parsed(text);
+	if (typeof found === 'number' && found > format) {
+		const message = `The folder ${folder} has format ${found}; this version supports up to ${format}.`;
+		throw new FlotillaError('FLOTILLA_DATA_NEWER', message);
+	}
+	if (checksum !== hex(host.crypto.digest(JSON.stringify(rest)))) {
+		throw foreign(`has a damaged ${fileName}`);
+	}
+	const identity = rest as Identity;
+	const [owner, self] = [identity, expected].map(
+		({ id, protocol, group }) => `the member ${nameOf(id)} of the ${protocol} group ${group}`,
+	);
+	if (owner !== self) throw foreign(`belongs to ${owner}, not to ${self}`);
+	// The last process may have ended between a rename and its sync.
+	await host.disk.syncFolder(folder);
+	return identity;
+}
+
+function parsed(text: string): { readonly format?: unknown; readonly checksum?: unknown } {
+	try {
+		return JSON.parse(text) ?? {};
+	} catch {
+		return {};
+	}
+}

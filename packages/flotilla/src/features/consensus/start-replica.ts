@@ -1,0 +1,93 @@
+import { type LogProtocol, paxos, raft } from '@flotilla/protocols';
+import { hex } from '../../context/hex.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { limits } from '../../limits.ts';
+import { type Damage, DiskLog } from './disk-log.ts';
+import { enterGroup } from './enter-group.ts';
+import { type Identity, readIdentity } from './identity.ts';
+import type { MemberNetwork } from './member-network.ts';
+import type { Replica, ReplicaOptions } from './replica.ts';
+import { type ReplicaParts, RunningReplica } from './running-replica.ts';
+import { SnapshotFiles } from './snapshot-files.ts';
+
+type Start = Omit<ReplicaParts, 'core' | 'log' | 'identity'> & {
+	readonly formats: LogProtocol<unknown, unknown>;
+};
+
+/** A fault between the disk and the process passes, and must not cost the group a voter. */
+const readAttempts = 3;
+
+/**
+ * Starts one member of a replicated log. The first start waits for all members. A member with a damaged
+ * log has forgotten votes, so it waits until the others have replaced it by a learner with a new id.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_DATA_FOREIGN`, `FLOTILLA_DATA_NEWER`,
+ *   `FLOTILLA_CANCELLED`, or an error of the disk.
+ */
+export async function startReplica(
+	network: MemberNetwork,
+	options: ReplicaOptions,
+): Promise<Replica> {
+	const { group, protocol = 'raft', state } = options;
+	const formats = [raft, paxos].find(({ name }) => name === protocol);
+	if (formats === undefined) {
+		const message = `The protocol of ${group} must be 'raft' or 'paxos', not '${protocol}'.`;
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
+	const start: Start = { ...options, network, formats, stateIndex: await state.appliedIndex() };
+	let identity = await identify(start);
+	for (let attempt = 1; ; attempt++) {
+		if (identity.founders.length === 0 || identity.replaces !== undefined) {
+			identity = await enterGroup(network, { ...options, identity });
+		}
+		const found = await recover(start, identity);
+		if (!('damage' in found)) return new RunningReplica({ ...start, ...found, identity });
+		if (attempt % readAttempts !== 0) continue;
+		const message = 'the log is damaged: this member votes for nothing until it has a new copy';
+		network.log('error', message, { group, error: found.damage });
+		identity = { ...identity, id: drawId(network), replaces: identity.id };
+	}
+}
+
+async function identify({ network, folder, group, formats, stateIndex }: Start): Promise<Identity> {
+	const { host, members } = network;
+	const fresh = { group, protocol: formats.name, id: drawId(network), founders: [] };
+	const identity = (await readIdentity({ host, folder }, fresh)) ?? fresh;
+	const size = identity.founders.length;
+	if (size === 0 && stateIndex > 0) {
+		const message = `The data of ${group} has entry ${stateIndex} of a log that is missing from ${folder}.`;
+		throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
+	}
+	if (size > 0 && size !== members.size) {
+		const message = `The group ${group} has ${size} members, but the list has ${members.size}.`;
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
+	return identity;
+}
+
+function drawId(network: MemberNetwork): string {
+	const { member, host } = network;
+	return `${member}~${hex(host.crypto.randomBytes(6))}@${network.addressOf(member)}`;
+}
+
+async function recover(
+	{ network: { host }, folder, formats, tuning, stateIndex }: Start,
+	{ id, founders }: Identity,
+): Promise<Pick<ReplicaParts, 'core' | 'log'> | Damage> {
+	const opened = await DiskLog.open({ host, folder });
+	if ('damage' in opened) return opened;
+	const core = formats.create({
+		self: id,
+		founders,
+		records: opened.records.map((record) => formats.records.decode(record)),
+		nowMs: host.clock.monotonicMs(),
+		random: () => host.random.next(),
+		tuning: { undecidedBytes: limits.undecidedBytes, ...tuning },
+	});
+	const { snapshot } = core.inspect();
+	const isNeeded = snapshot !== undefined && snapshot.position.index > stateIndex;
+	if (isNeeded && !(await new SnapshotFiles({ host, folder }).isIntact(snapshot))) {
+		return { damage: `${folder}/snapshot-${snapshot.digest} is damaged or missing` };
+	}
+	return { core, log: opened.log };
+}

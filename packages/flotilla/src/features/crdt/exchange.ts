@@ -1,0 +1,97 @@
+import type { Timer } from '../../host/clock.ts';
+import { limits } from '../../limits.ts';
+import type { FeatureParts } from '../../service/feature.ts';
+import { type Fields, fieldsOf, isObject, whole } from '../../transport/fields.ts';
+import { malformed } from '../../transport/frame.ts';
+import { isShardState, SHARDS, type ShardState } from './shard.ts';
+import { SharedStore } from './shared-store.ts';
+
+export const differenceHandler = 'shared-difference';
+export const digestsHandler = 'shared-digests';
+
+/**
+ * Keeps the shared values of one service equal at its instances. Each write goes to all at once, and may get lost. At
+ * intervals an instance shows its digests to each other one, and gets the shards that differ (anti-entropy).
+ */
+export class Exchange {
+	readonly store: SharedStore;
+	readonly #parts: FeatureParts;
+	readonly #service: string;
+	/** The instances from which a repair is under way. */
+	readonly #asked = new Set<string>();
+	#timer: Timer | undefined;
+
+	constructor(parts: FeatureParts, service: string) {
+		this.#parts = parts;
+		this.#service = service;
+		const written = (difference: ShardState): void => {
+			const body = JSON.stringify({ service, states: [difference] });
+			void parts.peers.tellAll({ service, mayWait: true }, differenceHandler, body);
+		};
+		this.store = new SharedStore({ ...parts, service, written });
+	}
+
+	/** Reads the journal. Waits a little for the others, so that a new instance does not begin empty. */
+	async start(): Promise<void> {
+		await this.store.open();
+		const waited = Promise.withResolvers<unknown>();
+		const late = this.#parts.host.clock.setTimer(limits.sharedStartMs, () =>
+			waited.resolve(undefined),
+		);
+		await Promise.race([this.#repair(), waited.promise]);
+		late.cancel();
+	}
+
+	/** Merges the states of a message or an answer. */
+	async take({ states }: Fields): Promise<void> {
+		if (!Array.isArray(states) || !states.every(isShardState))
+			throw malformed("'states' is not a list of shards");
+		await this.store.merge(states);
+	}
+
+	/** Answers the digests of another instance. */
+	async compare(request: Fields): Promise<string> {
+		if (!isObject(request.digests)) throw malformed("'digests' is not an object");
+		return JSON.stringify(await this.store.differing(request.digests, whole(request, 'from')));
+	}
+
+	close(): Promise<void> {
+		this.#timer?.cancel();
+		return this.store.close();
+	}
+
+	async #repair(): Promise<void> {
+		const { host, peers } = this.#parts;
+		if (peers.instances === undefined) return;
+		this.#timer = host.clock.setTimer(limits.sharedDigestsEveryMs, () => void this.#repair());
+		this.#timer.keepAlive(false);
+		const repairs = peers.instances.all(this.#service, true).map(async (opening) => {
+			const instance = (await opening)?.peer ?? peers.instance;
+			if (instance !== peers.instance && !this.#asked.has(instance)) await this.#pull(instance);
+		});
+		// The next round tries again.
+		await Promise.allSettled(repairs);
+	}
+
+	async #pull(instance: string): Promise<void> {
+		const { peers, telemetry } = this.#parts;
+		const service = this.#service;
+		this.#asked.add(instance);
+		try {
+			for (let from = 0; from < SHARDS; ) {
+				const body = JSON.stringify({ service, from, digests: this.store.digests });
+				const answer = fieldsOf(await peers.ask({ service, instance }, digestsHandler, body));
+				await this.take(answer);
+				from = Math.max(from + 1, whole(answer, 'next'));
+			}
+		} catch (error) {
+			telemetry.log('info', 'shared values could not be compared', {
+				service,
+				peer: instance,
+				error: String(error),
+			});
+		} finally {
+			this.#asked.delete(instance);
+		}
+	}
+}

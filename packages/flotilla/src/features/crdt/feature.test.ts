@@ -1,0 +1,150 @@
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { mkdtempDisposable, readFile, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { counter, mapOf, register } from '@flotilla/protocols/crdt';
+import { contract } from '../../contract/contract.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Endpoint } from '../../host/registry.ts';
+import { limits } from '../../limits.ts';
+import { run } from '../../run/run.ts';
+import { app } from '../../service/app.ts';
+import type { Environment } from '../../service/environment.ts';
+import { service } from '../../service/service.ts';
+import { rawToken } from '../../transport/testing-raw-peer.ts';
+import { shardOf } from './shard.ts';
+
+const Board = contract('board', { version: 1, commands: { countInTx: {}, countAndFail: {} } });
+type Shared = Environment<typeof Board, Record<never, never>>['shared'];
+const full = { code: 'FLOTILLA_SHARED_VALUE_FULL', effect: 'none' };
+
+function valuesOf(shared: Shared, name: string) {
+	return {
+		shared,
+		clicks: shared(name, counter),
+		notes: shared('notes', mapOf(register<string>())),
+	};
+}
+
+/** Starts instances that know each other, and hands their values to the test. */
+async function boards() {
+	const opened = new AsyncDisposableStack();
+	const { path } = opened.use(await mkdtempDisposable(join(tmpdir(), 'shared-')));
+	let addresses: readonly Endpoint[] = [];
+	const start = async (instance: string, name = 'clicks') => {
+		const declared = Promise.withResolvers<ReturnType<typeof valuesOf>>();
+		const board = service(Board, { migrations: [] }, ({ shared, tx }) => {
+			const values = valuesOf(shared, name);
+			declared.resolve(values);
+			return {
+				commands: {
+					async countAndFail() {
+						await values.clicks.add(1);
+						throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'Another service is away.', {
+							effect: 'none',
+						});
+					},
+					countInTx: () =>
+						tx(() => assert.rejects(values.clicks.add(1), { code: 'FLOTILLA_CALL_IN_TX' })),
+				},
+			};
+		});
+		const [registry, listen] = [{ instancesOf: () => addresses }, { host: '127.0.0.1', port: 0 }];
+		const fleet = await run(app('tested', [board]), {
+			...{ dataDir: join(path, instance), logLevel: 'error', operations: false },
+			fabric: { registry, listen, instance, token: rawToken },
+		});
+		addresses = [...addresses, fleet.address as Endpoint];
+		return {
+			fleet: opened.use(fleet),
+			file: join(path, instance, 'board.shared'),
+			...(await declared.promise),
+		};
+	};
+	return Object.assign(opened, { start });
+}
+
+test('a new instance fetches all values, in several batches, and its writes reach the others', {
+	timeout: 60_000,
+}, async (t) => {
+	await using all = await boards();
+	const a = await all.start('a');
+	const keys = Array.from({ length: 25 }, (_, key) => `${key}`);
+	await Promise.all(keys.map((key) => a.notes.at(key).set('x'.repeat(60_000))));
+	await a.clicks.add(2);
+	const b = await all.start('b');
+	await b.clicks.add(3);
+	const agree = () => b.notes.keys().length === 25 && a.clicks.get() === 5 && b.clicks.get() === 5;
+	while (!agree()) await sleep(10, undefined, t);
+});
+
+test('values outlast a restart, in a file that does not grow with the writes', async () => {
+	await using all = await boards();
+	const { notes, clicks, fleet, file } = await all.start('a');
+	for (let round = 0; round < 40; round++)
+		await Promise.all([clicks.add(1), notes.at('a').set('x'.repeat(60_000))]);
+	await notes.remove('a');
+	await fleet.close();
+	await assert.rejects(clicks.add(1), { code: 'FLOTILLA_UNAVAILABLE' });
+	assert.ok((await stat(file)).size < limits.sharedJournalLength + limits.sharedValueBytes);
+	const again = await all.start('a');
+	assert.deepEqual([again.clicks.get(), again.notes.keys()], [40, []]);
+});
+
+test('a damaged line costs only itself, and the instance writes on under a new name', async () => {
+	await using all = await boards();
+	const { notes, fleet, file } = await all.start('a');
+	for (const key of ['one', 'two', 'three']) await notes.at(key).set(key);
+	await fleet.close();
+	const text = await readFile(file, 'utf8');
+	await writeFile(file, text.replace('two', 'owt'));
+	const again = await all.start('a');
+	assert.deepEqual(again.notes.keys(), ['one', 'three']);
+	await again.clicks.add(1);
+	assert.notEqual((await readFile(file, 'utf8')).split('\n')[0], text.split('\n')[0]);
+});
+
+test('a file of a newer format is refused', async () => {
+	await using all = await boards();
+	const { fleet, file } = await all.start('a');
+	await fleet.close();
+	const head = '{"format":2}';
+	await writeFile(file, `${createHash('sha256').update(head).digest('hex').slice(0, 8)} ${head}\n`);
+	await assert.rejects(all.start('a'), { code: 'FLOTILLA_DATA_NEWER' });
+});
+
+test('a write beyond the limit of its value, or of its service, changes nothing', async () => {
+	await using all = await boards();
+	const { notes } = await all.start('a');
+	const long = 'x'.repeat(limits.sharedValueBytes - 200);
+	await assert.rejects(notes.at('a').set(`${long}${'é'.repeat(100)}`), full);
+	assert.deepEqual(notes.keys(), []);
+	const keys = Array.from({ length: 5_000 }, (_, key) => `${key}`);
+	const [last = '', ...others] = keys
+		.filter((key) => shardOf(['notes: map of register', key]) === 0)
+		.slice(0, 5);
+	for (const key of others) await notes.at(key).set(long);
+	await assert.rejects(notes.at(last).set(long), full);
+	await notes.remove(others[0] ?? '');
+	await notes.at(last).set(long);
+});
+
+test('a command that fails after a write does not claim to have had no effect', async () => {
+	await using all = await boards();
+	const { clicks, fleet } = await all.start('a');
+	await assert.rejects(fleet.client(Board).countAndFail(), { effect: 'unknown' });
+	assert.equal(clicks.get(), 1);
+});
+
+test('a long name, a late declaration and a write inside a transaction are refused', async () => {
+	await using all = await boards();
+	const invalid = { code: 'FLOTILLA_SERVICE_INVALID' };
+	await assert.rejects(all.start('a', 'n'.repeat(256)), invalid);
+	const { shared, clicks, fleet } = await all.start('a', 'n'.repeat(255));
+	assert.throws(() => shared('late', counter), invalid);
+	await fleet.client(Board).countInTx();
+	assert.equal(clicks.get(), 0);
+});

@@ -1,0 +1,116 @@
+import type { LoggedType } from '../../contract/compile-events.ts';
+import { isMemberName, memberNameRule } from '../../contract/naming.ts';
+import { type OutputOf, type Schema, wireSchema } from '../../contract/schema.ts';
+import { problemOfUpcasters, upcastersOf } from '../../contract/upcast.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { AnyAggregate } from '../../service/service.ts';
+import type {
+	Aggregate,
+	AggregateDefinition,
+	AggregateEvent,
+	AggregateEvents,
+} from './definition.ts';
+import { type Model, stateJson } from './fold.ts';
+
+/** The hidden member of a handle `t` with the repositories of its service, by aggregate. */
+export const repositoriesMember = '~repositories';
+
+/**
+ * Defines an aggregate. List it in the options of its service: `service(Orders, { migrations, aggregates: [Order] }, …)`.
+ *
+ * @param name In camelCase. It is part of the names of its streams, `order/17`, so it must never change.
+ * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`
+ * @example
+ * const Counter = aggregate('counter', {
+ *   state: z.number(),
+ *   initial: 0,
+ *   events: { added: z.object({ amount: z.number() }) },
+ *   evolve: { added: (sum, { amount }) => sum + amount },
+ * });
+ */
+export function aggregate<S extends Schema, E extends AggregateEvents>(
+	name: string,
+	definition: AggregateDefinition<S, E>,
+): Aggregate<OutputOf<S>, E> {
+	type Repository = Pick<Aggregate<OutputOf<S>, E>, 'change' | 'at' | 'history'>;
+	const repositoryOf = (t: object): Repository => {
+		const handle: { readonly [repositoriesMember]?: Pick<Map<AnyAggregate, Repository>, 'get'> } =
+			t;
+		return (
+			handle[repositoriesMember]?.get(made) ??
+			refuseAggregate(name, 'the service that uses it does not list it in `aggregates`')
+		);
+	};
+	const made: Aggregate<OutputOf<S>, E> & { readonly '~model': Model } = {
+		'~flotilla': 'aggregate',
+		'~model': compile(name, definition as never),
+		'~events': Object.keys(definition.events),
+		name,
+		change: (t, id, decide, options) => repositoryOf(t).change(t, id, decide, options),
+		at: (t, id, moment) => repositoryOf(t).at(t, id, moment),
+		history: (t, id, page) => repositoryOf(t).history(t, id, page),
+	};
+	return made;
+}
+
+export function modelOf(made: AnyAggregate): Model {
+	return (made as AnyAggregate & { readonly '~model': Model })['~model'];
+}
+
+export function refuseAggregate(name: string, reason: string): never {
+	throw new FlotillaError(
+		'FLOTILLA_SERVICE_INVALID',
+		`The aggregate '${name}' is invalid: ${reason}.`,
+	);
+}
+
+function compile(name: string, definition: AggregateDefinition<Schema, AggregateEvents>): Model {
+	const { evolve, retired = [], revision = 0 } = definition;
+	if (!isMemberName(name)) refuseAggregate(name, `its name must be ${memberNameRule}`);
+	const events = new Map<string, LoggedType>();
+	for (const [event, given] of Object.entries(definition.events)) {
+		if (!isMemberName(event))
+			refuseAggregate(name, `the name '${event}' must be ${memberNameRule}`);
+		if (typeof evolve[event] !== 'function') refuseAggregate(name, `\`evolve\` lacks '${event}'`);
+		events.set(event, privateType(name, event, given));
+	}
+	const used = retired.find((event) => event in evolve);
+	if (used !== undefined) refuseAggregate(name, `'${used}' is retired, but still in \`evolve\``);
+	const state = compiled(name, 'its state', () => wireSchema(definition.state));
+	const initial = compiled(name, '`initial`', () =>
+		stateJson(state, definition.initial, 'a new stream'),
+	);
+	return { name, state, initial, events, evolve, retired, revision };
+}
+
+function privateType(aggregateName: string, name: string, given: AggregateEvent): LoggedType {
+	const options: Exclude<AggregateEvent, Schema> = '~standard' in given ? { data: given } : given;
+	// The compiler accepts a misspelt `personal`, which would leave the fields readable for ever.
+	const known = ['data', 'from', 'unversioned', 'personal', 'description', 'key', 'erases'];
+	const unknown = Object.keys(options).find((key) => !known.includes(key));
+	if (unknown !== undefined)
+		refuseAggregate(aggregateName, `'${name}' has the unknown key '${unknown}'`);
+	const { unversioned, personal } = options;
+	const upcasters = upcastersOf(options);
+	const problem = problemOfUpcasters({ upcasters, unversioned });
+	if (problem !== undefined) refuseAggregate(aggregateName, `in '${name}', ${problem}`);
+	const data = compiled(aggregateName, `the data of '${name}'`, () => wireSchema(options.data));
+	const erases = 'erases' in options && options.erases === true;
+	return {
+		name,
+		address: `${aggregateName}/${name}`,
+		data,
+		upcasters,
+		unversioned,
+		personal,
+		erases,
+	};
+}
+
+function compiled<T>(name: string, part: string, make: () => T): T {
+	try {
+		return make();
+	} catch (error) {
+		return refuseAggregate(name, `${part} is unusable (${(error as Error).message})`);
+	}
+}

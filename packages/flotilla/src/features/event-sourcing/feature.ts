@@ -1,0 +1,151 @@
+import { sameJson } from '../../call/input-digest.ts';
+import type { LoggedType } from '../../contract/compile-events.ts';
+import type { Contract } from '../../contract/contract.ts';
+import type { Migration } from '../../database/migration.ts';
+import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import type { AnyAggregate, Service } from '../../service/service.ts';
+import type { TransactionPart } from '../../work/transaction-part.ts';
+import { checkPersonal } from '../events/erasure-rules.ts';
+import { checkSchemaVersions } from '../events/schema-versions.ts';
+import { aggregateOperations, type EventStore } from './administration.ts';
+import { modelOf, refuseAggregate, repositoriesMember } from './aggregate.ts';
+import { checkRenamed, findDeletedEvent } from './event-names.ts';
+import type { Model } from './fold.ts';
+import { aggregatesMigration } from './migration.ts';
+import { Repository } from './repository.ts';
+import { Sealer } from './sealer.ts';
+import { codeHashOf, SnapshotCache } from './snapshots.ts';
+
+/** The event sourcing feature. It adds nothing to the transactions of a service without aggregates. */
+export class EventSourcing implements Feature {
+	readonly migrations: readonly Migration[] = [aggregatesMigration];
+	readonly operations: Readonly<Record<string, OperationsHandler>>;
+	readonly #parts: FeatureParts;
+	readonly #stores: EventStore[] = [];
+
+	constructor(parts: FeatureParts) {
+		this.#parts = parts;
+		this.operations = aggregateOperations(this.#stores, parts.host);
+	}
+
+	implemented({ contract, aggregates = [] }: Service): void {
+		const [first] = aggregates;
+		if (first === undefined) return;
+		const { units, host } = this.#parts;
+		const unit =
+			units.get(contract.name) ??
+			refuseAggregate(
+				first.name,
+				`the service '${contract.name}' has no database; give it \`migrations: []\``,
+			);
+		const cache = new SnapshotCache();
+		const repositories = new Map<AnyAggregate, Repository>();
+		for (const made of aggregates) {
+			if (aggregates.find(({ name }) => name === made.name) !== made) {
+				refuseAggregate(made.name, `the service '${contract.name}' has two of this name`);
+			}
+			const model = withContract(modelOf(made), contract);
+			const codeHash = codeHashOf(host.crypto, model);
+			repositories.set(
+				made,
+				new Repository({ model, codeHash, cache, isShared: unit.database.shared }),
+			);
+		}
+		const sealer = new Sealer(unit.database, this.#parts);
+		unit.join(partOf(repositories, sealer));
+		this.#stores.push({
+			service: contract.name,
+			unit,
+			repositories: [...repositories.values()],
+			sealer,
+		});
+	}
+
+	/** Refuses to start without an event that streams have. Beside other instances, which may be newer, it only warns. */
+	async start(): Promise<void> {
+		const { telemetry } = this.#parts;
+		for (const { unit, repositories, sealer } of this.#stores) {
+			const { database } = unit;
+			const names = repositories.map(({ model }) => model.name);
+			await database.snapshot((session) => checkRenamed(session, names));
+			sealer.wake();
+			for (const { model } of repositories) {
+				// A published event may have been private before.
+				const types = [...model.events.values()].map((type) => ({
+					...type,
+					address: `${model.name}/${type.name}`,
+				}));
+				await checkSchemaVersions(types, {
+					database,
+					telemetry,
+					code: 'FLOTILLA_STREAM_UNREADABLE',
+				});
+				const error = await database.transaction(
+					(session) => findDeletedEvent(session, model),
+					'read-committed',
+				);
+				if (error === undefined) continue;
+				if (!database.shared) throw error;
+				telemetry.log('warn', error.message, { service: database.name });
+			}
+		}
+	}
+
+	async close(): Promise<void> {
+		await Promise.all(this.#stores.map(({ sealer }) => sealer.close()));
+	}
+}
+
+/** Gives each handle `t` the repositories, and wakes the sealer after transactions that have used one. */
+function partOf(
+	repositories: ReadonlyMap<AnyAggregate, Repository>,
+	sealer: Sealer,
+): TransactionPart {
+	return {
+		read: () => ({ [repositoriesMember]: repositories }),
+		begin: () => {
+			let isUsed = false;
+			const get = (made: AnyAggregate): Repository | undefined => {
+				isUsed = true;
+				return repositories.get(made);
+			};
+			const committed = (): void => {
+				if (isUsed) sealer.wake();
+			};
+			return { members: { [repositoriesMember]: { get } }, write: () => {}, committed };
+		},
+	};
+}
+
+/** Replaces the events of an aggregate by those of the contract that have their names. */
+export function withContract(model: Model, contract: Contract): Model {
+	const typeOf = (own: LoggedType): LoggedType => {
+		const published = contract.events.get(own.name);
+		if (published === undefined) {
+			if (own.erases)
+				refuseAggregate(model.name, `'${own.name}' erases, so the contract must have it too`);
+			checkPersonal(own, contract);
+			return own;
+		}
+		if (published.reach !== 'durable') {
+			refuseAggregate(
+				model.name,
+				`${published.address} is not stored: its reach is 'every instance'`,
+			);
+		}
+		const { unversioned = published.unversioned, personal = published.personal } = own;
+		const upcasters = own.upcasters.length > 0 ? own.upcasters : published.upcasters;
+		const isSame =
+			sameJson([own.data.json, personal], [published.data.json, published.personal]) &&
+			unversioned === published.unversioned &&
+			upcasters.length === published.upcasters.length &&
+			upcasters.every((one, index) => one === published.upcasters[index]) &&
+			(published.erases || !own.erases);
+		if (isSame) return { ...published, data: own.data };
+		return refuseAggregate(
+			model.name,
+			`'${own.name}' differs from ${published.address}. Use the same schema and leave the options to the contract, or choose another name`,
+		);
+	};
+	return { ...model, events: new Map([...model.events].map(([name, own]) => [name, typeOf(own)])) };
+}

@@ -1,0 +1,244 @@
+import type { CallContext } from '../../call/call-context.ts';
+import { sameJson } from '../../call/input-digest.ts';
+import type { Context } from '../../context/context.ts';
+import { originOf, readOrigin } from '../../context/origin.ts';
+import { DeclaredError } from '../../contract/declared-error.ts';
+import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import { limits } from '../../limits.ts';
+import type { AnyAggregate } from '../../service/service.ts';
+import type { EmittedEvent } from '../events/emission.ts';
+import type { StreamEvent } from '../events/log.ts';
+import { type LogAccess, type LogWriter, logOf } from '../events/log-writer.ts';
+import type {
+	Aggregate,
+	AggregateEvents,
+	HistoryEntry,
+	HistoryPage,
+	Moment,
+	Versioned,
+} from './definition.ts';
+import { decidedEvents, type Model } from './fold.ts';
+import { eventHash } from './hash-chain.ts';
+import { Replay, type Until } from './replay.ts';
+import { readSnapshot, type SnapshotCache, writeSnapshot } from './snapshots.ts';
+import { stateChanges } from './state-changes.ts';
+import { dropEmptyHead, type Head, lockHead, moveHead, readHead } from './streams.ts';
+
+export interface RepositoryParts {
+	/** Its events are those of the contract where that has them. */
+	readonly model: Model;
+	readonly codeHash: string;
+	readonly cache: SnapshotCache;
+	/** Whether other transactions write at the same time. */
+	readonly isShared: boolean;
+}
+
+/** The streams of one aggregate in one service. See `Aggregate` for the methods. */
+export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, keyof AnyAggregate> {
+	readonly #parts: RepositoryParts;
+
+	constructor(parts: RepositoryParts) {
+		this.#parts = parts;
+	}
+
+	get model(): Model {
+		return this.#parts.model;
+	}
+
+	change(
+		t: object,
+		id: string,
+		decide: (state: unknown, version: number) => readonly object[],
+		{ expect }: { readonly expect?: number | undefined } = {},
+	): Promise<Versioned<unknown>> {
+		const { model, isShared } = this.#parts;
+		const [log, stream] = [logOf(t), this.#streamOf(id)];
+		if (!('inTurn' in log)) throw new TypeError(`${stream} cannot change in \`read\`. Use \`tx\`.`);
+		const { session, context } = log.access;
+		return log.inTurn(async () => {
+			const head = await (isShared ? lockHead : readHead)(session, stream);
+			if (expect !== undefined) refuseStale(context, { id, version: head.version }, expect);
+			let replay = await this.#load(log.access, head);
+			const emitted = decidedEvents(model, decide(replay.state(), head.version)).map(
+				({ type, data }) => ({ type, event: log.emission.make(type, data, id) }),
+			);
+			const events = await linked(log, head, emitted);
+			await replay.apply(events);
+			// Checks the new state before the first event is written.
+			let state = replay.state();
+			const last = events.at(-1) ?? head;
+			await log.append(events);
+			if (last !== head) moveHead(session, last);
+			else if (isShared && head.version === 0) dropEmptyHead(session, stream);
+			for (const { event } of emitted.filter(({ type }) => type.erases)) {
+				await log.erase(event.orderingKey);
+				replay = await this.#load(log.access, last);
+				state = replay.state();
+			}
+			this.#keep(replay, last, log);
+			return { state, version: last.version };
+		});
+	}
+
+	at(t: object, id: string, moment: Moment | undefined): Promise<Versioned<unknown>> {
+		return this.#reading(t, id, async (access, head) => {
+			const replay = await this.#load(access, head, untilOf(head, moment));
+			if (replay.version === head.version) this.#keep(replay, head);
+			return { state: replay.state(), version: replay.version };
+		});
+	}
+
+	history(
+		t: object,
+		id: string,
+		{ after = 0, count = limits.streamEventsAtOnce }: HistoryPage = {},
+	): Promise<readonly HistoryEntry[]> {
+		checkWhole('after', after);
+		checkWhole('count', count, limits.streamEventsAtOnce);
+		return this.#reading(t, id, async (access, head) => {
+			const replay = await this.#load(access, head, untilOf(head, { version: after }));
+			const entries: HistoryEntry[] = [];
+			let before = replay.state();
+			await replay.advance(untilOf(head, { version: replay.version + count }), (event, read) => {
+				const { trace, principal: actor, cause } = readOrigin(event.context);
+				const state = replay.state();
+				entries.push({
+					...{ version: event.version, id: event.id, ...read, atMs: event.emittedAtMs },
+					...{ actor, cause, correlation: trace?.traceId, changes: stateChanges(before, state) },
+				});
+				before = state;
+			});
+			return entries;
+		});
+	}
+
+	/** Whether the stored snapshot would give a stream another state than its events do. */
+	async hasWrongSnapshot(access: LogAccess, head: Head): Promise<boolean> {
+		const { model, codeHash } = this.#parts;
+		const { stream } = head;
+		const [restored, replayed] = [
+			new Replay(model, access, stream),
+			new Replay(model, access, stream),
+		];
+		try {
+			const saved = await readSnapshot(access.session, { stream, codeHash });
+			if (saved === undefined) return false;
+			if (saved.version > head.version) return true;
+			if (!(await restored.restore(saved, untilOf(head)))) return false;
+			await replayed.advance({ ...untilOf(head), version: saved.version });
+			return !sameJson(
+				{ ...saved, state: restored.state() },
+				{ ...replayed.snapshot(), state: replayed.state() },
+			);
+		} catch (error) {
+			// Without a replay there is nothing to compare.
+			if (isFlotillaError(error, 'FLOTILLA_STREAM_UNREADABLE')) return false;
+			if (isFlotillaError(error) && error.code !== 'FLOTILLA_OUTPUT_INVALID') throw error;
+			return true;
+		}
+	}
+
+	#reading<T>(
+		t: object,
+		id: string,
+		work: (access: LogAccess, head: Head) => Promise<T>,
+	): Promise<T> {
+		const [log, stream] = [logOf(t), this.#streamOf(id)];
+		const read = async (): Promise<T> =>
+			work(log.access, await readHead(log.access.session, stream));
+		return 'inTurn' in log ? log.inTurn(read) : read();
+	}
+
+	/** Takes the state from memory, or else replays the events after the snapshot, or else all. */
+	async #load(access: LogAccess, head: Head, until = untilOf(head)): Promise<Replay> {
+		const { model, cache, codeHash } = this.#parts;
+		const { stream } = head;
+		const replay = new Replay(model, access, stream);
+		const cached = cache.get(stream);
+		if (cached?.hash === head.hash && (await replay.restore(cached, until))) {
+			replay.savedVersion = cached.savedVersion;
+			return replay;
+		}
+		if (until.version >= limits.eventsPerSnapshot) {
+			const saved = await readSnapshot(access.session, { stream, codeHash });
+			if (saved !== undefined && (await replay.restore(saved, until)))
+				replay.savedVersion = saved.version;
+		}
+		await replay.advance(until);
+		return replay;
+	}
+
+	/** Keeps the current state in memory, and with a `log` also in the database if a snapshot is due. */
+	#keep(replay: Replay, { stream, version, hash }: Head, log?: LogWriter): void {
+		if (version === 0) return;
+		const { cache, codeHash } = this.#parts;
+		const snapshot = replay.snapshot();
+		const isDue = log !== undefined && version - replay.savedVersion >= limits.eventsPerSnapshot;
+		if (isDue) writeSnapshot(log.access.session, { stream, codeHash }, snapshot);
+		cache.set(
+			stream,
+			Object.assign(snapshot, { hash, savedVersion: isDue ? version : replay.savedVersion }),
+		);
+	}
+
+	#streamOf(id: string): string {
+		const { name } = this.#parts.model;
+		if (typeof id === 'string' && id !== '' && id.length <= limits.orderingKeyLength)
+			return `${name}/${id}`;
+		throw new TypeError(
+			`An id of the aggregate '${name}' must be a text of 1 to ${limits.orderingKeyLength} characters.`,
+		);
+	}
+}
+
+/** Makes the rows that follow the head of a stream. */
+async function linked(
+	log: LogWriter,
+	head: Head,
+	emitted: readonly EmittedEvent[],
+): Promise<readonly StreamEvent[]> {
+	const { context, crypto } = log.access;
+	const origin = originOf(context, context.cause);
+	const events: StreamEvent[] = [];
+	for (const one of emitted) {
+		const previous = events.at(-1) ?? head;
+		const event = Object.assign(await log.conceal(one), {
+			stream: head.stream,
+			version: previous.version + 1,
+			context: origin,
+			// Clocks of instances differ, but a time must select a beginning of the stream.
+			emittedAtMs: Math.max(one.event.emittedAtMs, previous.emittedAtMs),
+		});
+		events.push(Object.assign(event, { hash: eventHash(crypto, previous.hash, event) }));
+	}
+	return events;
+}
+
+function refuseStale(
+	context: Context,
+	current: { readonly id: string; readonly version: number },
+	expect: number,
+): void {
+	const { operation } = context as Partial<CallContext>;
+	if (operation?.errors.has('stale') !== true) {
+		throw new TypeError(
+			`${context.cause?.address} uses \`expect\`, so it must be a command that declares the error 'stale'.`,
+		);
+	}
+	if (current.version !== expect) throw new DeclaredError(operation.address, 'stale', current);
+}
+
+function untilOf({ version }: Head, moment: Moment = { version }): Until {
+	if ('version' in moment) {
+		checkWhole('version', moment.version);
+		return { version: Math.min(version, moment.version), atMs: Number.POSITIVE_INFINITY };
+	}
+	const atMs = Number(moment.time);
+	if (Number.isNaN(atMs)) throw new TypeError('`time` must be a valid Date.');
+	return { version, atMs };
+}
+
+function checkWhole(name: string, value: number, most = Number.MAX_SAFE_INTEGER): void {
+	if (Number.isInteger(value) && value >= 0 && value <= most) return;
+	throw new TypeError(`\`${name}\` must be a whole number from 0 to ${most}, not ${value}.`);
+}

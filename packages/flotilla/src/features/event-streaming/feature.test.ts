@@ -1,0 +1,119 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { meanwhile } from '../../call/testing-meanwhile.ts';
+import { limits } from '../../limits.ts';
+import type { EventStreamOptions } from '../../service/event-stream.ts';
+import { TestedNotes } from './testing-notes.ts';
+
+/** The texts of the first events of a stream. */
+async function first(
+	notes: TestedNotes,
+	count: number,
+	options: EventStreamOptions<'written' | 'struck'>,
+): Promise<string> {
+	const texts: string[] = [];
+	for await (const { data } of notes.environment.events(options)) {
+		if (texts.push(data.text) === count) break;
+	}
+	return texts.join('');
+}
+
+test('a stream begins at the start, a position, a time or a token, and goes on live', async () => {
+	await using notes = new TestedNotes();
+	await notes.start();
+	const times: Date[] = [];
+	for (const text of 'abcde') {
+		times.push(new Date(notes.clock.wallMs()));
+		await notes.write([text]);
+		notes.clock.advance(limits.eventTimesDifferMs * 0.7);
+	}
+	for (const [place, time] of times.entries())
+		assert.equal(await first(notes, 1, { from: { time } }), 'abcde'[place]);
+	const now = first(notes, 1, { from: 'now' });
+	const all = first(notes, 6, { from: 'start' });
+	assert.equal(await first(notes, 2, { from: { position: 2 } }), 'bc');
+	assert.equal(await first(notes, 2, { from: { token: 'notes:2' } }), 'cd');
+	await notes.write(['f']);
+	assert.deepEqual([await all, await now], ['abcdef', 'f']);
+});
+
+test('a stream has only the wanted events, however many others lie between', async () => {
+	await using notes = new TestedNotes();
+	await notes.start();
+	await notes.write(['a'], 'bob');
+	for (const _ of [1, 2]) await notes.write(Array(600).fill('x'));
+	await notes.call(({ tx }) => tx((t) => t.emit.struck({ by: 'bob', text: 'b' })));
+	assert.equal(await first(notes, 2, { from: 'start', key: 'bob' }), 'ab');
+	assert.equal(await first(notes, 1, { from: 'start', only: ['struck'] }), 'b');
+});
+
+test('a stream refuses a start that its log never had', async () => {
+	await using notes = new TestedNotes();
+	await notes.start();
+	const tokens = ['', 'notes:2', 'others:1', await notes.write(['a'])].map((token) => ({ token }));
+	for (const from of [
+		...tokens,
+		{ position: 0 },
+		{ position: 1.5 },
+		{ time: new Date(Number.NaN) },
+	]) {
+		await assert.rejects(first(notes, 1, { from }), { code: 'FLOTILLA_POSITION_INVALID' });
+	}
+});
+
+test('a waiting stream fails when its log is restored from an older backup', async () => {
+	await using notes = new TestedNotes();
+	await notes.start();
+	await notes.write([...'abc']);
+	const stream = notes.environment.events({ from: { position: 3 } })[Symbol.asyncIterator]();
+	await stream.next();
+	const next = assert.rejects(stream.next(), { code: 'FLOTILLA_POSITION_INVALID' });
+	await notes.call(({ tx }) =>
+		tx(async (t) => void (await t.run`delete from flotilla_log where position > 1`)),
+	);
+	await meanwhile(notes.clock, next, 100);
+});
+
+test('a stream fails where retention has overtaken it, having read no more than a page ahead', async () => {
+	await using notes = new TestedNotes();
+	await notes.start({ keepEventsMs: 1_000 });
+	const half = 'x'.repeat(limits.logPageBytes / 2);
+	await notes.write([half, half, 'c', 'd']);
+	const slow = notes.environment.events({ from: 'start' })[Symbol.asyncIterator]();
+	await slow.next();
+	notes.clock.advance(limits.logSweepEveryMs);
+	await notes.until(
+		0,
+		async () => (await notes.operate('GET', '/events/log?count=2')).length === 1,
+	);
+	assert.equal((await slow.next()).value.position, 2);
+	await assert.rejects(slow.next(), { code: 'FLOTILLA_POSITION_EXPIRED' });
+	await assert.rejects(first(notes, 1, { from: { token: 'notes:2' } }), {
+		code: 'FLOTILLA_POSITION_EXPIRED',
+	});
+	for (const from of ['start', { token: 'notes:3' }, { time: new Date(0) }] as const)
+		assert.equal(await first(notes, 1, { from }), 'd');
+});
+
+test('a waiting stream ends with its signal, and with its process', async () => {
+	await using notes = new TestedNotes();
+	await notes.start();
+	const controller = new AbortController();
+	const aborted = first(notes, 9, { from: 'start', signal: controller.signal });
+	const stopped = first(notes, 9, { from: 'start' });
+	await notes.write([]);
+	controller.abort();
+	assert.equal(await aborted, '');
+	await notes.fleet.close();
+	assert.equal(await stopped, '');
+});
+
+test('a key that is undefined by mistake does not open the events of all keys', async () => {
+	await using notes = new TestedNotes();
+	await notes.start();
+	await notes.write(['a']);
+	await assert.rejects(
+		first(notes, 1, { from: 'start', key: undefined as never }),
+		/`key` is undefined/,
+	);
+});

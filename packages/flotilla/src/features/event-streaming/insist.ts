@@ -1,0 +1,21 @@
+import { pause } from '../../call/pause.ts';
+import { type Cancellation, unlessCancelled } from '../../context/cancellation.ts';
+import type { Clock } from '../../host/clock.ts';
+import { limits } from '../../limits.ts';
+import { isTransient } from './followed-log.ts';
+
+/** Repeats a request while its service is away, until the caller cancels. */
+export async function retryWhileAway<T>(
+	{ clock, cancellation }: { readonly clock: Clock; readonly cancellation: Cancellation },
+	request: () => Promise<T>,
+): Promise<T> {
+	while (cancellation.reason === undefined) {
+		try {
+			return await unlessCancelled(cancellation, request());
+		} catch (error) {
+			if (!isTransient(error)) throw error;
+		}
+		await pause(clock, limits.callRetryMaxMs, cancellation);
+	}
+	throw cancellation.reason;
+}

@@ -1,0 +1,112 @@
+import { maxPauseMs } from '../../call/retry.ts';
+import { singleStatement } from '../../database/single-statement.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Database, SqlSession } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
+import { limits } from '../../limits.ts';
+import type { Service } from '../../service/service.ts';
+import type { UnitOfWork } from '../../work/unit-of-work.ts';
+import { ChangeSignal } from '../events/change-signal.ts';
+import { holdLog, lastDelivered } from '../events/readers.ts';
+import { latest } from '../events/token.ts';
+import { type Page, type PageRequest, readPage } from './log-pages.ts';
+import { type Head, positionBeforeTime, positionOfEvent, readHead } from './log-positions.ts';
+
+/** The log of a service that runs here, for readers that keep their own cursors. Any instance can answer them. */
+export class ServedLog {
+	readonly #service: Service;
+	readonly #database: Database;
+	readonly #host: Host;
+	readonly #commits: ChangeSignal;
+	#isClosed = false;
+
+	constructor(service: Service, unit: UnitOfWork, host: Host) {
+		this.#service = service;
+		this.#database = unit.database;
+		this.#host = host;
+		this.#commits = new ChangeSignal(host.clock);
+		const committed = (): void => this.#commits.changed(undefined);
+		const run = { members: {}, write: () => {}, committed };
+		unit.join({ begin: () => run });
+		unit.database.onNotify(committed);
+	}
+
+	page(request: PageRequest): Promise<Page> {
+		const isSmall = this.#host.faults?.strikes('point.small-batch') === true;
+		const count = isSmall ? 1 : Math.min(request.count, limits.eventsReadAtOnce);
+		return this.#database.snapshot((session) =>
+			readPage(
+				session,
+				{ service: this.#service, crypto: this.#host.crypto },
+				{ ...request, count },
+			),
+		);
+	}
+
+	/** Resolves with the newest position when it is not the known one, or after `limits.logAwaitedMs`. */
+	async head(known: number | undefined): Promise<number> {
+		return (await this.#until(({ head }) => head !== known)).head;
+	}
+
+	/** Finds a position that includes an event, or all committed ones. @param place An id, or `latest`. */
+	async positionOf(place: string): Promise<number> {
+		if (place === latest) {
+			const { head, unnumbered } = await this.#look(readHead);
+			return unnumbered === undefined ? head : this.positionOf(unnumbered);
+		}
+		let position: number | undefined;
+		const isFound = async (): Promise<boolean> => {
+			position = await this.#look((session) => positionOfEvent(session, place));
+			return position !== undefined;
+		};
+		if (!(await isFound())) await this.#until(isFound);
+		if (position !== undefined) return position;
+		const message = `The event ${place} of ${this.#database.name} has no position yet.`;
+		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
+	}
+
+	positionBefore(atMs: number): Promise<number> {
+		return this.#database.snapshot((session) => positionBeforeTime(session, atMs));
+	}
+
+	/** Leaves out events so old that their records may have expired. */
+	lastDelivered(reader: string, event: string): Promise<string | undefined> {
+		const sinceMs = this.#host.clock.wallMs() - limits.recordsKeptMs + limits.clockJumpMs;
+		return this.#look((session) => lastDelivered(session, { reader, event, sinceMs }));
+	}
+
+	hold(reader: string): Promise<void> {
+		const nowMs = this.#host.clock.wallMs();
+		return singleStatement(this.#database, 'transaction', (session) =>
+			holdLog(session, reader, nowMs),
+		);
+	}
+
+	/** Refuses the requests that wait. */
+	close(): void {
+		this.#isClosed = true;
+		this.#commits.changed(undefined);
+	}
+
+	#look<T>(work: (session: SqlSession) => Promise<T>): Promise<T> {
+		return singleStatement(this.#database, 'snapshot', work);
+	}
+
+	async #until(isDone: (head: Head) => boolean | Promise<boolean>): Promise<Head> {
+		const { clock } = this.#host;
+		const endMs = clock.monotonicMs() + limits.logAwaitedMs;
+		// Only the commits of other processes can go unnoticed.
+		const pollMs = this.#database.shared ? limits.pollEveryMs : limits.logAwaitedMs;
+		// It watches before it looks, so no commit falls between the two.
+		using commits = this.#commits.watch('');
+		for (let tries = 0; !this.#isClosed; ) {
+			const found = await this.#look(readHead);
+			if ((await isDone(found)) || clock.monotonicMs() >= endMs) return found;
+			// Positions follow a commit within moments, and nothing announces them.
+			const isSoon = found.unnumbered !== undefined;
+			await commits.idle(isSoon ? maxPauseMs(++tries, 2, pollMs) : pollMs);
+		}
+		const message = `This instance of ${this.#database.name} is stopping.`;
+		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
+	}
+}

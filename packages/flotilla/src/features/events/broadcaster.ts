@@ -1,0 +1,104 @@
+import type { Clock, Timer } from '../../host/clock.ts';
+import type { Database } from '../../host/database.ts';
+import { serviceName } from '../../host/registry.ts';
+import { limits } from '../../limits.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
+import type { Peers } from '../../transport/discovery/peers.ts';
+import { ofEvents } from '../../transport/mesh.ts';
+import { encodeEvent } from './event-messages.ts';
+import type { LogEvent } from './log.ts';
+import { listReaders, type Reader } from './readers.ts';
+
+export interface BroadcasterParts {
+	/** The database of the emitting service. */
+	readonly database: Database;
+	readonly peers: Pick<Peers, 'tellAll' | 'instances' | 'mesh'>;
+	readonly clock: Clock;
+	readonly telemetry: Telemetry;
+}
+
+/**
+ * Sends the events with `reach: 'every instance'` that this instance has committed, at most once. Their subscribers
+ * are in the same table as the readers of the log, so an emitter also knows services that are newer than itself.
+ */
+export class Broadcaster {
+	readonly #parts: BroadcasterParts;
+	#readers: readonly Reader[] = [];
+	#reading: Promise<void> = Promise.resolve();
+	#isQueued = false;
+	/** Characters of the events that wait for a connection. */
+	#waitingLength = 0;
+	#timer: Timer | undefined;
+	#closed = false;
+
+	constructor(parts: BroadcasterParts) {
+		this.#parts = parts;
+		parts.database.onNotify((message) => {
+			if (message === '') void this.readSubscribers();
+		});
+	}
+
+	send(events: readonly LogEvent[]): void {
+		for (const event of events) {
+			for (const { reader, events: wanted } of this.#readers) {
+				if (wanted?.includes(event.event)) void this.#tell(reader, event);
+			}
+		}
+	}
+
+	/** Reads the subscribers now, and again at intervals, because a notification may be lost. */
+	readSubscribers(): Promise<void> {
+		if (!this.#isQueued) this.#reading = this.#reading.then(() => this.#read());
+		this.#isQueued = true;
+		return this.#reading;
+	}
+
+	async close(): Promise<void> {
+		this.#closed = true;
+		this.#timer?.cancel();
+		await this.#reading;
+	}
+
+	async #read(): Promise<void> {
+		const { database, clock, peers } = this.#parts;
+		this.#isQueued = false;
+		if (this.#closed) return;
+		this.#timer?.cancel();
+		this.#timer = clock.setTimer(
+			limits.subscriptionsReadEveryMs,
+			() => void this.readSubscribers(),
+		);
+		this.#timer.keepAlive(false);
+		// While the database is away, nothing commits either.
+		this.#readers = await database
+			.snapshot(listReaders, 'read-committed')
+			.catch(() => this.#readers);
+		// A registry starts to look at its first use, which must come before the first event.
+		for (const { reader } of this.#readers) void peers.instances?.service(reader).endpoints;
+	}
+
+	async #tell(subscriber: string, event: LogEvent): Promise<void> {
+		const { peers, telemetry } = this.#parts;
+		if (peers.mesh?.refusal(subscriber, serviceName(event.event), ofEvents)) return;
+		const body = encodeEvent({ subscriber, ...event });
+		this.#waitingLength += body.length;
+		const mayWait = this.#waitingLength <= limits.broadcastLengthWaiting;
+		const missed = await peers.tellAll({ service: subscriber, mayWait }, 'event', body);
+		this.#waitingLength -= body.length;
+		if (missed > 0) countLost(telemetry, { event: event.event, subscriber }, missed);
+	}
+}
+
+/** Counts the losses that a process notices. It cannot notice those of a crash or of a connection that breaks. */
+export function countLost(
+	{ metrics }: Telemetry,
+	{ event, subscriber }: { readonly event: string; readonly subscriber: string },
+	count: number,
+): void {
+	const help = "Events with the reach 'every instance' that an instance did not get.";
+	const labels = {
+		'messaging.destination.name': event,
+		'messaging.consumer.group.name': subscriber,
+	};
+	metrics.counter('flotilla.broadcasts.lost', help, labels).value += count;
+}

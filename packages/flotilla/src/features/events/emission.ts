@@ -1,0 +1,111 @@
+import type { Context } from '../../context/context.ts';
+import { uuidV7 } from '../../context/identifiers.ts';
+import { originOf } from '../../context/origin.ts';
+import type { EventType, LoggedType } from '../../contract/compile-events.ts';
+import type { Contract } from '../../contract/contract.ts';
+import { storedJson } from '../../contract/stored-json.ts';
+import { schemaVersionOf } from '../../contract/upcast.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { RandomSource } from '../../host/random.ts';
+import { limits } from '../../limits.ts';
+import type { LogEvent } from './log.ts';
+
+export interface EmissionParts {
+	readonly contract: Contract;
+	readonly context: Context;
+	readonly clock: Clock;
+	readonly random: RandomSource;
+}
+
+/** A validated event. Its data still has the personal fields. */
+export interface EmittedEvent {
+	readonly type: LoggedType;
+	readonly event: LogEvent;
+}
+
+/** The events of one run of a transaction. */
+export class Emission {
+	/** The functions of `t.emit`, which validate an event and collect it. */
+	readonly emit: Readonly<Record<string, (data: unknown) => void>>;
+	/** The collected events with the reach `every instance`, which the log does not get. */
+	readonly broadcasts: LogEvent[] = [];
+	readonly #parts: EmissionParts;
+	readonly #events: EmittedEvent[] = [];
+	#count = 0;
+	#closed = false;
+
+	constructor(parts: EmissionParts) {
+		this.#parts = parts;
+		this.emit = Object.fromEntries(
+			[...parts.contract.events.values()].map((type) => [
+				type.name,
+				(data: unknown) => this.#add(type, data),
+			]),
+		);
+	}
+
+	/** The id of the last event that has not been taken. */
+	get lastId(): string | undefined {
+		return this.#events.at(-1)?.event.id;
+	}
+
+	/** Refuses further events. */
+	close(): void {
+		this.#closed = true;
+	}
+
+	/** Returns the events that were collected since the last time, in order. */
+	take(): readonly EmittedEvent[] {
+		return this.#events.splice(0);
+	}
+
+	#add(type: EventType, data: unknown): void {
+		const event = this.make(type, data);
+		if (type.reach === 'durable') this.#events.push({ type, event });
+		else this.broadcasts.push(event);
+	}
+
+	/** Validates and counts an event, without collecting it. @param key The ordering key, if the type names none. */
+	make(type: LoggedType, data: unknown, key = ''): LogEvent {
+		if (this.#closed) {
+			const message = `The event ${type.address} was emitted after its transaction had ended, and is lost.`;
+			throw new FlotillaError('FLOTILLA_TX_CLOSED', message);
+		}
+		if (this.#count >= limits.eventsPerTransaction) {
+			throw refusal(type, `its transaction has ${limits.eventsPerTransaction} events already`);
+		}
+		const event = eventOf(type, data, key, this.#parts);
+		this.#count++;
+		return event;
+	}
+}
+
+function eventOf(type: LoggedType, data: unknown, key: string, parts: EmissionParts): LogEvent {
+	const { context, clock, random } = parts;
+	const stored = storedJson(type.data, data, limits.eventLength);
+	if ('problem' in stored) throw refusal(type, stored.problem);
+	const fields = data as Record<string, string>;
+	// An erasure has the person as its ordering key.
+	if (type.personal && (fields[type.personal.of] as string).length > limits.orderingKeyLength) {
+		throw refusal(type, `the id of its person exceeds ${limits.orderingKeyLength} characters`);
+	}
+	const orderingKey = type.key === undefined ? key : (fields[type.key] as string);
+	if (orderingKey.length > limits.orderingKeyLength) {
+		throw refusal(type, `its ordering key exceeds ${limits.orderingKeyLength} characters`);
+	}
+	return {
+		id: uuidV7(clock, random),
+		event: type.address,
+		orderingKey,
+		data: stored.json,
+		schemaVersion: schemaVersionOf(type),
+		context: originOf(context),
+		emittedAtMs: clock.wallMs(),
+	};
+}
+
+function refusal(type: LoggedType, reason: string): FlotillaError {
+	const message = `The event ${type.address} was not emitted: ${reason}.`;
+	return new FlotillaError('FLOTILLA_OUTPUT_INVALID', message, { effect: 'none' });
+}

@@ -1,0 +1,95 @@
+import type { Context } from '../../context/context.ts';
+import type { Contract } from '../../contract/contract.ts';
+import type { SqlSession } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
+import { limits } from '../../limits.ts';
+import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
+import type { UnitOfWork } from '../../work/unit-of-work.ts';
+import type { Broadcaster } from './broadcaster.ts';
+import { ChangeSignal } from './change-signal.ts';
+import { Emission } from './emission.ts';
+import type { LogEvent, StoredEvent } from './log.ts';
+import type { LogDispatcher } from './log-dispatcher.ts';
+import { type LogHandle, LogWriter, logMember } from './log-writer.ts';
+import { Mentions } from './mentions.ts';
+import { latest, tokenText } from './token.ts';
+
+export interface EmitterParts {
+	readonly contract: Contract;
+	readonly unit: UnitOfWork;
+	readonly host: Host;
+	/** Only aggregates need the log behind the handle of a snapshot. */
+	readonly hasAggregates?: boolean;
+}
+
+/** Adds the events of one service to its transactions, and announces them after the commit. */
+export class Emitter implements TransactionPart {
+	/** Signals the changed ordering keys to live queries. */
+	readonly changes: ChangeSignal;
+	/** Must be set before the first transaction. */
+	dispatcher: LogDispatcher | undefined;
+	/** Set with `dispatcher` if the contract has events for every instance. */
+	broadcaster: Broadcaster | undefined;
+	readonly #parts: EmitterParts;
+	readonly #mentions = new Mentions();
+
+	constructor(parts: EmitterParts) {
+		this.#parts = parts;
+		this.changes = new ChangeSignal(parts.host.clock);
+		parts.unit.join(this);
+		parts.unit.database.onNotify((message) => this.#notified(message));
+	}
+
+	begin(context: Context, session: SqlSession): TransactionRun {
+		const { contract, host, unit } = this.#parts;
+		const { clock, random, crypto } = host;
+		const emission = new Emission({ contract, context, clock, random });
+		const mentions = this.#mentions;
+		const isShared = unit.database.shared;
+		const log = new LogWriter({ session, context, crypto, mentions }, emission, isShared);
+		const token = (): string =>
+			tokenText({
+				service: contract.name,
+				place: emission.lastId ?? log.events.at(-1)?.id ?? latest,
+			});
+		return {
+			members: { emit: emission.emit, token, [logMember]: log },
+			write: () => log.close(),
+			recorded: (key) => mentions.record(session, context, key),
+			committed: (wasPrepared) => {
+				this.broadcaster?.send(emission.broadcasts);
+				if (log.hasErased) unit.database.purge?.();
+				if (log.events.length > 0) this.#committed(log.events, wasPrepared ? [] : log.stored);
+			},
+		};
+	}
+
+	read(context: Context, session: SqlSession): object | undefined {
+		if (!this.#parts.hasAggregates) return undefined;
+		const { crypto } = this.#parts.host;
+		const log: LogHandle = { access: { session, context, crypto, mentions: this.#mentions } };
+		return { [logMember]: log };
+	}
+
+	#committed(events: readonly LogEvent[], stored: readonly StoredEvent[]): void {
+		const keys = [...new Set(events.map(({ orderingKey }) => orderingKey))];
+		this.changes.changed(keys);
+		this.dispatcher?.wake(stored);
+		this.#parts.unit.database.notify(messageOf(keys));
+	}
+
+	/** Called when another process has committed events in the same database. */
+	#notified(message: string): void {
+		// Other features send messages of their own.
+		if (message !== '' && !message.startsWith('[')) return;
+		this.changes.changed(message === '' ? undefined : (JSON.parse(message) as string[]));
+		if (message === '') this.dispatcher?.readersChanged();
+		this.dispatcher?.wake();
+	}
+}
+
+/** Encodes the changed ordering keys. An empty message means that any key may have changed. */
+function messageOf(keys: readonly string[]): string {
+	const message = JSON.stringify(keys);
+	return Buffer.byteLength(message) <= limits.notificationBytes ? message : '';
+}

@@ -1,0 +1,316 @@
+import { uuidV7 } from '../../context/identifiers.ts';
+import type { Contract } from '../../contract/contract.ts';
+import type { Migration } from '../../database/migration.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Database } from '../../host/database.ts';
+import { serviceName } from '../../host/registry.ts';
+import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import { loggerOf } from '../../service/running-service.ts';
+import type { AnyImplementation, Service } from '../../service/service.ts';
+import { checkReads, checkServes } from '../../transport/discovery/check-serves.ts';
+import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
+import type { Peer } from '../../transport/incoming-request.ts';
+import { callingContext, requireDatabase } from '../../work/calling-context.ts';
+import type { UnitOfWork } from '../../work/unit-of-work.ts';
+import { eventOperations } from './administration.ts';
+import { Announcements } from './announcements.ts';
+import { Broadcaster } from './broadcaster.ts';
+import { Emitter } from './emitter.ts';
+import { revealingTo } from './erasing-subscriber.ts';
+import { checkErasure, meetsErasures } from './erasure-rules.ts';
+import {
+	decodeEvent,
+	decodeSubscribe,
+	encodeEvent,
+	encodeSubscribe,
+	type SubscribeMessage,
+} from './event-messages.ts';
+import { expectSubscriptions, keepUnknown } from './expected-subscriptions.ts';
+import { live } from './live.ts';
+import type { StoredEvent } from './log.ts';
+import { LogDispatcher } from './log-dispatcher.ts';
+import { messagingMigrations } from './migrations.ts';
+import type { Subscriber } from './reader-queue.ts';
+import { renewReader } from './readers.ts';
+import { checkSchemaVersions } from './schema-versions.ts';
+import { findUnreadable } from './stored-data.ts';
+import { subscriptionsOf } from './subscriber.ts';
+
+/** The messaging feature: `t.emit`, subscribers, live queries. */
+export class Messaging implements Feature {
+	readonly migrations: readonly Migration[] = messagingMigrations;
+	readonly handlers: Readonly<Record<string, PeerHandler>> = {
+		event: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
+			const event = decodeEvent(body);
+			checkServes(peer, serviceName(event.event), 'emit its events');
+			// A captured emitter would not apply the rules.
+			if (peer.certified !== undefined && this.#subscriptions.has(event.subscriber))
+				checkReads(this.#parts.peers.mesh, event.subscriber, event.event);
+			await this.#deliverHere(event.subscriber, { ...event, position: 0 });
+			return '';
+		}),
+		subscribe: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
+			const subscription = decodeSubscribe(body);
+			const { subscriber, emitter, events } = subscription;
+			checkServes(peer, subscriber, 'subscribe for it');
+			if (events.length > 0) checkReads(this.#parts.peers.mesh, subscriber, emitter);
+			await this.#renew(subscription);
+			return '';
+		}),
+	};
+	readonly operations: Readonly<Record<string, OperationsHandler>> = eventOperations(() =>
+		[...this.#emitters].map(([service, { dispatcher }]) => ({
+			service,
+			database: this.#databaseOf(service),
+			retry: () => dispatcher?.retryParked(),
+		})),
+	);
+	readonly #parts: FeatureParts;
+	readonly #emitters = new Map<string, Emitter>();
+	/** Subscribers by name of the subscribing service, then by address of the event. */
+	readonly #subscriptions = new Map<string, ReadonlyMap<string, Subscriber>>();
+	readonly #announcements: Announcements;
+
+	constructor(parts: FeatureParts) {
+		this.#parts = parts;
+		const { services, units, host, telemetry, peers } = parts;
+		for (const { contract, aggregates = [] } of services) {
+			const hasAggregates = aggregates.length > 0;
+			const unit = units.get(contract.name);
+			if (unit !== undefined)
+				this.#emitters.set(contract.name, new Emitter({ contract, unit, host, hasAggregates }));
+		}
+		this.#announcements = new Announcements({
+			...{ host, telemetry },
+			tell: async (subscription) => {
+				const to = { service: subscription.emitter };
+				await peers.ask(to, 'subscribe', encodeSubscribe(subscription));
+			},
+		});
+	}
+
+	environmentOf({ contract: { name } }: Service): object {
+		const unit = this.#parts.units.get(name);
+		const changes = this.#emitters.get(name)?.changes;
+		return {
+			live: (key: string, work: never) =>
+				live(
+					requireDatabase(unit, name),
+					changes as never,
+					callingContext(name, 'live'),
+					key,
+					work,
+				),
+		};
+	}
+
+	implemented(service: Service, implementation: AnyImplementation): void {
+		const { app, units, host, telemetry } = this.#parts;
+		refuseOlderEvents(app, service, implementation);
+		checkErasure(service, implementation);
+		const { name } = service.contract;
+		const logger = loggerOf(telemetry, name);
+		const parts = { service, implementation, unit: units.get(name), host, telemetry, logger };
+		this.#subscriptions.set(name, subscriptionsOf(parts));
+	}
+
+	async start(): Promise<void> {
+		const { services, peers } = this.#parts;
+		for (const { contract } of services) {
+			const emitter = this.#emitters.get(contract.name);
+			if (emitter === undefined) continue;
+			await this.#checkLog(contract);
+			emitter.dispatcher = this.#dispatcherOf(contract.name);
+			emitter.broadcaster = this.#broadcasterOf(contract);
+			await emitter.broadcaster?.readSubscribers();
+			await this.#expectSubscriptions(contract);
+		}
+		// The last process may have ended between an erasure and its purge.
+		for (const { contract } of services.filter(meetsErasures)) {
+			this.#parts.units.get(contract.name)?.database.purge?.();
+		}
+		for (const subscription of this.#subscriptionsTo((emitter) => peers.serves(emitter))) {
+			await this.#renew(subscription);
+			this.#announcements.renewLater(subscription);
+		}
+		for (const { dispatcher } of this.#emitters.values()) dispatcher?.start();
+	}
+
+	async ready(): Promise<void> {
+		const { peers } = this.#parts;
+		const elsewhere = this.#subscriptionsTo((emitter) => !peers.serves(emitter));
+		await Promise.all(elsewhere.map((one) => this.#announcements.announce(one)));
+	}
+
+	async drain(): Promise<void> {
+		this.#announcements.close();
+	}
+
+	async close(): Promise<void> {
+		const senders = [...this.#emitters.values()].flatMap((one) => [
+			one.dispatcher,
+			one.broadcaster,
+		]);
+		await Promise.all(senders.map((sender) => sender?.close()));
+	}
+
+	/**
+	 * Refuses to start on events that nothing can read. On a shared database another instance may run a
+	 * version that can, during an update for example: then a warning tells of them.
+	 */
+	async #checkLog(contract: Contract): Promise<void> {
+		const { telemetry } = this.#parts;
+		const database = this.#databaseOf(contract.name);
+		const stored = [...contract.events.values()].filter(({ reach }) => reach === 'durable');
+		await checkSchemaVersions(stored, { database, telemetry, code: 'FLOTILLA_EVENT_UNREADABLE' });
+		const reason = await database.snapshot((session) => findUnreadable(session, contract));
+		if (reason === undefined) return;
+		if (!database.shared) throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', reason);
+		telemetry.log('warn', reason, { service: contract.name });
+	}
+
+	/** Makes the log keep events for every service that may subscribe, even before its first start or its update. */
+	async #expectSubscriptions(contract: Contract): Promise<void> {
+		const { app, host, peers } = this.#parts;
+		if (contract.events.size === 0) return;
+		const declared = app.services.flatMap(({ contract: { name }, needs, migrations, relays }) => {
+			const needed = Object.values(needs).filter((need) => need.name === contract.name);
+			if ((migrations ?? relays) === undefined || needed.length === 0) return [];
+			return { reader: name, known: needed.flatMap(durableEvents), isRemote: !peers.serves(name) };
+		});
+		const events = durableEvents(contract);
+		const database = this.#databaseOf(contract.name);
+		await database.transaction(
+			(session) => expectSubscriptions(session, { events, declared }, host.clock.wallMs()),
+			'read-committed',
+		);
+		// Another instance may hold the lease to deliver.
+		database.notify('');
+	}
+
+	/** The subscriptions of local services to each emitter that they need; may contain no events. */
+	#subscriptionsTo(isWanted: (emitter: string) => boolean): readonly SubscribeMessage[] {
+		return this.#parts.services.flatMap(({ contract: { name, version }, needs, migrations }) => {
+			const subscribed = [...(this.#subscriptions.get(name)?.keys() ?? [])];
+			if (migrations === undefined && subscribed.length === 0) return [];
+			return Object.values(needs)
+				.filter(({ events }) => events.size > 0)
+				.map((need) => {
+					const emitter = `${need.name}@${need.version}`;
+					const events = subscribed.filter((event) => event.startsWith(`${emitter}/`));
+					return { subscriber: name, version, emitter, events, known: durableEvents(need) };
+				})
+				.filter(({ emitter }) => isWanted(emitter));
+		});
+	}
+
+	/** Records a subscription to events of a service that runs here. */
+	async #renew({ emitter, ...subscription }: SubscribeMessage): Promise<void> {
+		const { services, units, host, peers, telemetry } = this.#parts;
+		// Compare the version too: an event of another version may have another meaning.
+		const isHere = emitter !== serviceName(emitter) && peers.serves(emitter);
+		const unit = isHere ? units.get(serviceName(emitter)) : undefined;
+		if (unit === undefined) {
+			const message = `${emitter} does not run in this process, or has no database.`;
+			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
+		}
+		const nowMs = host.clock.wallMs();
+		const { subscriber } = subscription;
+		const { contract } = services.find(
+			(one) => one.contract.name === serviceName(emitter),
+		) as Service;
+		const events = durableEvents(contract);
+		// A start must not wait for a prepared transaction, whose coordinator may wait for this process.
+		const expired = await unit.database.transaction(async (session) => {
+			const ended = await renewReader(session, subscription, nowMs);
+			await keepUnknown(session, { reader: subscriber, events }, nowMs);
+			return ended;
+		}, 'read-committed');
+		for (const event of expired) {
+			const fields = { service: unit.database.name, subscriber, event };
+			telemetry.log('warn', 'no instance of a subscriber wants an event, so it is skipped', fields);
+		}
+		this.#emitters.get(serviceName(emitter))?.dispatcher?.readersChanged();
+		// Another instance may hold the lease to deliver.
+		unit.database.notify('');
+		await this.#emitters.get(serviceName(emitter))?.broadcaster?.readSubscribers();
+	}
+
+	#databaseOf(service: string): Database {
+		return (this.#parts.units.get(service) as UnitOfWork).database;
+	}
+
+	#dispatcherOf(service: string): LogDispatcher {
+		const { app, host, telemetry, peers } = this.#parts;
+		const relays = app.services.filter((one) => one.relays).map(({ contract }) => contract.name);
+		return new LogDispatcher({
+			...{ database: this.#databaseOf(service), host, telemetry },
+			keptMs: this.#parts.services.find(({ contract }) => contract.name === service)?.keepEventsMs,
+			subscriberOf: (name) =>
+				relays.includes(name)
+					? this.#subscriberOf(name)
+					: revealingTo(this.#subscriberOf(name), this.#databaseOf(service), host.crypto),
+			instance: `${peers.instance}/${uuidV7(host.clock, host.random)}`,
+		});
+	}
+
+	#broadcasterOf({ name, events }: Contract): Broadcaster | undefined {
+		if ([...events.values()].every(({ reach }) => reach === 'durable')) return undefined;
+		const { host, telemetry, peers } = this.#parts;
+		return new Broadcaster({
+			database: this.#databaseOf(name),
+			clock: host.clock,
+			telemetry,
+			peers,
+		});
+	}
+
+	#subscriberOf(service: string): Subscriber {
+		const { peers } = this.#parts;
+		const deliver = peers.serves(service)
+			? (event: StoredEvent) => this.#deliverHere(service, event)
+			: async ({ position: _, ...event }: StoredEvent) => {
+					await peers.ask({ service }, 'event', encodeEvent({ subscriber: service, ...event }));
+				};
+		if (peers.mesh === undefined) return { service, deliver };
+		// A rule may be withdrawn after the subscription. The events are parked until it is back.
+		const ifAllowed = async (event: StoredEvent): Promise<void> => {
+			checkReads(peers.mesh, service, event.event);
+			await deliver(event);
+		};
+		return { service, deliver: ifAllowed };
+	}
+
+	async #deliverHere(service: string, event: StoredEvent): Promise<void> {
+		const subscriber = this.#subscriptions.get(service)?.get(event.event);
+		if (subscriber === undefined) {
+			const message = `This instance of ${service} does not subscribe to ${event.event}.`;
+			throw new FlotillaError('FLOTILLA_NOT_LISTENING', message);
+		}
+		await subscriber.deliver(event);
+	}
+}
+
+function durableEvents({ events }: Contract): readonly string[] {
+	return [...events.values()]
+		.filter(({ reach }) => reach === 'durable')
+		.map(({ address }) => address);
+}
+
+/** Nobody emits the events of an older version, so its subscribers would wait for ever. */
+function refuseOlderEvents(
+	{ services }: FeatureParts['app'],
+	{ contract, needs }: Service,
+	{ on = {} }: AnyImplementation,
+): void {
+	const older = services.flatMap(({ olderVersions = [] }) => olderVersions);
+	for (const need of Object.keys(on)) {
+		const version = older.find((one) => one.contract === needs[need]);
+		if (version === undefined) continue;
+		const [old, current] = [version.contract, version.current].map((one) => one.version);
+		throw new FlotillaError(
+			'FLOTILLA_SERVICE_INVALID',
+			`The service '${contract.name}' subscribes to '${need}@${old}', an older version without events. Subscribe to version ${current}.`,
+		);
+	}
+}

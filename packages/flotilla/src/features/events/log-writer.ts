@@ -1,0 +1,106 @@
+import { base64url } from '../../context/base64url.ts';
+import type { Context } from '../../context/context.ts';
+import type { Cryptography } from '../../host/cryptography.ts';
+import type { SqlSession } from '../../host/database.ts';
+import type { Emission, EmittedEvent } from './emission.ts';
+import { appendEvents, type LogEvent, type StoredEvent } from './log.ts';
+import { erasePerson, type Mentions } from './mentions.ts';
+import { encryptText, ensureSecret, erasedSecret, splitPersonal } from './personal-fields.ts';
+
+/** The hidden member of every handle `t`: a `LogWriter` in a transaction, a `LogHandle` on a snapshot. */
+export const logMember: unique symbol = Symbol.for('flotilla.log');
+
+export interface LogAccess {
+	readonly session: SqlSession;
+	readonly context: Context;
+	readonly crypto: Cryptography;
+	readonly mentions: Mentions;
+}
+
+export interface LogHandle {
+	readonly access: LogAccess;
+}
+
+/** The log behind a handle `t`. */
+export function logOf(t: object): LogHandle | LogWriter {
+	return (t as { readonly [logMember]: LogHandle | LogWriter })[logMember];
+}
+
+/** Appends the events of one run of a transaction: those of `t.emit` and those of aggregates, in one order. */
+export class LogWriter implements LogHandle {
+	readonly access: LogAccess;
+	readonly emission: Emission;
+	readonly events: LogEvent[] = [];
+	/** The events with their positions; none on a shared database. */
+	readonly stored: StoredEvent[] = [];
+	/** Whether the transaction deletes personal data, which must then leave the files too. */
+	hasErased = false;
+	readonly #isShared: boolean;
+	#lastTurn: Promise<unknown> | undefined;
+
+	constructor(access: LogAccess, emission: Emission, isShared: boolean) {
+		this.access = access;
+		this.emission = emission;
+		this.#isShared = isShared;
+	}
+
+	/** Runs `work` after all earlier work, and after the events that were emitted so far. `Promise.all` is then safe. */
+	async inTurn<T>(work: () => Promise<T>): Promise<T> {
+		const [before, emitted] = [this.#lastTurn, this.emission.take()];
+		const { promise, resolve } = Promise.withResolvers<void>();
+		this.#lastTurn = promise;
+		try {
+			await before;
+			if (emitted.length > 0) await this.#appendEmitted(emitted);
+			return await work();
+		} finally {
+			resolve();
+		}
+	}
+
+	/** Appends the remaining events, and refuses further ones. */
+	async close(): Promise<void> {
+		if (this.#lastTurn !== undefined) await this.#lastTurn;
+		this.emission.close();
+		const emitted = this.emission.take();
+		if (emitted.length > 0) await this.#appendEmitted(emitted);
+	}
+
+	/** Encrypts the personal fields of an event. Drops those of an erased person: late work must not bring them back. */
+	async conceal({ type, event }: EmittedEvent): Promise<LogEvent> {
+		if (type.personal === undefined) return event;
+		const { session, context, crypto, mentions } = this.access;
+		const { person, personal, rest } = splitPersonal(JSON.parse(event.data), type.personal);
+		if (Object.keys(personal).length === 0) return event;
+		mentions.add(context, person);
+		const secret = await ensureSecret(session, person, base64url(crypto.randomBytes(32)));
+		const data = JSON.stringify(rest);
+		if (secret === erasedSecret) return { ...event, data };
+		return {
+			...event,
+			data,
+			person,
+			personal: encryptText(crypto, secret, JSON.stringify(personal)),
+		};
+	}
+
+	async erase(person: string): Promise<void> {
+		this.hasErased = true;
+		await erasePerson(this.access.session, person);
+	}
+
+	/** Appends concealed events. */
+	async append(events: readonly LogEvent[]): Promise<void> {
+		this.events.push(...events);
+		this.stored.push(...(await appendEvents(this.access.session, events, this.#isShared)));
+	}
+
+	async #appendEmitted(emitted: readonly EmittedEvent[]): Promise<void> {
+		const events: LogEvent[] = [];
+		for (const one of emitted) {
+			events.push(one.type.personal === undefined ? one.event : await this.conceal(one));
+			if (one.type.erases) await this.erase(one.event.orderingKey);
+		}
+		await this.append(events);
+	}
+}

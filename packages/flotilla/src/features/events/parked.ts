@@ -1,0 +1,161 @@
+import { list, type Sql, sql } from '../../database/sql.ts';
+import type { SqlSession } from '../../host/database.ts';
+import { columns, readEventsOfKey, type StoredEvent, toEvent } from './log.ts';
+
+/** An ordering key whose events wait in the database, because the first of them keeps failing, or was missed. */
+export interface ParkedKey {
+	readonly key: string;
+	/** The position of the first event that the reader has not seen. */
+	readonly position: number;
+	/** The number of failures; 0 when the key waits because its events do not fit into memory. */
+	readonly attempts: number;
+	/** The time of the next attempt, on the wall clock. */
+	readonly nextAtMs: number;
+	/** The message of the last failure; empty when there was none. */
+	readonly error: string;
+}
+
+/** Parks a key, or records another failure of a parked one. */
+export async function parkKey(
+	session: SqlSession,
+	reader: string,
+	{ key, position, attempts, nextAtMs, error }: ParkedKey,
+): Promise<void> {
+	await session.query(sql`
+		insert into flotilla_parked (reader, ordering_key, position, attempts, next_at_ms, error)
+		values (${reader}, ${key}, ${position}, ${attempts}, ${nextAtMs}, ${error})
+		on conflict (reader, ordering_key) do update set
+			position = case when excluded.position > flotilla_parked.position
+				then excluded.position else flotilla_parked.position end,
+			attempts = excluded.attempts, next_at_ms = excluded.next_at_ms, error = excluded.error`);
+}
+
+/** Lists the parked keys of a reader in the order in which they are due. */
+export async function listParked(
+	session: SqlSession,
+	reader: string,
+	count: number,
+): Promise<readonly ParkedKey[]> {
+	const { rows } = await session.query(sql`
+		select ordering_key, position, attempts, next_at_ms, error from flotilla_parked
+		where reader = ${reader} order by next_at_ms, ordering_key limit ${count}`);
+	return rows.map((row) => ({
+		key: String(row.ordering_key),
+		position: Number(row.position),
+		attempts: Number(row.attempts),
+		nextAtMs: Number(row.next_at_ms),
+		error: String(row.error),
+	}));
+}
+
+/** A parked key of a reader, and the addresses of the events that the reader wants; at least one. */
+export interface KeyOfReader {
+	readonly reader: string;
+	readonly key: string;
+	readonly events: readonly string[];
+}
+
+function missedPositions({ reader, key, events }: KeyOfReader): Sql {
+	return sql`
+		select position from flotilla_missed
+		where reader = ${reader} and ordering_key = ${key} and event in (${list(events)})`;
+}
+
+/** Reads the next events of a parked key: those that the reader has missed, or else those of the range. */
+export async function readParked(
+	session: SqlSession,
+	range: KeyOfReader & { readonly from: number; readonly until: number; readonly count: number },
+): Promise<readonly StoredEvent[]> {
+	const { rows } = await session.query(sql`
+		select ${columns} from flotilla_log
+		where position in (${missedPositions(range)} order by position limit ${range.count})
+		order by position`);
+	return rows.length > 0 ? rows.map(toEvent) : readEventsOfKey(session, range);
+}
+
+/** Records that a reader has seen an event that it had missed. */
+export async function removeMissed(
+	session: SqlSession,
+	reader: string,
+	{ orderingKey, position }: StoredEvent,
+): Promise<void> {
+	await session.query(sql`
+		delete from flotilla_missed
+		where reader = ${reader} and ordering_key = ${orderingKey} and position = ${position}`);
+}
+
+/** Records the parked events of a subscription that ends as missed, because their keys go on without them. */
+export async function setParkedAside(
+	session: SqlSession,
+	reader: string,
+	event: string,
+): Promise<void> {
+	await session.query(sql`
+		insert into flotilla_missed (reader, ordering_key, position, event)
+		select reader, waiting.ordering_key, waiting.position, event
+		from flotilla_parked as parked join flotilla_log as waiting
+			on waiting.ordering_key = parked.ordering_key and waiting.position >= parked.position
+		where reader = ${reader} and event = ${event}
+		on conflict do nothing`);
+}
+
+export async function countParked(session: SqlSession, reader: string): Promise<number> {
+	const { rows } = await session.query(
+		sql`select count(*) as keys from flotilla_parked where reader = ${reader}`,
+	);
+	return Number(rows[0]?.keys);
+}
+
+/** Makes the parked keys of a reader due, or only one of them. @returns How many. */
+export async function retryParked(
+	session: SqlSession,
+	reader: string,
+	key: string | undefined,
+): Promise<number> {
+	const { changes } = await session.query(sql`
+		update flotilla_parked set next_at_ms = 0
+		where reader = ${reader} ${key === undefined ? sql`` : sql`and ordering_key = ${key}`}`);
+	return changes;
+}
+
+/**
+ * Drops the event that holds up a parked key: this reader never sees it. The next event of the key is due.
+ *
+ * @returns The dropped event; `undefined` when the key is not parked.
+ */
+export async function dropParked(
+	session: SqlSession,
+	{
+		reader,
+		events = [],
+	}: { readonly reader: string; readonly events: readonly string[] | undefined },
+	key: string,
+): Promise<StoredEvent | undefined> {
+	const { rows } = await session.query(sql`
+		select position from flotilla_parked where reader = ${reader} and ordering_key = ${key}`);
+	if (rows[0] === undefined || events.length === 0) return undefined;
+	const from = Number(rows[0].position);
+	const range = { reader, key, events, from, until: Number.MAX_SAFE_INTEGER, count: 1 };
+	const [event] = await readParked(session, range);
+	if (event === undefined) return undefined;
+	await removeMissed(session, reader, event);
+	const position = Math.max(from, event.position + 1);
+	await session.query(sql`
+		update flotilla_parked set position = ${position}, attempts = 0, next_at_ms = 0, error = ''
+		where reader = ${reader} and ordering_key = ${key}`);
+	return event;
+}
+
+/**
+ * Releases a parked key. The reader must have seen its events up to the cursor. The key stays if the reader has
+ * subscribed to more events meanwhile, which a former holder of the lease may not know.
+ */
+export async function releaseKey(
+	session: SqlSession,
+	{ reader, key, events }: KeyOfReader,
+): Promise<void> {
+	await session.query(sql`
+		delete from flotilla_parked where reader = ${reader} and ordering_key = ${key} and exists (
+			select 1 from flotilla_readers
+			where reader = ${reader} and cursor_events = ${JSON.stringify(events)})`);
+}

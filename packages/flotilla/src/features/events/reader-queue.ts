@@ -1,0 +1,457 @@
+import { singleStatement } from '../../database/single-statement.ts';
+import { errorTable } from '../../errors/error-table.ts';
+import { errorText } from '../../errors/error-text.ts';
+import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { Clock, Timer } from '../../host/clock.ts';
+import type { Database } from '../../host/database.ts';
+import type { FaultPoints } from '../../host/faults.ts';
+import type { RandomSource } from '../../host/random.ts';
+import { limits } from '../../limits.ts';
+import type { Gauge } from '../../telemetry/series.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { countWaiting, readEvents, type StoredEvent } from './log.ts';
+import { listParked, parkKey, readParked, releaseKey, removeMissed } from './parked.ts';
+import { Progress } from './progress.ts';
+import { moveReader } from './readers.ts';
+
+/** A service that subscribes to events of another one. */
+export interface Subscriber {
+	readonly service: string;
+	/** Resolves when the event has taken effect, now or earlier. Rejects when it must be delivered again. */
+	deliver(event: StoredEvent): Promise<void>;
+}
+
+export interface ReaderQueueParts {
+	/** The database of the emitting service. */
+	readonly database: Database;
+	readonly subscriber: Subscriber;
+	/** The addresses of the subscribed events, sorted; at least one. */
+	readonly events: readonly string[];
+	/** The reader has seen the log up to this position, except for parked keys. */
+	readonly position: number;
+	readonly clock: Clock;
+	readonly random: RandomSource;
+	readonly telemetry: Telemetry;
+	/** The fault points of the host, in simulations and drills. */
+	readonly faults?: FaultPoints | undefined;
+}
+
+/** The events of one ordering key for the subscriber, delivered one after another. */
+interface KeyQueue {
+	readonly key: string;
+	/** Whether the key is parked in the database. Reading the log then skips it. */
+	readonly isParked: boolean;
+	/** The next events, in order. */
+	readonly waiting: StoredEvent[];
+	/** Positions of events that did not fit into memory. */
+	readonly left: number[];
+	/** The position of the next event. Only missed events come before it. */
+	next: number;
+	/** The number of consecutive failures of the first event. */
+	attempts: number;
+	error: string;
+	timer: Timer | undefined;
+}
+
+function newQueue(key: string, isParked: boolean, next: number): KeyQueue {
+	return { key, isParked, next, waiting: [], left: [], attempts: 0, error: '', timer: undefined };
+}
+
+const retryFirstMs = 50;
+
+/** Whether an error says nothing about the event: any other one would fail, too. */
+function isAway(error: unknown): boolean {
+	if (!isFlotillaError(error) || error.code === 'FLOTILLA_NOT_LISTENING') return false;
+	return errorTable[error.code].status === 503;
+}
+
+/**
+ * Delivers the log of one service to one subscriber: at least once, in order for each key, many keys at
+ * once. A failed event is retried soon. After a few failures its key is parked: its events wait in
+ * the database, the cursor moves on, and the key is retried with growing pauses. A key with more events
+ * than fit into memory is parked too.
+ *
+ * A single loop reads the log and changes the parked keys, so that no event overtakes a key that
+ * is being parked or released.
+ */
+export class ReaderQueue {
+	/** The addresses of the events that the subscriber wants. A change takes a new queue. */
+	readonly events: readonly string[];
+	readonly #parts: ReaderQueueParts;
+	readonly #progress: Progress;
+	readonly #queues = new Map<string, KeyQueue>();
+	/** Queues whose first event can be delivered. */
+	readonly #ready: KeyQueue[] = [];
+	/** Queues that the loop must park, refill or release. */
+	readonly #unsettled: KeyQueue[] = [];
+	/** The number of events in memory. */
+	#held = 0;
+	#underWay = 0;
+	/** Whether keys may be parked; unknown before the first look. */
+	#mayHaveParked = true;
+	/** The time of the next look at the parked keys, on the wall clock. */
+	#parkedDueMs = 0;
+	#savedPosition: number;
+	#savedAtMs: number;
+	#running: Promise<void> | undefined;
+	#again = false;
+	#timer: Timer | undefined;
+	#closed = false;
+	#idle: (() => void) | undefined;
+	#countedMs = Number.NEGATIVE_INFINITY;
+	readonly #waiting: Gauge;
+	readonly #age: Gauge;
+
+	constructor(parts: ReaderQueueParts) {
+		this.#parts = parts;
+		const labels = {
+			'messaging.destination.name': parts.database.name,
+			'messaging.consumer.group.name': parts.subscriber.service,
+		};
+		const { metrics } = parts.telemetry;
+		this.#waiting = metrics.gauge(
+			'flotilla.events.waiting',
+			'Events that a subscriber has yet to see.',
+			labels,
+		);
+		this.#age = metrics.gauge(
+			'flotilla.events.oldest_age[s]',
+			'How long the first of them has been waiting.',
+			labels,
+		);
+		this.events = parts.events;
+		this.#progress = new Progress(parts.position);
+		this.#savedPosition = parts.position;
+		this.#savedAtMs = parts.clock.monotonicMs();
+	}
+
+	/** Called when there may be work. */
+	wake(): void {
+		this.#again = true;
+		if (this.#closed || this.#running !== undefined) return;
+		this.#timer?.cancel();
+		this.#running = this.#loop()
+			.then(
+				() => this.#idleMs(),
+				(error: unknown) => {
+					this.#log('events could not be read', { error: String(error) });
+					return limits.pollEveryMs;
+				},
+			)
+			.then((pauseMs) => {
+				this.#running = undefined;
+				if (!this.#closed) this.#wakeLater(pauseMs);
+			});
+	}
+
+	#wakeLater(pauseMs: number): void {
+		this.#timer?.cancel();
+		this.#timer = this.#parts.clock.setTimer(pauseMs, () => this.wake());
+		this.#timer.keepAlive(false);
+	}
+
+	/**
+	 * Takes committed events, which saves reading them. Reads the log instead if other events come before them,
+	 * or if some of their keys may be parked.
+	 */
+	offer(events: readonly StoredEvent[]): void {
+		const last = events.at(-1)?.position ?? 0;
+		if (!this.#canTake(events)) {
+			this.wake();
+			return;
+		}
+		const wasIdle = !this.#isBusy;
+		this.#take(
+			last,
+			events.filter(({ event }) => this.events.includes(event)),
+		);
+		if (wasIdle) this.#wakeLater(this.#idleMs());
+	}
+
+	#canTake(events: readonly StoredEvent[]): boolean {
+		if (this.#closed || this.#running !== undefined || this.#mayHaveParked) return false;
+		if (this.#held + events.length > limits.eventsReadAhead) return false;
+		if (this.#parts.faults?.strikes('point.small-batch') === true) return false;
+		const { read } = this.#progress;
+		return events[0]?.position === read + 1 && events.at(-1)?.position === read + events.length;
+	}
+
+	/** Called when parked keys may have become due. */
+	retryParked(): void {
+		this.#parkedDueMs = 0;
+		this.wake();
+	}
+
+	/** Stops reading, waits for the deliveries in progress, and saves the cursor. */
+	async close(): Promise<void> {
+		this.#closed = true;
+		this.#timer?.cancel();
+		this.#ready.length = 0;
+		for (const { timer } of this.#queues.values()) timer?.cancel();
+		await this.#running;
+		if (this.#underWay > 0) await new Promise<void>((resolve) => (this.#idle = resolve));
+		await this.#savePosition().catch(() => {});
+	}
+
+	/** Whether events are in progress, or the cursor must be saved. */
+	get #isBusy(): boolean {
+		return this.#queues.size > 0 || this.#progress.position !== this.#savedPosition;
+	}
+
+	/** How long nothing is due if no event comes. The dispatcher wakes the queue for events. */
+	#idleMs(): number {
+		if (this.#isBusy) return limits.cursorSavedEveryMs;
+		const parkedMs = this.#parkedDueMs - this.#parts.clock.wallMs();
+		return Math.min(Math.max(parkedMs, 0), limits.eventsCountedEveryMs);
+	}
+
+	async #loop(): Promise<void> {
+		while (this.#again && !this.#closed) {
+			this.#again = false;
+			for (let next = this.#unsettled[0]; next !== undefined; next = this.#unsettled[0]) {
+				await this.#settle(next);
+				this.#unsettled.shift();
+			}
+			await this.#takeParked();
+			await this.#readLog();
+			await this.#count();
+			const sinceMs = this.#parts.clock.monotonicMs() - this.#savedAtMs;
+			if (sinceMs >= limits.cursorSavedEveryMs) await this.#savePosition();
+		}
+	}
+
+	async #readLog(): Promise<void> {
+		const { database, subscriber, faults } = this.#parts;
+		const most = faults?.strikes('point.small-batch') === true ? 1 : limits.eventsReadAtOnce;
+		const count = Math.min(most, limits.eventsReadAhead - this.#held);
+		if (count <= 0) return;
+		const range = {
+			...{ reader: subscriber.service, events: this.events },
+			...{ after: this.#progress.read, count },
+		};
+		const { events, position } = await singleStatement(database, 'snapshot', (session) =>
+			readEvents(session, range),
+		);
+		this.#take(position, events);
+		if (events.length === count) this.#again = true;
+	}
+
+	/** Takes the wanted events of the log up to `position`. */
+	#take(position: number, events: readonly StoredEvent[]): void {
+		this.#progress.readTo(
+			position,
+			events.map((event) => event.position),
+		);
+		for (const event of events) this.#accept(event);
+	}
+
+	#accept(event: StoredEvent): void {
+		const queue = this.#queues.get(event.orderingKey);
+		if (queue === undefined) {
+			const { orderingKey: key, position: next } = event;
+			this.#begin({ ...newQueue(key, false, next), waiting: [event] });
+			this.#held++;
+		} else if (queue.waiting.length < limits.eventsReadAheadOfKey && queue.left.length === 0) {
+			queue.waiting.push(event);
+			this.#held++;
+		} else queue.left.push(event.position);
+	}
+
+	#begin(queue: KeyQueue): void {
+		this.#queues.set(queue.key, queue);
+		this.#ready.push(queue);
+		this.#run();
+	}
+
+	#run(): void {
+		while (this.#underWay < limits.deliveriesUnderWay && !this.#closed) {
+			const queue = this.#ready.shift();
+			if (queue === undefined) return;
+			void this.#deliverFirst(queue, queue.waiting[0] as StoredEvent);
+		}
+	}
+
+	async #deliverFirst(queue: KeyQueue, event: StoredEvent): Promise<void> {
+		const { database, subscriber, faults } = this.#parts;
+		this.#underWay++;
+		try {
+			await subscriber.deliver(event);
+			if (faults?.strikes('point.delivery-repeated') === true) await subscriber.deliver(event);
+			if (event.position < queue.next) {
+				await singleStatement(database, 'transaction', (session) =>
+					removeMissed(session, subscriber.service, event),
+				);
+			}
+			this.#delivered(queue, event);
+		} catch (error) {
+			this.#failed(queue, error);
+		}
+		this.#underWay--;
+		this.#run();
+		if (this.#underWay === 0) this.#idle?.();
+	}
+
+	#delivered(queue: KeyQueue, event: StoredEvent): void {
+		const wasFull = this.#held >= limits.eventsReadAhead;
+		queue.waiting.shift();
+		queue.attempts = 0;
+		queue.next = Math.max(queue.next, event.position + 1);
+		this.#held--;
+		if (!queue.isParked) this.#progress.seen(event.position);
+		if (queue.waiting.length > 0) this.#ready.push(queue);
+		else if (queue.isParked || queue.left.length > 0) this.#settleSoon(queue);
+		else this.#queues.delete(queue.key);
+		if (wasFull) this.wake();
+	}
+
+	/**
+	 * Retries the event with exponential backoff and full jitter, and parks its key after some failures. While
+	 * the subscriber or its database is away, the event has not failed: it is retried every second at most.
+	 */
+	#failed(queue: KeyQueue, error: unknown): void {
+		if (isAway(error)) {
+			this.#retryAfter(limits.pollEveryMs * this.#parts.random.next(), queue);
+			return;
+		}
+		queue.attempts++;
+		queue.error = errorText(error);
+		if (queue.isParked || queue.attempts >= limits.attemptsBeforeParking) this.#settleSoon(queue);
+		else this.#retryAfter(this.#pauseMs(queue.attempts), queue);
+	}
+
+	#retryAfter(pauseMs: number, queue: KeyQueue): void {
+		if (this.#closed) return;
+		queue.timer = this.#parts.clock.setTimer(pauseMs, () => {
+			this.#ready.push(queue);
+			this.#run();
+		});
+		queue.timer.keepAlive(false);
+	}
+
+	#pauseMs(attempts: number): number {
+		const ceilingMs = Math.min(
+			retryFirstMs * 2 ** Math.min(attempts, 20),
+			limits.deliveryRetryMaxMs,
+		);
+		return Math.ceil(ceilingMs * this.#parts.random.next());
+	}
+
+	#settleSoon(queue: KeyQueue): void {
+		this.#unsettled.push(queue);
+		this.wake();
+	}
+
+	/** Parks a key that fails or has too many events; refills or releases a parked one. */
+	async #settle(queue: KeyQueue): Promise<void> {
+		const { database, subscriber, clock } = this.#parts;
+		const reader = subscriber.service;
+		const { key, isParked, attempts, error } = queue;
+		this.#mayHaveParked = true;
+		if (attempts === 0 && isParked && (await this.#refill(queue))) return;
+		const isDone = attempts === 0 && isParked;
+		const nextAtMs = clock.wallMs() + (attempts === 0 ? 0 : this.#pauseMs(attempts));
+		const position = Math.max(queue.waiting[0]?.position ?? queue.left[0] ?? 0, queue.next);
+		await database.transaction(
+			(session) =>
+				isDone
+					? releaseKey(session, { reader, key, events: this.events })
+					: parkKey(session, reader, { key, position, attempts, nextAtMs, error }),
+			'read-committed',
+		);
+		this.#queues.delete(key);
+		this.#held -= queue.waiting.length;
+		if (isDone) return;
+		this.#parkedDueMs = Math.min(this.#parkedDueMs, nextAtMs);
+		if (isParked) return;
+		for (const event of queue.waiting) this.#progress.seen(event.position);
+		for (const left of queue.left) this.#progress.seen(left);
+		if (attempts === 0) return;
+		const event = queue.waiting[0]?.event;
+		this.#log('an ordering key was parked', { ordering_key: key, event, position, error });
+	}
+
+	/** Reads the next events of a parked key. Returns whether there were any up to the cursor. */
+	async #refill(queue: KeyQueue): Promise<boolean> {
+		const { database, subscriber } = this.#parts;
+		const range = {
+			reader: subscriber.service,
+			key: queue.key,
+			events: this.events,
+			from: queue.next,
+			until: this.#progress.read,
+			count: limits.eventsReadAheadOfKey,
+		};
+		const events = await database.snapshot(
+			(session) => readParked(session, range),
+			'read-committed',
+		);
+		if (events.length === 0) return false;
+		queue.waiting.push(...events);
+		this.#held += events.length;
+		this.#ready.push(queue);
+		this.#run();
+		return true;
+	}
+
+	/** Resumes the parked keys that are due. */
+	async #takeParked(): Promise<void> {
+		const { database, subscriber, clock } = this.#parts;
+		const nowMs = clock.wallMs();
+		// No pause is longer, so a later time comes from a clock that was ahead.
+		const isDue = (atMs: number) => atMs <= nowMs || atMs > nowMs + limits.deliveryRetryMaxMs;
+		if (!isDue(this.#parkedDueMs)) return;
+		const taken = [...this.#queues.values()].filter(({ isParked }) => isParked).length;
+		// Reserve half of the deliveries for healthy keys.
+		const most = limits.deliveriesUnderWay / 2;
+		if (taken >= most) return;
+		const parked = await database.snapshot(
+			(session) => listParked(session, subscriber.service, most + 1),
+			'read-committed',
+		);
+		this.#mayHaveParked = parked.length > 0;
+		const others = parked.filter(({ key }) => !this.#queues.has(key));
+		const due = others.filter(({ nextAtMs }) => isDue(nextAtMs)).slice(0, most - taken);
+		this.#parkedDueMs =
+			others.find((one) => !due.includes(one))?.nextAtMs ?? nowMs + limits.deliveryRetryMaxMs;
+		for (const { key, position, attempts } of due) {
+			const queue = { ...newQueue(key, true, position), attempts };
+			this.#queues.set(key, queue);
+			if (await this.#refill(queue)) continue;
+			queue.attempts = 0;
+			await this.#settle(queue);
+		}
+	}
+
+	/** Updates the gauges at intervals, because counting many events is slow. */
+	async #count(): Promise<void> {
+		const { clock, database } = this.#parts;
+		const nowMs = clock.monotonicMs();
+		if (nowMs - this.#countedMs < limits.eventsCountedEveryMs) return;
+		this.#countedMs = nowMs;
+		const { events, oldestMs } = await database.snapshot(
+			(session) => countWaiting(session, this.events, this.#progress.position),
+			'read-committed',
+		);
+		this.#waiting.value = events;
+		this.#age.value = oldestMs === undefined ? 0 : Math.max(0, (clock.wallMs() - oldestMs) / 1_000);
+	}
+
+	/** Saves the cursor. After a crash, later events are delivered again. */
+	async #savePosition(): Promise<void> {
+		const { database, subscriber, clock, faults } = this.#parts;
+		const { position } = this.#progress;
+		this.#savedAtMs = clock.monotonicMs();
+		if (position === this.#savedPosition || faults?.strikes('point.cursor-unsaved') === true)
+			return;
+		await singleStatement(database, 'transaction', (session) =>
+			moveReader(session, subscriber.service, position, this.events),
+		);
+		this.#savedPosition = position;
+	}
+
+	#log(message: string, fields: Readonly<Record<string, unknown>>): void {
+		const { database, subscriber, telemetry } = this.#parts;
+		const names = { service: database.name, subscriber: subscriber.service };
+		telemetry.log('warn', message, { ...names, ...fields });
+	}
+}

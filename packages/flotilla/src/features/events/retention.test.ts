@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { ManualClock } from '../../call/testing-manual-clock.ts';
+import { migrate } from '../../database/migrate.ts';
+import { limits } from '../../limits.ts';
+import { nodeHost } from '../../node/node-host.ts';
+import { Telemetry } from '../../telemetry/telemetry.ts';
+import { messagingMigrations } from './migrations.ts';
+import { listReaders, renewReader } from './readers.ts';
+import { Retention } from './retention.ts';
+
+test('a reader that no longer runs is dropped, and one that runs survives a jump of the clock', async () => {
+	await using opened = new AsyncDisposableStack();
+	const folder = await mkdtemp(join(tmpdir(), 'retention-'));
+	opened.defer(() => rm(folder, { recursive: true }));
+	const host = nodeHost();
+	const database = await host.databases.open('sender', { folder });
+	opened.defer(() => database.close());
+	await migrate(database, { platform: messagingMigrations, service: [] }, host);
+	const clock = new ManualClock();
+	const startMs = clock.wallMs();
+	let aheadMs = 0;
+	clock.wallMs = () => startMs + clock.monotonicMs() + aheadMs;
+	const renew = (subscriber: string) =>
+		database.transaction((session) =>
+			renewReader(session, { subscriber, events: ['sender@1/sent'] }, clock.wallMs()),
+		);
+	await renew('gone');
+	await renew('running');
+	const lines: string[] = [];
+	const logs = {
+		write: ({ message }: { message: string }) => lines.push(message),
+		flush: async () => {},
+	};
+	const dropped: string[] = [];
+	const retention = new Retention({
+		...{ database, clock, telemetry: new Telemetry({ clock, logs }) },
+		dropped: (reader) => dropped.push(reader),
+	});
+	retention.start();
+	opened.defer(() => retention.stop());
+	/** Lets time pass until the next sweep has ended. */
+	const sweep = async (): Promise<void> => {
+		clock.advance(limits.logSweepEveryMs);
+		while (clock.timers === 0) await new Promise(setImmediate);
+	};
+	aheadMs = limits.readerKeptMs;
+	for (let ms = 0; ms <= limits.clockJumpMs; ms += limits.logSweepEveryMs) await sweep();
+	assert.deepEqual(dropped, []);
+	await renew('running');
+	await sweep();
+	assert.deepEqual(dropped, ['gone']);
+	const left = await database.snapshot(listReaders);
+	assert.deepEqual(
+		left.map(({ reader }) => reader),
+		['running'],
+	);
+	assert.match(lines.join(), /kept for a reader that is not running.*a reader was dropped/);
+});

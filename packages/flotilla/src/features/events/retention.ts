@@ -1,0 +1,98 @@
+import { ExpiryClock } from '../../database/expiry-clock.ts';
+import type { Clock, Timer } from '../../host/clock.ts';
+import type { Database } from '../../host/database.ts';
+import { limits } from '../../limits.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { deleteOldEvents } from './log.ts';
+import { dropReader, listReaders, type Reader } from './readers.ts';
+import { expireStartPoints } from './start-points.ts';
+
+export interface RetentionParts {
+	/** The database of the emitting service. */
+	readonly database: Database;
+	readonly clock: Clock;
+	readonly telemetry: Telemetry;
+	/** How long events are kept that every reader has passed; `limits.eventsKeptMs` when absent. */
+	readonly keptMs?: number | undefined;
+	/** Called after a reader has been dropped. */
+	readonly dropped: (reader: string) => void;
+}
+
+const dayMs = 86_400_000;
+
+/**
+ * Deletes old events that every reader has passed. A reader that no longer runs would keep
+ * the log for ever, so it is dropped after `readerKeptMs`, after a daily warning.
+ */
+export class Retention {
+	readonly #parts: RetentionParts;
+	readonly #expiry: ExpiryClock;
+	#timer: Timer | undefined;
+	#warnedMs = Number.NEGATIVE_INFINITY;
+	#working: Promise<void> | undefined;
+	/** The readers that had not renewed for too long at the last look. */
+	#silent: ReadonlySet<string> = new Set();
+
+	constructor(parts: RetentionParts) {
+		this.#parts = parts;
+		this.#expiry = new ExpiryClock(parts.clock);
+	}
+
+	start(): void {
+		this.#timer = this.#parts.clock.setTimer(limits.logSweepEveryMs, () => {
+			this.#working = this.#sweep().then(() => {
+				if (this.#timer !== undefined) this.start();
+			});
+		});
+		this.#timer.keepAlive(false);
+	}
+
+	async stop(): Promise<void> {
+		this.#timer?.cancel();
+		this.#timer = undefined;
+		await this.#working;
+	}
+
+	async #sweep(): Promise<void> {
+		const { database, telemetry, keptMs = limits.eventsKeptMs } = this.#parts;
+		const nowMs = this.#expiry.nowMs();
+		try {
+			await this.#checkReaders(await database.snapshot(listReaders), nowMs);
+			await database.transaction((session) => expireStartPoints(session, nowMs));
+			if (keptMs === Number.POSITIVE_INFINITY) return;
+			let deleted: number;
+			do {
+				deleted = await database.transaction((session) => deleteOldEvents(session, nowMs - keptMs));
+			} while (deleted === limits.eventsDeletedAtOnce && this.#timer !== undefined);
+		} catch (error) {
+			const fields = { service: database.name, error: String(error) };
+			telemetry.log('warn', 'old events could not be deleted', fields);
+		}
+	}
+
+	async #checkReaders(readers: readonly Reader[], nowMs: number): Promise<void> {
+		const { database, telemetry, dropped } = this.#parts;
+		const isWarning = nowMs - this.#warnedMs >= dayMs;
+		const before = this.#silent;
+		const isTooSilent = ({ renewedAtMs }: Reader) => nowMs - renewedAtMs >= limits.readerKeptMs;
+		this.#silent = new Set(readers.filter(isTooSilent).map(({ reader }) => reader));
+		for (const { reader, renewedAtMs } of readers) {
+			const silentMs = nowMs - renewedAtMs;
+			if (silentMs < dayMs) continue;
+			const fields = { service: database.name, reader, silent_days: Math.floor(silentMs / dayMs) };
+			// The clock may have jumped, after a machine slept for example: a running reader renews before the next look.
+			if (this.#silent.has(reader) && before.has(reader)) {
+				await database.transaction((session) => dropReader(session, reader));
+				telemetry.log(
+					'warn',
+					'a reader was dropped, and its unread events are no longer kept',
+					fields,
+				);
+				dropped(reader);
+			} else if (isWarning) {
+				telemetry.log('warn', 'events are kept for a reader that is not running', fields);
+				this.#warnedMs = nowMs;
+			}
+		}
+	}
+}

@@ -1,0 +1,114 @@
+import type { EventType } from '../../contract/compile-events.ts';
+import type { Contract } from '../../contract/contract.ts';
+import { storedJson } from '../../contract/stored-json.ts';
+import { unknownFields } from '../../contract/unknown-fields.ts';
+import { type StoredType, schemaVersionOf, type Upcast, upcast } from '../../contract/upcast.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { SqlSession } from '../../host/database.ts';
+import { limits } from '../../limits.ts';
+import { firstWaiting, type StoredEvent } from './log.ts';
+import { listReaders, subscribedInAdvance } from './readers.ts';
+import { upcastUnversioned } from './unversioned.ts';
+
+type StoredData = Pick<StoredEvent, 'data' | 'schemaVersion'>;
+
+/** The releases that stored no schema versions allowed one upcaster. */
+const unversionedMax = 2;
+
+/** Converts the data of an event to the current schema version, without validating it. */
+export function upcastEvent(type: StoredType, { data, schemaVersion }: StoredData): Upcast {
+	return schemaVersion === undefined
+		? upcastUnversioned(type, data, unversionedMax)
+		: upcast(type, JSON.parse(data), schemaVersion);
+}
+
+/**
+ * The data of an event in its current form. An event without upcasters may lack a field that was added later.
+ *
+ * @throws {FlotillaError} `FLOTILLA_EVENT_UNREADABLE` if it cannot be upcast, `FLOTILLA_INPUT_INVALID` if it then does
+ *   not match the schema.
+ */
+export async function readData(
+	type: EventType,
+	event: StoredData & Pick<StoredEvent, 'id'>,
+): Promise<unknown> {
+	const value = upcastOrThrow(type, event);
+	const checked = await type.data.check(value);
+	if (checked.issues === undefined) return checked.value;
+	// A field that it has and the schema lacks was renamed or removed, not added since.
+	const lacksOnly =
+		checked.issues.every(({ path }) => !hasValue(value, path)) &&
+		unknownFields(type.data.json, value).length === 0;
+	if (type.upcasters.length === 0 && lacksOnly) return value;
+	const [first] = checked.issues;
+	throw mismatch(type, event, `${first?.path} ${first?.message}`);
+}
+
+/**
+ * The event as it would be stored with the current schema version.
+ *
+ * @throws {FlotillaError} As `readData`.
+ */
+export function inCurrentVersion(type: EventType, event: StoredEvent): StoredEvent {
+	const schemaVersion = schemaVersionOf(type);
+	const isCurrent =
+		event.schemaVersion === undefined ? schemaVersion === 1 : event.schemaVersion === schemaVersion;
+	if (isCurrent) return { ...event, schemaVersion };
+	const stored = storedJson(type.data, upcastOrThrow(type, event), limits.eventLength);
+	if ('problem' in stored) throw mismatch(type, event, stored.problem);
+	return { ...event, data: stored.json, schemaVersion };
+}
+
+function upcastOrThrow(type: EventType, event: StoredData & Pick<StoredEvent, 'id'>): unknown {
+	const result = upcastEvent(type, event);
+	if ('value' in result) return result.value;
+	const message = `The event ${type.address} ${event.id} ${result.problem}.`;
+	const details = { isNewer: result.cause === 'newer' };
+	throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', message, { details });
+}
+
+function mismatch({ address }: EventType, { id }: Pick<StoredEvent, 'id'>, issue: string): Error {
+	const message = `The event ${address} ${id} does not match its schema: ${issue}.`;
+	return new FlotillaError('FLOTILLA_INPUT_INVALID', message);
+}
+
+/** @param path A JSON pointer, such as `/lines/0/sku`. */
+function hasValue(data: unknown, path: string): boolean {
+	let value = data;
+	for (const name of path.split('/').slice(1)) {
+		value = (value as Readonly<Record<string, unknown>> | undefined)?.[name];
+	}
+	return value !== undefined;
+}
+
+/**
+ * Finds an event that waits for a reader and that the contract of its emitter cannot read: it was removed
+ * from the contract, or its data has another form.
+ *
+ * @returns The reason, which names the event and its reader; `undefined` when all can be read.
+ */
+export async function findUnreadable(
+	session: SqlSession,
+	{ name, version, events }: Contract,
+): Promise<string | undefined> {
+	const readers = await listReaders(session);
+	for (const one of readers) {
+		const { reader, events: wanted = [], position } = one;
+		if (wanted.length === 0) continue;
+		const inAdvance = await subscribedInAdvance(session, one);
+		for (const event of await firstWaiting(session, { reader, events: wanted, after: position })) {
+			// Such an event must not prevent a rollback of its emitter.
+			if (inAdvance.includes(event.event) || !wanted.includes(event.event)) continue;
+			const type = [...events.values()].find(({ address }) => address === event.event);
+			if (type === undefined) {
+				return `The event ${event.event} ${event.id} waits for ${reader}, but ${name}@${version} no longer has it.`;
+			}
+			try {
+				await readData(type, event);
+			} catch (error) {
+				return `${(error as Error).message} It waits for ${reader}.`;
+			}
+		}
+	}
+	return undefined;
+}

@@ -1,0 +1,172 @@
+import { describe } from '../../call/failure.ts';
+import type { Logger } from '../../call/logger.ts';
+import { backgroundContext } from '../../context/background.ts';
+import { runInContext } from '../../context/current.ts';
+import { readOrigin } from '../../context/origin.ts';
+import { TraceContext } from '../../context/trace-context.ts';
+import type { EventType } from '../../contract/compile-events.ts';
+import { stringOf } from '../../errors/error-text.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Host } from '../../host/host.ts';
+import { limits } from '../../limits.ts';
+import type { AnyImplementation, AnySubscriber, Service } from '../../service/service.ts';
+import type { Activity, Telemetry } from '../../telemetry/telemetry.ts';
+import type { IdempotencyRecord } from '../../work/idempotency-store.ts';
+import { recordExpiry, type UnitOfWork } from '../../work/unit-of-work.ts';
+import { countLost } from './broadcaster.ts';
+import { respectingErasure } from './erasing-subscriber.ts';
+import type { StoredEvent } from './log.ts';
+import { splitPersonal } from './personal-fields.ts';
+import type { Subscriber } from './reader-queue.ts';
+import { inCurrentVersion, readData } from './stored-data.ts';
+
+export interface SubscriptionParts {
+	readonly service: Service;
+	readonly implementation: AnyImplementation;
+	readonly unit: UnitOfWork | undefined;
+	readonly host: Host;
+	readonly telemetry: Telemetry;
+	readonly logger: Logger;
+}
+
+const seen: IdempotencyRecord = { inputDigest: '', outcome: 'seen', value: undefined };
+
+interface Subscribed {
+	readonly type: EventType;
+	readonly handler: AnySubscriber;
+	readonly activity: Activity;
+}
+
+/**
+ * The subscriptions of a service, by address of the event. One subscriber handles them all, so that
+ * different events of one key keep their order.
+ */
+export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, Subscriber> {
+	const { service, implementation, telemetry } = parts;
+	if (service.relays !== undefined) return relayed(parts, service.relays.events);
+	const subscribed = new Map<string, Subscribed>();
+	for (const [need, handlers] of Object.entries(implementation.on ?? {})) {
+		const emitter = service.needs[need];
+		for (const [name, handler] of Object.entries(handlers ?? {})) {
+			const type = emitter?.events.get(name) as EventType;
+			const activity = telemetry.activity({
+				name: `${service.contract.name} on ${type.address}`,
+				kind: 'consumer',
+				service: service.contract.name,
+				peer: type.service,
+				metric: 'messaging.process.duration',
+				help: 'Duration of the delivery of events to a subscriber.',
+				labels: {
+					'messaging.destination.name': type.address,
+					'messaging.consumer.group.name': service.contract.name,
+				},
+				message: 'delivery',
+			});
+			subscribed.set(type.address, { type, handler: respectingErasure(type, handler), activity });
+		}
+	}
+	const needsRecords = [...subscribed.values()].some(({ type }) => type.reach === 'durable');
+	if (needsRecords && parts.unit === undefined) {
+		throw new FlotillaError(
+			'FLOTILLA_SERVICE_INVALID',
+			`The service '${service.contract.name}' subscribes to events, but has no database to record them.`,
+		);
+	}
+	const subscriber = subscriberOf(parts, subscribed);
+	return new Map([...subscribed.keys()].map((address) => [address, subscriber]));
+}
+
+/**
+ * A relay records nothing: the readers of its broker drop duplicates. It upcasts events first, because it knows their
+ * personal fields only by their current names.
+ */
+function relayed(
+	{ service, implementation }: SubscriptionParts,
+	events: readonly EventType[],
+): ReadonlyMap<string, Subscriber> {
+	const publish = implementation.publish as Subscriber['deliver'];
+	const { name } = service.contract;
+	return new Map(
+		events.map((type) => [
+			type.address,
+			{
+				service: name,
+				deliver: async (event) => publish(impersonal(type, inCurrentVersion(type, event))),
+			},
+		]),
+	);
+}
+
+/** No erasure reaches a broker. An emitter whose app lacks this relay takes it for a subscriber, and reveals the fields. */
+function impersonal({ personal }: EventType, event: StoredEvent): StoredEvent {
+	if (personal === undefined) return event;
+	return { ...event, data: JSON.stringify(splitPersonal(JSON.parse(event.data), personal).rest) };
+}
+
+function subscriberOf(
+	parts: SubscriptionParts,
+	subscribed: ReadonlyMap<string, Subscribed>,
+): Subscriber {
+	const service = parts.service.contract.name;
+	let broadcastsUnderWay = 0;
+	return {
+		service,
+		deliver: async (event) => {
+			const one = subscribed.get(event.event) as Subscribed;
+			const run = (): Promise<void> =>
+				parts.host.clock.detach(() => deliver(parts, parts.unit as UnitOfWork, one, event));
+			if (one.type.reach === 'durable') return run();
+			// No emitter waits for these, so nothing else bounds them.
+			if (broadcastsUnderWay >= limits.broadcastsUnderWay) {
+				return countLost(parts.telemetry, { event: event.event, subscriber: service }, 1);
+			}
+			broadcastsUnderWay++;
+			// The failure is in the log, and nothing retries.
+			await run().catch(() => {});
+			broadcastsUnderWay--;
+		},
+	};
+}
+
+async function deliver(
+	{ service, host, logger }: SubscriptionParts,
+	unit: UnitOfWork,
+	{ type, handler, activity }: Subscribed,
+	event: StoredEvent,
+): Promise<void> {
+	const startMs = host.clock.monotonicMs();
+	const { trace, principal } = readOrigin(event.context);
+	const cause = trace ?? TraceContext.root(host.random);
+	const context = Object.assign(backgroundContext(cause.child(host.random), principal), {
+		cause: { address: type.address, id: event.id },
+	});
+	const ended = (outcome: string, fields?: Readonly<Record<string, unknown>>): void =>
+		activity.ended(context.trace, startMs, outcome, {
+			event_id: event.id,
+			...fields,
+		});
+	try {
+		const data = await readData(type, event);
+		const { id, emittedAtMs } = event;
+		if (type.reach === 'every instance') {
+			const delivery = { id, emittedAtMs, principal, log: logger };
+			await runInContext(context, handler, data as never, delivery as never);
+			return ended('ok');
+		}
+		await unit.transaction(
+			context,
+			{
+				key: { scope: `event ${type.address}`, key: id, untilSwept: true },
+				record: seen,
+				expiresAtMs: recordExpiry(host.clock.wallMs()),
+			},
+			(t) => handler(data as never, { id, emittedAtMs, principal, t, log: logger } as never),
+		);
+		ended('ok');
+	} catch (error) {
+		const { code = 'exception' } = (error ?? {}) as { code?: unknown };
+		ended(String(code), { error: stringOf(error), stack: describe(error) });
+		host.onHandlerError?.(`${service.contract.name} on ${type.address}`, error);
+		throw error;
+	}
+}

@@ -1,0 +1,231 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { z } from 'zod';
+import { ManualClock } from '../../call/testing-manual-clock.ts';
+import { meanwhile } from '../../call/testing-meanwhile.ts';
+import { contract } from '../../contract/contract.ts';
+import { nodeHost } from '../../node/node-host.ts';
+import type { Fleet } from '../../run/fleet.ts';
+import { run } from '../../run/run.ts';
+import { app } from '../../service/app.ts';
+import type { Call } from '../../service/environment.ts';
+import { service } from '../../service/service.ts';
+import type { SendOptions } from '../../service/transaction.ts';
+
+const Letter = z.object({ to: z.string() });
+const Mailer = contract('mailer', {
+	version: 1,
+	commands: {
+		deliver: { input: Letter, errors: { unknownAddress: Letter } },
+		collect: {},
+	},
+});
+const Orders = contract('orders', {
+	version: 1,
+	commands: { place: { input: z.object({ to: z.array(z.string()) }) } },
+});
+
+type Deliver = (
+	to: string,
+	call: Call<(typeof Mailer)['definition']['commands']['deliver']>,
+) => void;
+
+interface World extends AsyncDisposable {
+	readonly clock: ManualClock;
+	/** Places an order, which sends letters. */
+	place(to: readonly string[], options?: SendOptions): Promise<void>;
+	/** Turns the clock until something is true. Fails after a day. */
+	until(isTrue: () => boolean, stepMs?: number): Promise<void>;
+	/** Closes the app, and starts it again after a while. */
+	restart(afterMs?: number): Promise<void>;
+	/** The periods of ten minutes since the start in which the mailer has collected, as it does in each. */
+	readonly collected: readonly number[];
+	readonly fleet: Fleet;
+}
+
+/** Orders that send letters by a mailer, in one process with a clock of their own. */
+async function openWorld(deliver: Deliver): Promise<World> {
+	const folder = await mkdtemp(join(tmpdir(), 'jobs-'));
+	const clock = new ManualClock();
+	// A multiple of ten minutes.
+	clock.advance(600_000 - (clock.wallMs() % 600_000));
+	const startMs = clock.wallMs();
+	const collected: number[] = [];
+	let options: SendOptions | undefined;
+	const orders = service(Orders, { needs: { mailer: Mailer }, migrations: [] }, ({ tx }) => ({
+		commands: {
+			place: ({ to }) =>
+				tx((t) => {
+					for (const one of to) t.send.mailer.deliver({ to: one }, options);
+					if (to.includes('nobody')) throw new Error('the order is withdrawn');
+				}),
+		},
+	}));
+	const mailer = service(Mailer, { migrations: [] }, ({ tx }) => ({
+		commands: {
+			deliver: async ({ to }, call) => {
+				await tx(() => deliver(to, call));
+			},
+			collect: async () => {
+				await tx(() => {});
+				collected.push(Math.floor((clock.wallMs() - startMs) / 600_000));
+			},
+		},
+		every: { collect: { everyMs: 600_000 } },
+	}));
+	const logs = { write: () => {}, flush: async () => {} };
+	const start = (): Promise<Fleet> =>
+		run(app('tested', [orders, mailer]), {
+			dataDir: join(folder, 'data'),
+			host: { ...nodeHost(), clock, logs },
+		});
+	let fleet = await meanwhile(clock, start());
+	return {
+		clock,
+		collected,
+		get fleet() {
+			return fleet;
+		},
+		place: async (to, given) => {
+			options = given;
+			const principal = { subject: 'ada', issuer: 'test', scopes: [] };
+			await meanwhile(clock, fleet.client(Orders, { principal }).place({ to: [...to] }));
+		},
+		until: async (isTrue, stepMs = 0) => {
+			const endMs = clock.monotonicMs() + 86_400_000;
+			for (let turn = 0; !isTrue(); turn++) {
+				assert.ok(clock.monotonicMs() < endMs && turn < 100_000, 'it never happened');
+				clock.advance(stepMs);
+				await new Promise(setImmediate);
+			}
+		},
+		restart: async (afterMs = 0) => {
+			await meanwhile(clock, fleet.close());
+			clock.advance(afterMs);
+			fleet = await meanwhile(clock, start());
+		},
+		[Symbol.asyncDispose]: async () => {
+			await meanwhile(clock, fleet.close());
+			await rm(folder, { recursive: true, force: true });
+		},
+	};
+}
+
+test('a job runs after the commit, for the principal of its sender, and not without a commit', async () => {
+	const seen: string[] = [];
+	await using world = await openWorld((to, { principal, peer }) => {
+		seen.push(`${to} ${principal?.subject} ${peer}`);
+	});
+	await assert.rejects(world.place(['bob', 'nobody']));
+	await world.place(['carol']);
+	await world.until(() => seen.length > 0);
+	assert.deepEqual(seen, ['carol ada orders']);
+});
+
+test('a delayed job is not early, and survives a restart', async () => {
+	const seenAtMs: number[] = [];
+	await using world = await openWorld(() => void seenAtMs.push(world.clock.wallMs()));
+	const startMs = world.clock.wallMs();
+	await world.place(['bob'], { delayMs: 3_600_000 });
+	await world.place(['bob'], { at: new Date(startMs + 7_200_000) });
+	await world.until(() => world.clock.wallMs() > startMs + 1_800_000, 60_000);
+	await world.restart();
+	await world.until(() => seenAtMs.length === 2, 997);
+	const [firstMs = 0, secondMs = 0] = seenAtMs.map((atMs) => atMs - startMs);
+	assert.ok(firstMs >= 3_600_000 && firstMs < 3_660_000, `${firstMs}`);
+	assert.ok(secondMs >= 7_200_000 && secondMs < 7_260_000, `${secondMs}`);
+});
+
+test('a job that fails runs again, and holds up only the jobs with its key', async () => {
+	const seen: string[] = [];
+	let failures = 3;
+	await using world = await openWorld((to) => {
+		if (to === 'bob' && failures-- > 0) throw new Error('the mail server is away');
+		seen.push(to);
+	});
+	await world.place(['bob', 'carol'], { key: 'same' });
+	await world.place(['dave'], { key: 'other' });
+	await world.until(() => seen.length === 3, 100);
+	assert.deepEqual(seen, ['dave', 'bob', 'carol']);
+});
+
+test('a job whose command refuses is not called again', async () => {
+	let calls = 0;
+	await using world = await openWorld((to, { errors }) => {
+		calls++;
+		if (to === 'bob') throw errors.unknownAddress({ to });
+	});
+	await world.place(['bob', 'carol'], { key: 'same' });
+	await world.until(() => calls === 2);
+	const endMs = world.clock.monotonicMs() + 60_000;
+	await world.until(() => world.clock.monotonicMs() > endMs, 1_000);
+	assert.equal(calls, 2);
+	const { metrics } = world.fleet.telemetry;
+	assert.match(metrics.prometheusText(), /flotilla_jobs\{.*state="refused"\} 1/);
+});
+
+test('a job that cannot run is refused when it is sent, and the transaction fails', async () => {
+	await using world = await openWorld(() => {});
+	const refused = async (options: object, reason: RegExp): Promise<void> => {
+		await assert.rejects(world.place(['bob'], options), (error: Error) => {
+			assert.match(String(error.cause), reason);
+			return true;
+		});
+	};
+	await refused({ delayMs: -1 }, /`delayMs` is -1/);
+	await refused({ delayMs: Number.NaN }, /`delayMs` is NaN/);
+	await refused({ at: new Date('tomorrow') }, /`at` is Invalid Date/);
+	await refused({ at: new Date(), delayMs: 1 }, /both/);
+	await refused({ key: '' }, /`key` is '', but must be a text of 1 to 255 characters/);
+	await assert.rejects(world.place([7 as never]), /to/);
+});
+
+test('a command runs at its times; those at which the app was closed are made up for once', async () => {
+	await using world = await openWorld(() => {});
+	await world.until(() => world.collected.length === 2, 5_000);
+	assert.deepEqual(world.collected, [1, 2]);
+	await world.restart(32 * 60_000);
+	await world.until(() => world.collected.length === 4, 5_000);
+	assert.deepEqual(world.collected.slice(2), [5, 6]);
+});
+
+test('a schedule that cannot be kept is refused at the start', async () => {
+	const folder = await mkdtemp(join(tmpdir(), 'jobs-'));
+	const refuses = async (every: object, reason: RegExp, migrations?: []): Promise<void> => {
+		const wrong = service(Mailer, { ...(migrations && { migrations }) }, () => ({
+			commands: { deliver: () => {}, collect: () => {} },
+			every,
+		}));
+		const starting = run(app('tested', [wrong]), { dataDir: join(folder, 'data') });
+		await assert.rejects(starting, { code: 'FLOTILLA_SERVICE_INVALID', message: reason });
+	};
+	try {
+		await refuses({ collect: { cron: '0 3 * *', zone: 'UTC' } }, /'collect'.*4 fields/, []);
+		await refuses({ deliver: { everyMs: 10_000 } }, /without an input/, []);
+		await refuses({ nothing: { everyMs: 10_000 } }, /no such command/, []);
+	} finally {
+		await rm(folder, { recursive: true, force: true });
+	}
+});
+
+test('a service can send jobs to itself', async () => {
+	const folder = await mkdtemp(join(tmpdir(), 'jobs-'));
+	const delivered = Promise.withResolvers<string>();
+	const mailer = service(Mailer, { needs: { self: Mailer }, migrations: [] }, ({ tx }) => ({
+		commands: {
+			deliver: ({ to }) => delivered.resolve(to),
+			collect: () => tx((t) => t.send.self.deliver({ to: 'bob' })),
+		},
+	}));
+	try {
+		const options = { dataDir: join(folder, 'data'), logLevel: 'error' } as const;
+		await using fleet = await run(app('tested', [mailer]), options);
+		await fleet.client(Mailer).collect();
+		assert.equal(await delivered.promise, 'bob');
+	} finally {
+		await rm(folder, { recursive: true, force: true });
+	}
+});

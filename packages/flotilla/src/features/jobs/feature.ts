@@ -1,0 +1,153 @@
+import { uuidV7 } from '../../context/identifiers.ts';
+import { readOrigin } from '../../context/origin.ts';
+import type { Operation } from '../../contract/compile-operations.ts';
+import type { Contract } from '../../contract/contract.ts';
+import { isDeclaredError } from '../../contract/declared-error.ts';
+import type { Migration } from '../../database/migration.ts';
+import { errorText } from '../../errors/error-text.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Database } from '../../host/database.ts';
+import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import type { AnyImplementation, Service } from '../../service/service.ts';
+import type { UnitOfWork } from '../../work/unit-of-work.ts';
+import { jobOperations } from './administration.ts';
+import type { Job, Outcome } from './job.ts';
+import { JobCount } from './job-count.ts';
+import { JobDispatcher } from './job-dispatcher.ts';
+import { hasJobs } from './job-store.ts';
+import { jobsMigrations } from './migration.ts';
+import { isScheduled, type Schedule } from './schedule.ts';
+import { schedulesOf } from './schedules-of.ts';
+import { jobsMessage, Sender } from './sender.ts';
+import { findUnreadable } from './stored-jobs.ts';
+
+/** The jobs of one service. */
+interface Queue {
+	/** The commands that jobs may call, by address. */
+	readonly commands: ReadonlyMap<string, Operation>;
+	readonly schedules: Map<string, Schedule>;
+	/** Whether the service needs others that have commands. */
+	readonly canSend: boolean;
+	readonly database: Database;
+	readonly dispatcher: JobDispatcher;
+}
+
+/** The jobs feature: `t.send` and `every`. */
+export class Jobs implements Feature {
+	readonly migrations: readonly Migration[] = jobsMigrations;
+	readonly operations: Readonly<Record<string, OperationsHandler>> = jobOperations(() =>
+		[...this.#queues].map(([service, { database, dispatcher }]) => ({
+			...{ service, database, clock: this.#parts.host.clock },
+			wake: () => {
+				dispatcher.wake();
+				database.notify(jobsMessage);
+			},
+		})),
+	);
+	readonly #parts: FeatureParts;
+	readonly #queues = new Map<string, Queue>();
+
+	constructor(parts: FeatureParts) {
+		this.#parts = parts;
+		for (const service of parts.services) {
+			const unit = parts.units.get(service.contract.name);
+			if (unit !== undefined) this.#queues.set(service.contract.name, this.#open(service, unit));
+		}
+	}
+
+	implemented(service: Service, implementation: AnyImplementation): void {
+		const queue = this.#queues.get(service.contract.name);
+		for (const schedule of schedulesOf(service, implementation)) {
+			queue?.schedules.set(schedule.id, schedule);
+		}
+	}
+
+	async start(): Promise<void> {
+		for (const [service, queue] of this.#queues) await this.#checkJobs(service, queue);
+		for (const { schedules, canSend, database, dispatcher } of this.#queues.values()) {
+			const isNeeded = canSend || schedules.size > 0 || (await database.snapshot(hasJobs));
+			if (isNeeded) dispatcher.start();
+		}
+	}
+
+	async drain(): Promise<void> {
+		for (const { dispatcher } of this.#queues.values()) dispatcher.drain();
+	}
+
+	async close(): Promise<void> {
+		await Promise.all([...this.#queues.values()].map(({ dispatcher }) => dispatcher.close()));
+	}
+
+	/**
+	 * Refuses to start on jobs that could only fail. On a shared database another instance may run a version
+	 * that can call them, during an update for example: then a warning tells of them.
+	 */
+	async #checkJobs(service: string, { database, commands }: Queue): Promise<void> {
+		const reason = await database.snapshot((session) => findUnreadable(session, service, commands));
+		if (reason === undefined) return;
+		if (!database.shared) throw new FlotillaError('FLOTILLA_JOB_UNREADABLE', reason);
+		this.#parts.telemetry.log('warn', reason, { service });
+	}
+
+	#open(service: Service, unit: UnitOfWork): Queue {
+		const { host, telemetry, peers } = this.#parts;
+		const { contract, needs } = service;
+		const { database } = unit;
+		const commandsOf = (contracts: readonly Contract[]): ReadonlyMap<string, Operation> =>
+			new Map(
+				contracts
+					.flatMap(({ operations }) => [...operations.values()])
+					.filter(({ kind }) => kind === 'command')
+					.map((command) => [command.address, command]),
+			);
+		const canSend = commandsOf(Object.values(needs)).size > 0;
+		const commands = commandsOf([contract, ...Object.values(needs)]);
+		const schedules = new Map<string, Schedule>();
+		const count = new JobCount({ database, clock: host.clock, telemetry });
+		const dispatcher = new JobDispatcher({
+			...{ database, count, schedules, host, telemetry },
+			instance: `${peers.instance}/${uuidV7(host.clock, host.random)}`,
+			paceOf: (operation) => commands.get(operation) ?? { concurrent: 1, perSecond: undefined },
+			call: (job) => this.#call(contract.name, job),
+		});
+		const wake = (): void => dispatcher.wake();
+		if (canSend) unit.join(new Sender({ service, database, count, host, wake }));
+		return { commands, schedules, canSend, database, dispatcher };
+	}
+
+	/** Calls the command of a job, for the principal of its sender. */
+	async #call(sender: string, job: Job): Promise<Outcome> {
+		const { trace, principal } = readOrigin(job.context);
+		const { idempotencyKey, priority, schemaVersion } = job;
+		const options = {
+			...{ idempotencyKey, principal, trace },
+			schemaVersion,
+			remote: { peer: sender, depth: 0, priority, isJob: true },
+		};
+		try {
+			const command = this.#commandOf(sender, job);
+			const input = job.input === '' ? undefined : JSON.parse(job.input);
+			const call = () => this.#parts.calls.invoke(command, input, options);
+			// A job belongs to no call, not even to the one whose commit has woken the dispatcher.
+			await this.#parts.host.clock.detach(call);
+			return 'answered';
+		} catch (error) {
+			const isRefusal = isDeclaredError(error) && error.operation === job.operation;
+			if (!isRefusal) this.#parts.host.onHandlerError?.(`the job ${job.operation}`, error);
+			const reason = isRefusal ? `${error.code} ${JSON.stringify(error.data)}` : error;
+			return { error: errorText(reason), isRefusal };
+		}
+	}
+
+	/** The command of a job, which another version of the service may have sent. */
+	#commandOf(sender: string, job: Job): Operation {
+		const queue = this.#queues.get(sender);
+		const command = queue?.commands.get(job.operation);
+		const isKnown = !isScheduled(job) || queue?.schedules.has(job.id);
+		if (command !== undefined && isKnown) return command;
+		const what = isScheduled(job)
+			? `has no schedule '${job.id}'`
+			: `does not need ${job.operation}`;
+		throw new FlotillaError('FLOTILLA_UNAVAILABLE', `This version of '${sender}' ${what}.`);
+	}
+}

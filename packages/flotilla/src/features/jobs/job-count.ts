@@ -1,0 +1,54 @@
+import { sharedNow } from '../../database/shared-clock.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { Database } from '../../host/database.ts';
+import { limits } from '../../limits.ts';
+import type { Gauge } from '../../telemetry/series.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { countJobs, deleteRefused, type JobCounts } from './job-store.ts';
+
+export interface JobCountParts {
+	/** The database of the sending service. */
+	readonly database: Database;
+	readonly clock: Clock;
+	readonly telemetry: Telemetry;
+}
+
+const states = ['due', 'delayed', 'parked', 'refused'] as const;
+
+/** Counts the jobs of a service at intervals, because counting many is slow, and deletes old refused ones. */
+export class JobCount {
+	readonly #parts: JobCountParts;
+	readonly #gauges: Readonly<Record<keyof JobCounts, Gauge>>;
+	#countedMs = Number.NEGATIVE_INFINITY;
+	#isFull = false;
+
+	constructor(parts: JobCountParts) {
+		this.#parts = parts;
+		const { database, telemetry } = parts;
+		const gaugeOf = (state: string): Gauge =>
+			telemetry.metrics.gauge('flotilla.jobs', 'Jobs of a service that have not ended.', {
+				'messaging.destination.name': database.name,
+				state,
+			});
+		this.#gauges = Object.fromEntries(states.map((state) => [state, gaugeOf(state)])) as never;
+	}
+
+	/** Whether the service has as many jobs as it may. */
+	get isFull(): boolean {
+		return this.#isFull;
+	}
+
+	/** Counts the jobs, unless that was done a moment ago. */
+	async refresh(): Promise<void> {
+		const { database, clock } = this.#parts;
+		const sinceMs = clock.monotonicMs() - this.#countedMs;
+		if (sinceMs < limits.jobsCountedEveryMs) return;
+		this.#countedMs = clock.monotonicMs();
+		const now = sharedNow(database, clock);
+		const counts = await database.snapshot((session) => countJobs(session, now), 'read-committed');
+		for (const state of states) this.#gauges[state].value = counts[state];
+		this.#isFull = states.reduce((sum, state) => sum + counts[state], 0) >= limits.jobsKept;
+		if (counts.refused === 0) return;
+		await database.transaction((session) => deleteRefused(session, now), 'read-committed');
+	}
+}

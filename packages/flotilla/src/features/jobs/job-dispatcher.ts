@@ -1,0 +1,249 @@
+import { Lease } from '../../database/lease.ts';
+import { sharedNow } from '../../database/shared-clock.ts';
+import type { Clock, Timer } from '../../host/clock.ts';
+import type { Database } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
+import { limits } from '../../limits.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { type Decision, decide, type Job, type Outcome } from './job.ts';
+import type { JobCount } from './job-count.ts';
+import { type JobLimits, JobQueue } from './job-queue.ts';
+import { readDueJobs, recordDecision, retryFailed } from './job-store.ts';
+import { admitDelayed, putBehind } from './key-order.ts';
+import { declareSchedules, isScheduled, recordRun, type Schedule } from './schedule.ts';
+
+export interface JobDispatcherParts {
+	/** The database of the sending service. */
+	readonly database: Database;
+	readonly count: JobCount;
+	/** The unique name of this instance. */
+	readonly instance: string;
+	readonly paceOf: (operation: string) => JobLimits;
+	/** The schedules of the service, by the ids of their jobs. */
+	readonly schedules: ReadonlyMap<string, Schedule>;
+	/** Calls the command of a job. Never rejects. */
+	readonly call: (job: Job) => Promise<Outcome>;
+	readonly host: Pick<Host, 'clock'>;
+	readonly telemetry: Telemetry;
+}
+
+/**
+ * Runs the jobs of one service. Where several instances share the database, only the holder of a lease runs
+ * them. After a crash its successor calls again what was under way, under the same idempotency keys.
+ */
+export class JobDispatcher {
+	readonly #parts: JobDispatcherParts;
+	readonly #clock: Clock;
+	readonly #queue: JobQueue;
+	readonly #lease: Lease | undefined;
+	readonly #underWay = new Set<Promise<void>>();
+	#looking: Promise<void> | undefined;
+	#again = false;
+	#timer: Timer | undefined;
+	/**
+	 * The time of the last reading, on the clock of the database. An earlier one next means that the clock was
+	 * set back. Then, and when this instance begins, jobs that have failed run again at once, and schedules are
+	 * checked.
+	 */
+	#readAtMs = Infinity;
+	/** The difference between that clock and the monotonic one at the last reading. */
+	#offsetMs: number | undefined;
+	#isOpen = false;
+	#isClosed = false;
+
+	constructor(parts: JobDispatcherParts) {
+		const { database, host, instance, paceOf } = parts;
+		this.#parts = parts;
+		this.#clock = host.clock;
+		this.#queue = new JobQueue(paceOf);
+		if (!database.shared) return;
+		this.#lease = new Lease({
+			...{ database, clock: host.clock, name: 'jobs', holder: instance },
+			gained: () => this.#open(),
+			lost: () => this.#stop(),
+		});
+	}
+
+	start(): void {
+		if (this.#lease === undefined) this.#open();
+		else this.#lease.start();
+	}
+
+	/** Called when there may be jobs to run. */
+	wake(): void {
+		if (!this.#isOpen) return;
+		this.#again = true;
+		this.#looking ??= this.#look().finally(() => {
+			this.#looking = undefined;
+			if (this.#again) this.wake();
+		});
+	}
+
+	/** Starts no more jobs. */
+	drain(): void {
+		this.#isClosed = true;
+		this.#stop();
+	}
+
+	/** Records the outcomes of the jobs under way, whose calls have ended. */
+	async close(): Promise<void> {
+		this.drain();
+		await this.#looking;
+		await Promise.all(this.#underWay);
+		await this.#lease?.close();
+	}
+
+	#open(): void {
+		if (this.#isClosed) return;
+		this.#isOpen = true;
+		this.#readAtMs = Infinity;
+		this.wake();
+	}
+
+	/** Jobs under way end by themselves. */
+	#stop(): void {
+		this.#isOpen = false;
+		this.#timer?.cancel();
+		this.#queue.clear();
+	}
+
+	async #look(): Promise<void> {
+		this.#timer?.cancel();
+		let waitMs: number = limits.pollEveryMs;
+		try {
+			while (this.#again && this.#isOpen) {
+				this.#again = false;
+				waitMs = await this.#read();
+			}
+			await this.#parts.count.refresh();
+		} catch (error) {
+			const { database, telemetry } = this.#parts;
+			const fields = { service: database.name, error: String(error) };
+			telemetry.log('warn', 'jobs could not be read', fields);
+		}
+		if (!this.#isOpen) return;
+		this.#wakeIn(Math.min(waitMs, this.#run()));
+	}
+
+	/** Reads due jobs until there are no more, or enough of each command. Returns the time until the next one is due. */
+	async #read(): Promise<number> {
+		const { database } = this.#parts;
+		for (;;) {
+			const now = sharedNow(database, this.#clock);
+			const { count, without } = this.#queue.reading();
+			const { jobs, leaders, nowMs, nextMs } = await database.snapshot(
+				(session) => readDueJobs(session, { now, without, count }),
+				'read-committed',
+			);
+			if (!this.#isOpen) return 0;
+			this.#tellJump(nowMs - this.#clock.monotonicMs());
+			if (nowMs < this.#readAtMs) {
+				await this.#begin(nowMs);
+				this.#readAtMs = nowMs;
+				continue;
+			}
+			this.#readAtMs = nowMs;
+			this.#queue.accept(jobs);
+			this.#run();
+			if (leaders.length > 0 || nextMs <= 0) {
+				await database.transaction(async (session) => {
+					if (nextMs <= 0) await admitDelayed(session, now);
+					if (leaders.length > 0) await putBehind(session, leaders);
+				}, 'read-committed');
+				continue;
+			}
+			// A notification of another instance may be lost.
+			const pollMs = database.shared ? limits.pollEveryMs : limits.jobsCountedEveryMs;
+			if (jobs.length < count) return Math.min(pollMs, nextMs);
+		}
+	}
+
+	/** Jobs follow the clock, because it may be right now: after a correction, or a sleep of the machine. */
+	#tellJump(offsetMs: number): void {
+		const { database, telemetry } = this.#parts;
+		const jumpMs = offsetMs - (this.#offsetMs ?? offsetMs);
+		this.#offsetMs = offsetMs;
+		if (Math.abs(jumpMs) <= limits.clockJumpMs) return;
+		telemetry.log('error', 'the clock of jobs has jumped', {
+			...{ service: database.name, days: Math.round(jumpMs / 86_400_000) },
+			remedy:
+				'Delayed jobs and sleeping sagas go on early or late by that much. Correct a wrong clock, and check their times with `flotilla jobs list`.',
+		});
+	}
+
+	async #begin(nowMs: number): Promise<void> {
+		const { database, schedules } = this.#parts;
+		await database.transaction(async (session) => {
+			await retryFailed(session, sharedNow(database, this.#clock));
+			await declareSchedules(session, schedules.values(), nowMs);
+		}, 'read-committed');
+	}
+
+	/** Starts the jobs that may run now. Returns the time until a limit for each second allows another one. */
+	#run(): number {
+		for (;;) {
+			const next = this.#queue.next(this.#clock.monotonicMs());
+			if (typeof next === 'number') return next;
+			const ending = this.#finish(next).finally(() => this.#underWay.delete(ending));
+			this.#underWay.add(ending);
+		}
+	}
+
+	#wakeIn(waitMs: number): void {
+		this.#timer?.cancel();
+		this.#timer = this.#clock.setTimer(waitMs, () => this.wake());
+		this.#timer.keepAlive(false);
+	}
+
+	async #finish(job: Job): Promise<void> {
+		const outcome = await this.#parts.call(job);
+		const decided = decide(job, outcome);
+		// A schedule that this version no longer has, nor any other one for hours.
+		const isGone = isScheduled(job) && !this.#parts.schedules.has(job.id);
+		const decision: Decision = isGone && decided.state === 'parked' ? { state: 'ended' } : decided;
+		this.#tell(job, decision);
+		await this.#record(job, decision);
+		this.#queue.ended(job);
+		if (!this.#isOpen) return;
+		const hasChanged =
+			job.orderingKey !== undefined || decision.state === 'waiting' || isScheduled(job);
+		// The next job of its key can be read only now.
+		if (this.#run() < Infinity || hasChanged || this.#queue.isLow) this.wake();
+	}
+
+	/** Records the decision, however long the database is away: without it, the job would run again. */
+	async #record(job: Job, decision: Decision): Promise<void> {
+		const { database, schedules } = this.#parts;
+		const schedule = schedules.get(job.id);
+		for (;;) {
+			try {
+				const now = sharedNow(database, this.#clock);
+				await database.transaction(
+					(session) =>
+						schedule === undefined
+							? recordDecision(session, job, decision, now)
+							: recordRun(session, schedule, job, { decision, now }),
+					'read-committed',
+				);
+				return;
+			} catch (error) {
+				if (this.#isClosed) return;
+				this.#log('the outcome of a job could not be recorded', job, { error: String(error) });
+			}
+			await new Promise<void>((resolve) => this.#clock.setTimer(limits.pollEveryMs, resolve));
+		}
+	}
+
+	#tell(job: Job, decision: Decision): void {
+		if (decision.state === 'ended') return;
+		const { state, attempts, error } = decision;
+		const message = state === 'waiting' ? 'a job failed and will run again' : `a job was ${state}`;
+		// The data after the code of a refusal may be personal. It stays with the job.
+		this.#log(message, job, { attempts, error: state === 'refused' ? error.split(' ')[0] : error });
+	}
+
+	#log(message: string, { id, operation }: Job, fields: Readonly<Record<string, unknown>>): void {
+		const { database, telemetry } = this.#parts;
+		telemetry.log('warn', message, { service: database.name, job: id, operation, ...fields });
+	}
+}

@@ -1,0 +1,73 @@
+import { maxPauseMs } from '../../call/retry.ts';
+import type { Priority } from '../../context/context.ts';
+import { limits } from '../../limits.ts';
+
+/** A command that is called later, as its sender committed it. */
+export interface SentJob {
+	readonly id: string;
+	/** The called service. */
+	readonly service: string;
+	/** The address of the command: `mailer@1/receipt`. */
+	readonly operation: string;
+	/** Jobs with the same key for the same service run one after another; `undefined` for no order. */
+	readonly orderingKey: string | undefined;
+	/** The input in wire form, as JSON; empty for none. */
+	readonly input: string;
+	/** The schema version of the input, from 1. */
+	readonly schemaVersion: number;
+	/** The trace and principal of the sender, as JSON. */
+	readonly context: string;
+	readonly priority: Priority;
+	/** When it is due: at once, after some milliseconds, or at a time. */
+	readonly due: 'now' | { readonly afterMs: number } | { readonly atMs: number };
+	readonly sentAtMs: number;
+}
+
+/** A job that waits for its call, or for the next one. */
+export interface Job extends Omit<SentJob, 'due'> {
+	/** Its place in the order of sending. */
+	readonly entry: number;
+	/** The idempotency key of all its calls. */
+	readonly idempotencyKey: string;
+	/** The time from which on it may be called; 0 for at once. */
+	readonly dueMs: number;
+	/** The number of failed calls. */
+	readonly attempts: number;
+}
+
+/** The end of a call. */
+export type Outcome =
+	| 'answered'
+	| {
+			readonly error: string;
+			/** Whether the command refused with an error that its contract declares. */
+			readonly isRefusal: boolean;
+	  };
+
+/** The state of a job after a call. */
+export type Decision =
+	| { readonly state: 'ended' }
+	| {
+			/** `waiting` for the next call, `parked` after too many, or `refused` by the command. */
+			readonly state: 'waiting' | 'parked' | 'refused';
+			/** The time until the next call. */
+			readonly pauseMs: number;
+			readonly attempts: number;
+			readonly error: string;
+	  };
+
+const retryFirstMs = 1_000;
+
+/**
+ * Decides about a job after a call. A declared error is an answer, which another call would only repeat.
+ * Everything else may pass: the next call follows after 1 s, and twice as long each time.
+ */
+export function decide(job: Pick<Job, 'attempts'>, outcome: Outcome): Decision {
+	if (outcome === 'answered') return { state: 'ended' };
+	const { error, isRefusal } = outcome;
+	const attempts = job.attempts + 1;
+	if (isRefusal) return { state: 'refused', pauseMs: 0, attempts, error };
+	if (attempts >= limits.jobAttempts) return { state: 'parked', pauseMs: 0, attempts, error };
+	const pauseMs = maxPauseMs(attempts, retryFirstMs, limits.jobRetryMaxMs);
+	return { state: 'waiting', pauseMs, attempts, error };
+}

@@ -1,0 +1,196 @@
+import assert from 'node:assert/strict';
+import { DatabaseSync } from 'node:sqlite';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { sql } from '../../database/sql.ts';
+import { SqliteDatabase } from '../../database/sqlite/sqlite-database.ts';
+import type { SqlSession } from '../../host/database.ts';
+import { nodeHost } from '../../node/node-host.ts';
+import { NodeSqliteConnection } from '../../node/sqlite-connection.ts';
+import { jobOperations } from './administration.ts';
+import type { Decision, Job, SentJob } from './job.ts';
+import { type DueJobs, insertJobs, readDueJobs, recordDecision } from './job-store.ts';
+import { admitDelayed, putBehind } from './key-order.ts';
+import { jobsMigrations } from './migration.ts';
+
+/** The jobs of a service, at a time that the test sets, in a database that counts the rows it looks at. */
+class Store {
+	nowMs = 1_000;
+	rowsSeen = 0;
+	readonly #database: SqliteDatabase;
+	#sent = 0;
+
+	constructor() {
+		const driver = new DatabaseSync(':memory:');
+		driver.function('seen', () => ++this.rowsSeen);
+		for (const { sql: text } of jobsMigrations) {
+			driver.exec(typeof text === 'string' ? text : text.sqlite);
+		}
+		const writer = new NodeSqliteConnection(driver);
+		this.#database = new SqliteDatabase({ name: 'jobs', clock: nodeHost().clock, writer });
+	}
+
+	async send(count: number, given: Partial<SentJob> = {}): Promise<void> {
+		const jobs = Array.from({ length: count }, (): SentJob => {
+			const id = `${++this.#sent}`;
+			return {
+				...{ id, service: 'mailer', operation: 'mailer@1/send', orderingKey: undefined },
+				...{ input: '', context: '{}', priority: 'background', due: 'now', sentAtMs: 0 },
+				schemaVersion: 1,
+				...given,
+			};
+		});
+		await this.#write(async (session) => insertJobs(session, jobs, sql`${this.nowMs}`));
+	}
+
+	/** Reads as the dispatcher does, until every job has its place. */
+	async due(): Promise<readonly Job[]> {
+		for (;;) {
+			const { jobs, leaders, nextMs } = await this.read();
+			if (leaders.length === 0 && nextMs > 0) return jobs;
+			await this.#write((session) => admitDelayed(session, sql`${this.nowMs}`));
+			await this.#write((session) => putBehind(session, leaders));
+		}
+	}
+
+	read(): Promise<DueJobs> {
+		const range = { now: sql`${this.nowMs}`, without: [], count: 64 };
+		return this.#database.snapshot((session) => readDueJobs(session, range));
+	}
+
+	async end(job: Job, decision: Decision): Promise<void> {
+		await this.#write((session) => recordDecision(session, job, decision, sql`${this.nowMs}`));
+	}
+
+	/** Does to a job as an operator wants. */
+	async operate(action: 'again' | 'drop', id: string): Promise<void> {
+		const clock = Object.assign(nodeHost().clock, { wallMs: () => this.nowMs });
+		const jobs = { service: 'orders', database: this.#database, clock, wake: () => {} };
+		const query = new URLSearchParams({ id });
+		await jobOperations(() => [jobs])[`POST /jobs/${action}`]?.({ query, body: '' });
+	}
+
+	/** From now on `rowsSeen` counts, and nothing can be written. */
+	async count(): Promise<void> {
+		await this.#write(async (session) => {
+			await session.query(sql`alter table flotilla_jobs rename to kept_jobs`);
+			await session.query(sql`create view flotilla_jobs as select * from kept_jobs where seen()`);
+		});
+	}
+
+	#write(work: (session: SqlSession) => Promise<void>): Promise<void> {
+		return this.#database.transaction(work);
+	}
+}
+
+const ids = (jobs: readonly Job[]): readonly string[] => jobs.map(({ id }) => id);
+/** Every kind of decision after a call. */
+const decisions: readonly Decision[] = [
+	{ state: 'ended' },
+	{ state: 'waiting', pauseMs: 100, attempts: 1, error: 'the mail server is away' },
+	{ state: 'parked', pauseMs: 0, attempts: 20, error: 'the mail server is away' },
+	{ state: 'refused', pauseMs: 0, attempts: 1, error: 'no such address' },
+];
+
+test('a reading looks at few rows, however many jobs wait behind others or were refused', async () => {
+	const store = new Store();
+	await store.send(100, { orderingKey: 'refused' });
+	for (let count = 0; count < 100; count++) {
+		await store.end((await store.due())[0] as Job, decisions[3] as Decision);
+	}
+	await store.send(1, { orderingKey: 'refused' });
+	await store.send(3_000, { orderingKey: 'long' });
+	await store.send(500, { orderingKey: 'later', due: { afterMs: 1_000 } });
+	await store.send(1, { orderingKey: 'later' });
+	await store.send(1);
+	assert.deepEqual(ids(await store.due()), ['101', '102', '3602', '3603']);
+	await store.count();
+	await store.read();
+	assert.ok(store.rowsSeen > 0 && store.rowsSeen < 20, `it looked at ${store.rowsSeen} rows`);
+});
+
+/** A job as the documents describe it. */
+interface Described {
+	readonly id: string;
+	readonly key: string;
+	state: 'open' | 'parked' | 'refused';
+	dueMs: number;
+	/** Whether it has been due: then it holds up the later ones of its key until it has gone. */
+	hasTurn: boolean;
+}
+
+/** The jobs that may run, by the rule in the documents. */
+function runnable(jobs: readonly Described[], nowMs: number): readonly string[] {
+	const holdsUp = ({ state, hasTurn }: Described): boolean => state !== 'refused' && hasTurn;
+	return jobs
+		.filter(({ key, state, dueMs }, index) => {
+			const isHeldUp = jobs.slice(0, index).some((one) => one.key === key && holdsUp(one));
+			return state === 'open' && dueMs <= nowMs && !isHeldUp;
+		})
+		.map(({ id }) => id);
+}
+
+type Action =
+	| { readonly send: string; readonly afterMs: number }
+	| { readonly end: number; readonly decision: Decision }
+	| { readonly operate: 'again' | 'drop'; readonly on: number }
+	| { readonly passMs: number };
+
+const actions: fc.Arbitrary<Action[]> = fc.array(
+	fc.oneof(
+		fc.record({ send: fc.constantFrom('a', 'b'), afterMs: fc.constantFrom(0, 0, 50, 200) }),
+		fc.record({ end: fc.nat(20), decision: fc.constantFrom(...decisions) }),
+		fc.record({ operate: fc.constantFrom('again' as const, 'drop' as const), on: fc.nat(20) }),
+		fc.record({ passMs: fc.constantFrom(10, 100) }),
+	),
+	{ minLength: 10, maxLength: 60 },
+);
+
+test('whatever happens to them, the jobs of a key run in order, and none is forgotten', async () => {
+	const check = async (steps: readonly Action[]): Promise<void> => {
+		const store = new Store();
+		const jobs: Described[] = [];
+		let sent = 0;
+		for (const step of steps) {
+			const due = await store.due();
+			for (const job of jobs) job.hasTurn ||= job.dueMs <= store.nowMs;
+			assert.deepEqual(ids(due).toSorted(), runnable(jobs, store.nowMs).toSorted());
+			if ('send' in step) {
+				const { send: key, afterMs } = step;
+				await store.send(1, { orderingKey: key, due: afterMs === 0 ? 'now' : { afterMs } });
+				const dueMs = store.nowMs + afterMs;
+				jobs.push({ id: `${++sent}`, key, state: 'open', dueMs, hasTurn: false });
+				continue;
+			}
+			if ('passMs' in step) {
+				store.nowMs += step.passMs;
+				continue;
+			}
+			const called = 'end' in step ? due[step.end % due.length] : undefined;
+			const job =
+				'on' in step ? jobs[step.on % jobs.length] : jobs.find(({ id }) => id === called?.id);
+			if (job === undefined) continue;
+			if ('operate' in step) await store.operate(step.operate, job.id);
+			else await store.end(called as Job, step.decision);
+			changed(jobs, job, 'operate' in step ? step.operate : step.decision, store.nowMs);
+		}
+	};
+	await fc.assert(fc.asyncProperty(actions, check), { numRuns: 150 });
+});
+
+/** Applies the end of a call, or the wish of an operator, to a described job. */
+function changed(
+	jobs: Described[],
+	job: Described,
+	change: Decision | 'again' | 'drop',
+	nowMs: number,
+): void {
+	if (change === 'drop' || (change !== 'again' && change.state === 'ended')) {
+		jobs.splice(jobs.indexOf(job), 1);
+	} else if (change === 'again') {
+		Object.assign(job, { state: 'open', dueMs: Math.min(job.dueMs, nowMs), hasTurn: true });
+	} else {
+		job.state = change.state === 'waiting' ? 'open' : change.state;
+		job.dueMs = nowMs + change.pauseMs;
+	}
+}

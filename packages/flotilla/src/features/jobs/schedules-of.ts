@@ -1,0 +1,37 @@
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { AnyImplementation, Service } from '../../service/service.ts';
+import { type Schedule, scheduleId } from './schedule.ts';
+import { timesOf } from './timing.ts';
+
+/**
+ * The schedules of an implementation.
+ *
+ * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`
+ */
+export function schedulesOf(
+	{ contract, migrations }: Service,
+	{ every = {} }: AnyImplementation,
+): readonly Schedule[] {
+	return Object.entries(every).flatMap(([name, timing]) => {
+		if (timing === undefined) return [];
+		const command = contract.operations.get(name);
+		if (command?.kind !== 'command' || command.input !== undefined) {
+			throw invalid(contract.name, name, 'its contract has no such command without an input');
+		}
+		if (migrations === undefined) {
+			throw invalid(contract.name, name, 'it has no database to record the runs');
+		}
+		try {
+			const next = timesOf(timing);
+			const { service, address: operation } = command;
+			return [{ id: scheduleId(name), service, operation, next }];
+		} catch (error) {
+			throw invalid(contract.name, name, (error as Error).message);
+		}
+	});
+}
+
+function invalid(service: string, name: string, reason: string): FlotillaError {
+	const message = `The service '${service}' cannot run '${name}' at certain times: ${reason}.`;
+	return new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
+}

@@ -1,0 +1,62 @@
+import type { Context } from '../../context/context.ts';
+import { sharedNow } from '../../database/shared-clock.ts';
+import type { Database, SqlSession } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
+import type { Service } from '../../service/service.ts';
+import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
+import type { SentJob } from './job.ts';
+import type { JobCount } from './job-count.ts';
+import { insertJobs } from './job-store.ts';
+import { Sending } from './sending.ts';
+
+export interface SenderParts {
+	readonly service: Service;
+	readonly database: Database;
+	readonly count: JobCount;
+	readonly host: Host;
+	/** Called when jobs have been committed, here or in another process. */
+	readonly wake: () => void;
+}
+
+/** Tells the other processes of a database about due jobs. */
+export const jobsMessage = 'jobs';
+
+/** Adds `t.send` to the transactions of one service, and announces the jobs after the commit. */
+export class Sender implements TransactionPart {
+	readonly #parts: SenderParts;
+
+	constructor(parts: SenderParts) {
+		this.#parts = parts;
+		parts.database.onNotify((message) => {
+			// An empty message means that any other one may have been lost.
+			if (message === jobsMessage || message === '') parts.wake();
+		});
+	}
+
+	begin(context: Context): TransactionRun {
+		const { service, database, count, host } = this.#parts;
+		const { clock, random } = host;
+		const isFull = (): boolean => count.isFull;
+		const { needs, contract } = service;
+		const sending = new Sending({ sender: contract.name, needs, context, clock, random, isFull });
+		let jobs: readonly SentJob[] = [];
+		return {
+			members: { send: sending.send },
+			write: (session: SqlSession) => {
+				jobs = sending.close();
+				insertJobs(session, jobs, sharedNow(database, clock));
+			},
+			committed: () => {
+				if (jobs.length > 0) this.#committed();
+			},
+		};
+	}
+
+	#committed(): void {
+		const { count, database, wake } = this.#parts;
+		wake();
+		database.notify(jobsMessage);
+		// Without a count, the limit holds from the next one on.
+		count.refresh().catch(() => {});
+	}
+}

@@ -1,0 +1,125 @@
+import type { Context } from '../../context/context.ts';
+import { uuidV7 } from '../../context/identifiers.ts';
+import { originOf } from '../../context/origin.ts';
+import type { Operation } from '../../contract/compile-operations.ts';
+import type { Contract } from '../../contract/contract.ts';
+import { storedJson } from '../../contract/stored-json.ts';
+import { schemaVersionOf } from '../../contract/upcast.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { RandomSource } from '../../host/random.ts';
+import { limits } from '../../limits.ts';
+import type { SendOptions } from '../../service/transaction.ts';
+import type { SentJob } from './job.ts';
+import { problemOfOptions } from './send-options.ts';
+
+export interface SendingParts {
+	/** The name of the sending service. */
+	readonly sender: string;
+	/** The contracts of the needed services, by their names in `needs`. */
+	readonly needs: Readonly<Record<string, Contract>>;
+	readonly context: Context;
+	readonly clock: Clock;
+	readonly random: RandomSource;
+	/** Whether the service has as many jobs as it may. */
+	readonly isFull: () => boolean;
+}
+
+type Send = (input?: unknown, options?: SendOptions) => void;
+
+/** The jobs of one run of a transaction. */
+export class Sending {
+	/** The functions of `t.send`, which validate a job and collect it. */
+	readonly send: Readonly<Record<string, Readonly<Record<string, Send>>>>;
+	readonly #parts: SendingParts;
+	readonly #jobs: SentJob[] = [];
+	#closed = false;
+
+	constructor(parts: SendingParts) {
+		this.#parts = parts;
+		this.send = Object.fromEntries(
+			Object.entries(parts.needs).map(([need, { operations }]) => [
+				need,
+				this.#commands(operations),
+			]),
+		);
+	}
+
+	/** Refuses further jobs, and returns the collected ones in order. */
+	close(): readonly SentJob[] {
+		this.#closed = true;
+		return this.#jobs;
+	}
+
+	#commands(operations: ReadonlyMap<string, Operation>): Readonly<Record<string, Send>> {
+		const commands = [...operations.values()].filter(({ kind }) => kind === 'command');
+		return Object.fromEntries(
+			commands.map((command) => [
+				command.name,
+				(input, options) => this.#add(command, input, options),
+			]),
+		);
+	}
+
+	#add(command: Operation, input: unknown, options: SendOptions = {}): void {
+		if (this.#closed) {
+			const message = `The job ${command.address} was sent after its transaction had ended, and is lost.`;
+			throw new FlotillaError('FLOTILLA_TX_CLOSED', message);
+		}
+		if (this.#parts.isFull()) {
+			const reason = `this service has ${limits.jobsKept} jobs that have not ended`;
+			throw refusal('FLOTILLA_OVERLOADED', command, reason);
+		}
+		if (this.#jobs.length >= limits.jobsPerTransaction) {
+			const reason = `its transaction has ${limits.jobsPerTransaction} jobs already`;
+			throw refusal('FLOTILLA_INPUT_INVALID', command, reason);
+		}
+		this.#jobs.push(jobOf(command, input, options, this.#parts));
+	}
+}
+
+function jobOf(
+	command: Operation,
+	input: unknown,
+	options: SendOptions,
+	{ sender, context, clock, random }: SendingParts,
+): SentJob {
+	const nowMs = clock.wallMs();
+	const problem = problemOfOptions(options, nowMs);
+	if (problem !== undefined) throw refusal('FLOTILLA_INPUT_INVALID', command, problem);
+	const { key, priority = 'background', tenant } = options;
+	const principal =
+		tenant === undefined
+			? context.principal
+			: { issuer: 'flotilla', subject: sender, tenant, scopes: [] };
+	const stored =
+		command.input === undefined ? { json: '' } : storedJson(command.input, input, limits.jobLength);
+	if ('problem' in stored) throw refusal('FLOTILLA_INPUT_INVALID', command, stored.problem);
+	return {
+		id: uuidV7(clock, random),
+		service: command.service,
+		operation: command.address,
+		orderingKey: key,
+		input: stored.json,
+		schemaVersion: schemaVersionOf(command),
+		context: originOf({ trace: context.trace, principal }),
+		priority,
+		due: dueOf(options),
+		sentAtMs: nowMs,
+	};
+}
+
+function dueOf({ delayMs = 0, at }: SendOptions): SentJob['due'] {
+	// Whether a time has passed is for the clock of the database to say.
+	if (at !== undefined) return { atMs: Math.max(1, at.getTime()) };
+	return delayMs === 0 ? 'now' : { afterMs: Math.ceil(delayMs) };
+}
+
+function refusal(
+	code: 'FLOTILLA_INPUT_INVALID' | 'FLOTILLA_OVERLOADED',
+	{ address }: Operation,
+	reason: string,
+): FlotillaError {
+	const message = `The job ${address} was not sent: ${reason}.`;
+	return new FlotillaError(code, message, { effect: 'none' });
+}

@@ -1,0 +1,113 @@
+import type { Timing } from '../../service/environment.ts';
+import { type Cron, parseCron, type WallTime } from './cron.ts';
+
+const minuteMs = 60_000;
+const hourMs = 60 * minuteMs;
+/** Between two 29ths of February there are 8 years at most. */
+const searchMs = 8 * 366 * 24 * hourMs;
+/** No clock is turned by more. */
+const turnMaxMs = 3 * hourMs;
+
+/** Returns the first time after `afterMs`, in milliseconds since 1970. */
+export type NextTime = (afterMs: number) => number;
+
+/**
+ * The times of a schedule. An interval is due at its multiples since 1970, so that all instances agree.
+ *
+ * @throws {TypeError} The timing is invalid, or never comes.
+ */
+export function timesOf(timing: Timing): NextTime {
+	if ('everyMs' in timing) {
+		const { everyMs } = timing;
+		if (!(Number.isInteger(everyMs) && everyMs >= 1_000 && everyMs <= searchMs)) {
+			throw new TypeError(`everyMs is ${everyMs}, but must be a whole number from 1000`);
+		}
+		return (afterMs) => (Math.floor(afterMs / everyMs) + 1) * everyMs;
+	}
+	const cron = parseCron(timing.cron);
+	const next = timesOfDay(cron, offsetsOf(timing.zone));
+	if (next(Date.UTC(2000, 0)) === undefined)
+		throw new TypeError(`the day of '${timing.cron}' never comes`);
+	return (afterMs) => next(afterMs) as number;
+}
+
+/** The difference of a zone to UTC at a moment, in milliseconds: positive in the east. */
+type OffsetAt = (atMs: number) => number;
+
+function offsetsOf(zone: string): OffsetAt {
+	let format: Intl.DateTimeFormat;
+	try {
+		format = new Intl.DateTimeFormat('en-US', {
+			...{ timeZone: zone, calendar: 'gregory', numberingSystem: 'latn', hourCycle: 'h23' },
+			...{ year: 'numeric', month: 'numeric', day: 'numeric', hour: 'numeric', minute: 'numeric' },
+		});
+	} catch (cause) {
+		throw new TypeError(`'${zone}' is not a time zone, such as 'Europe/Berlin'`, { cause });
+	}
+	return (atMs) => {
+		const parts = new Map(
+			format.formatToParts(atMs).map(({ type, value }) => [type, Number(value)]),
+		);
+		const [year = 0, month = 0, day = 0, hour = 0, minute = 0] = (
+			['year', 'month', 'day', 'hour', 'minute'] as const
+		).map((type) => parts.get(type));
+		return Date.UTC(year, month - 1, day, hour, minute) - Math.floor(atMs / minuteMs) * minuteMs;
+	};
+}
+
+/**
+ * The times of a cron expression in a zone whose clocks are turned in summer. A time that is skipped then runs
+ * at the next minute that exists, and one that comes twice runs once. One whose hour is `*` runs by the hour:
+ * it neither makes up for a skipped hour nor leaves out a repeated one.
+ */
+function timesOfDay(cron: Cron, offsetAt: OffsetAt): (afterMs: number) => number | undefined {
+	const has = (time: WallTime): boolean =>
+		cron.minutes.has(time.minute) && cron.hours.has(time.hour) && cron.isOn(time);
+
+	/** Whether the clocks showed the same time before, and were set back since. */
+	const isRepeated = (atMs: number, offsetMs: number): boolean => {
+		const earlierMs = offsetAt(atMs - turnMaxMs);
+		return earlierMs > offsetMs && offsetAt(atMs - (earlierMs - offsetMs)) === earlierMs;
+	};
+
+	/** Whether a time of the expression was skipped just before this minute. */
+	const makesUp = (atMs: number, offsetMs: number): boolean => {
+		const beforeMs = atMs - minuteMs + offsetAt(atMs - minuteMs);
+		for (let wallMs = beforeMs + minuteMs; wallMs < atMs + offsetMs; wallMs += minuteMs) {
+			if (has(wallTimeOf(wallMs))) return true;
+		}
+		return false;
+	};
+
+	return (afterMs) => {
+		let atMs = (Math.floor(afterMs / minuteMs) + 1) * minuteMs;
+		while (atMs < afterMs + searchMs) {
+			const offsetMs = offsetAt(atMs);
+			const time = wallTimeOf(atMs + offsetMs);
+			if (has(time) && (cron.isHourly || !isRepeated(atMs, offsetMs))) return atMs;
+			if (!cron.isHourly && makesUp(atMs, offsetMs)) return atMs;
+			atMs += pauseOf(cron, time);
+		}
+		return undefined;
+	};
+}
+
+/** The time from one without a match to the next that may have one, or may follow on a turn of the clocks. */
+function pauseOf(cron: Cron, time: WallTime): number {
+	const leftMs = (24 - time.hour) * hourMs - time.minute * minuteMs;
+	if (!cron.isOn(time) && leftMs > 2 * turnMaxMs) return leftMs - turnMaxMs;
+	if (!cron.isOn(time) || !cron.hours.has(time.hour)) return (60 - time.minute) * minuteMs;
+	return minuteMs;
+}
+
+/** @param wallMs The time on the wall as if it were UTC. */
+function wallTimeOf(wallMs: number): WallTime {
+	const date = new Date(wallMs);
+	return {
+		minute: date.getUTCMinutes(),
+		hour: date.getUTCHours(),
+		day: date.getUTCDate(),
+		month: date.getUTCMonth() + 1,
+		weekday: date.getUTCDay(),
+	};
+}

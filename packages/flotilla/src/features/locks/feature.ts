@@ -1,0 +1,112 @@
+import type { Migration } from '../../database/migration.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Database } from '../../host/database.ts';
+import type { LockQueues } from '../../host/lock-store.ts';
+import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import type { HeldLock, LockOptions } from '../../service/lock.ts';
+import type { AnyImplementation, Service } from '../../service/service.ts';
+import { callingContext } from '../../work/calling-context.ts';
+import { type ListedLock, listLocks, listTasks } from './administration.ts';
+import { Election } from './election.ts';
+import { Fences } from './fence.ts';
+import { lockRequest } from './lock-request.ts';
+import { locksMigration } from './migration.ts';
+import { recordedLocks } from './recorded-locks.ts';
+import { ServiceLocks } from './service-locks.ts';
+import { SqlLocks } from './sql-locks.ts';
+
+/** The coordination feature: `lock`, `t.fence` and `elect`. It has no timer and no connection before the first claim. */
+export class Coordination implements Feature {
+	readonly migrations: readonly Migration[] = [locksMigration];
+	readonly operations: Readonly<Record<string, OperationsHandler>> = {
+		'GET /locks': async () => ({ locks: await this.#list() }),
+	};
+	readonly #parts: FeatureParts;
+	readonly #locks = new Map<string, ServiceLocks>();
+	readonly #elections: Election[] = [];
+
+	constructor(parts: FeatureParts) {
+		this.#parts = parts;
+		const { services, units, peers, host, telemetry, lockStore } = parts;
+		for (const { name: service } of services.map(({ contract }) => contract)) {
+			const unit = units.get(service);
+			const queues = this.#open(service, unit?.database);
+			if (queues === undefined) continue;
+			const locks = new ServiceLocks({
+				service,
+				instance: peers.instance,
+				queues,
+				host,
+				telemetry,
+			});
+			this.#locks.set(service, locks);
+			unit?.join(
+				new Fences({ database: unit.database, locks, isRecorded: lockStore !== undefined }),
+			);
+		}
+	}
+
+	environmentOf({ contract: { name: service } }: Service): object {
+		const lock = async (name: string, options: LockOptions = {}): Promise<HeldLock> => {
+			const context = callingContext(service, 'lock');
+			const request = lockRequest(
+				name,
+				options,
+				context.deadlineMs - this.#parts.host.clock.monotonicMs(),
+			);
+			if (!context.inTransaction) return this.#locksOf(service).lock(context, request);
+			const message = `The service '${service}' asked for the lock '${name}' inside a transaction.`;
+			throw new FlotillaError('FLOTILLA_CALL_IN_TX', message);
+		};
+		return { lock };
+	}
+
+	implemented({ contract: { name: service } }: Service, { elect = {} }: AnyImplementation): void {
+		const { units, host, telemetry } = this.#parts;
+		for (const [name, lead] of Object.entries(elect)) {
+			if (typeof lead !== 'function') {
+				const message = `The election '${name}' of '${service}' is not a function.`;
+				throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
+			}
+			const [locks, unit] = [this.#locksOf(service), units.get(service)];
+			this.#elections.push(new Election({ service, name, lead, locks, unit, host, telemetry }));
+		}
+	}
+
+	async start(): Promise<void> {
+		for (const election of this.#elections) election.start();
+	}
+
+	async drain(): Promise<void> {
+		for (const election of this.#elections) election.resign();
+	}
+
+	async close(): Promise<void> {
+		await Promise.all(this.#elections.map((election) => election.close()));
+		await Promise.all([...this.#locks.values()].map((locks) => locks.close()));
+	}
+
+	#open(service: string, database: Database | undefined): LockQueues | undefined {
+		const { lockStore, host } = this.#parts;
+		const queues = lockStore?.openLocks(service);
+		if (database === undefined) return queues;
+		return queues
+			? recordedLocks(queues, database, host.clock)
+			: new SqlLocks(database, host.clock);
+	}
+
+	#locksOf(service: string): ServiceLocks {
+		const locks = this.#locks.get(service);
+		if (locks !== undefined) return locks;
+		const message = `The service '${service}' has no place for locks: add \`migrations: []\` to its options, or configure a \`lockStore\`.`;
+		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
+	}
+
+	async #list(): Promise<readonly ListedLock[]> {
+		const lists = await Promise.all([
+			...[...this.#locks].map(async ([service, locks]) => listLocks(service, await locks.list())),
+			...[...this.#parts.units.values()].map(({ database }) => listTasks(database)),
+		]);
+		return lists.flat();
+	}
+}

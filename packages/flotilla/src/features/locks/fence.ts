@@ -1,0 +1,65 @@
+import { CallContext } from '../../call/call-context.ts';
+import type { Context } from '../../context/context.ts';
+import { reported } from '../../database/reported.ts';
+import { type Sql, sql } from '../../database/sql.ts';
+import type { Database, SqlSession } from '../../host/database.ts';
+import type { LockClaim } from '../../host/lock-store.ts';
+import type { HeldLock } from '../../service/lock.ts';
+import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
+import { partsOf } from './lock-request.ts';
+import { grantOf, recordOf } from './queue-table.ts';
+import type { ServiceLocks } from './service-locks.ts';
+
+export interface FencesParts {
+	readonly database: Database;
+	readonly locks: ServiceLocks;
+	/** Whether another store keeps the locks, and the database only records their holders. */
+	readonly isRecorded: boolean;
+}
+
+/** Adds `t.fence` to the transactions of one service. The database alone decides; no clock does. */
+export class Fences implements TransactionPart {
+	readonly #parts: FencesParts;
+
+	constructor(parts: FencesParts) {
+		this.#parts = parts;
+	}
+
+	begin(context: Context, session: SqlSession): TransactionRun {
+		let checks: Promise<void> | undefined;
+		const fence = (held: HeldLock): Promise<void> => {
+			const check = reported(this.#check(context, session, held));
+			checks = checks === undefined ? check : reported(checks.then(() => check));
+			return check;
+		};
+		// A failed fence fails the transaction, even if the handler catches its error or forgets to await it.
+		return { members: { fence }, write: () => checks, committed: () => {} };
+	}
+
+	async #check(context: Context, session: SqlSession, held: HeldLock): Promise<void> {
+		const { database, locks } = this.#parts;
+		const refusal = (problem: string): TypeError =>
+			new TypeError(`'t.fence' of '${database.name}' ${problem}. Nothing was written.`);
+		const claimant = locks.claimantOf(held);
+		if (claimant === undefined) throw refusal("needs a result of this service's own 'lock'");
+		if (claimant.isReleased) {
+			const { name } = partsOf(claimant.claim.name);
+			throw refusal(`got the lock '${name}' after its release`);
+		}
+		if (context instanceof CallContext && context.branch !== undefined) {
+			throw refusal("cannot take part in 'atomic', which commits after the release of the lock");
+		}
+		const { rows } = await session.query(this.#selectHolder(claimant.claim));
+		if (rows.length === 0)
+			throw claimant.end('FLOTILLA_LOCK_LOST', 'has passed on, so nothing was written');
+	}
+
+	/** SQLite has one writer. PostgreSQL must keep a successor out until the commit; `key share` lets renewals pass. */
+	#selectHolder(claim: LockClaim): Sql {
+		const { database, isRecorded } = this.#parts;
+		const { name, holder } = isRecorded ? recordOf(claim) : grantOf(claim);
+		const select = sql`select name from flotilla_leases where name = ${name} and holder = ${holder}`;
+		if (database.dialect === 'sqlite') return select;
+		return isRecorded ? sql`${select} for share` : sql`${select} for key share`;
+	}
+}

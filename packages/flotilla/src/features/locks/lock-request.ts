@@ -1,0 +1,52 @@
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { limits } from '../../limits.ts';
+import type { LockOptions } from '../../service/lock.ts';
+
+/** A checked request for a lock. */
+export interface LockRequest extends Required<LockOptions> {
+	/** The name in the store: `lock/NAME` or `election/NAME`. */
+	readonly name: string;
+}
+
+/** Splits the name of a lock in its store. */
+export function partsOf(stored: string): { readonly kind: string; readonly name: string } {
+	const at = stored.indexOf('/');
+	return { kind: stored.slice(0, at), name: stored.slice(at + 1) };
+}
+
+/** @throws {TypeError} Some store could not keep the name. */
+export function storedName(kind: 'lock' | 'election', name: string): string {
+	const fits = typeof name === 'string' && name !== '' && name.length <= limits.lockNameLength;
+	if (fits && name.isWellFormed() && !name.includes('\0')) return `${kind}/${name}`;
+	throw new TypeError(
+		`The name of the ${kind} ${JSON.stringify(String(name).slice(0, 40))} must be well-formed text of 1 to ${limits.lockNameLength} characters, without U+0000.`,
+	);
+}
+
+/**
+ * Checks the arguments of `lock`.
+ *
+ * @param remainingMs The time until the deadline of the call.
+ * @throws {TypeError} The name or an option is invalid.
+ * @throws {FlotillaError} `FLOTILLA_DEADLINE_EXCEEDED`: the caller sets the deadline, so a short one is no bug.
+ */
+export function lockRequest(name: string, options: LockOptions, remainingMs: number): LockRequest {
+	const stored = storedName('lock', name);
+	const { lastsMs = limits.lockLastsMs, waitMs = limits.lockWaitMs, ...unknown } = options;
+	const refuse = (problem: string): never => {
+		throw new TypeError(`The lock '${name}' was not taken: ${problem}.`);
+	};
+	const { lockLastsMinMs: minMs, lockLastsMaxMs: maxMs } = limits;
+	for (const key of Object.keys(unknown)) refuse(`'${key}' is neither 'lastsMs' nor 'waitMs'`);
+	if (!Number.isInteger(lastsMs) || lastsMs < minMs || lastsMs > maxMs) {
+		refuse(`'lastsMs' is ${lastsMs}, but must be a whole number from ${minMs} to ${maxMs}`);
+	}
+	if (!Number.isFinite(waitMs) || waitMs < 0 || waitMs > maxMs) {
+		refuse(`'waitMs' is ${waitMs}, but must be a number from 0 to ${maxMs}`);
+	}
+	if (options.waitMs !== undefined && waitMs > remainingMs) {
+		const message = `The lock '${name}' was not taken: 'waitMs' is ${waitMs}, but the call has only ${Math.floor(remainingMs)} ms left.`;
+		throw new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', message, { effect: 'none' });
+	}
+	return { name: stored, lastsMs, waitMs };
+}

@@ -1,0 +1,184 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { z } from 'zod';
+import { meanwhile } from '../../call/testing-meanwhile.ts';
+import { contract } from '../../contract/contract.ts';
+import { type Sql, sql } from '../../database/sql.ts';
+import { limits } from '../../limits.ts';
+import { Notes, TestedNotes } from '../event-streaming/testing-notes.ts';
+import { projection } from './projection.ts';
+
+/** A view with a row for each note. Its handler fails on the texts in `poison`. */
+function lines(version: number, { poison = new Set<string>(), more = '' } = {}) {
+	return projection('lines', {
+		version,
+		tables: { all: { columns: `place bigint primary key, line text not null${more}` } },
+		from: { notes: Notes },
+		on: {
+			notes: {
+				written: async ({ text }, { t, tables, position }) => {
+					await t.run`insert into ${tables.all} (place, line) values (${position}, ${text + version})`;
+					if (poison.has(text)) throw new Error(`${text} is poison`);
+				},
+			},
+		},
+	});
+}
+
+const { all } = lines(1).tables;
+const Line = z.object({ line: z.string() });
+
+async function select(notes: TestedNotes, query: Sql, after?: string | string[]): Promise<string> {
+	const rows = await notes.call(({ read }) => read((t) => t.all(Line)`${query}`, { after }));
+	return rows.map(({ line }) => line).join(' ');
+}
+
+const shown = (notes: TestedNotes, after?: string | string[]) =>
+	select(notes, sql`select line from ${all} order by place`, after);
+const tablesOf = (notes: TestedNotes) =>
+	select(notes, sql`select name as line from sqlite_schema where name like 'lines%' order by name`);
+const progress = async (notes: TestedNotes) =>
+	(await notes.operate('GET', '/events/views')).at(-1) ?? {};
+const stuck = (notes: TestedNotes) =>
+	notes.until(0, async () => 'error' in (await progress(notes)));
+const built = (notes: TestedNotes) =>
+	notes.until(100, async () => (await progress(notes)).state === 'live');
+
+test('a new view has the earlier events, and a read sees its own writes without a timer', async () => {
+	await using notes = new TestedNotes();
+	await notes.start();
+	await notes.write(['a']);
+	await notes.start({ projections: [lines(1)] });
+	assert.equal(await shown(notes), 'a1');
+	assert.equal(await shown(notes, await notes.write(['b', 'c'])), 'a1 b1 c1');
+	await notes.write(['d']);
+	assert.equal(await shown(notes, Array(limits.tokensPerRead).fill('notes:latest')), 'a1 b1 c1 d1');
+	for (const after of ['4', Array(limits.tokensPerRead + 1).fill('notes:1')]) {
+		await assert.rejects(shown(notes, after), { code: 'FLOTILLA_POSITION_INVALID' });
+	}
+	const inTransaction = notes.call(({ tx }) => tx((t) => t.run`delete from ${all}`));
+	await assert.rejects(inTransaction, /only in read\(\): lines.all/);
+});
+
+test('a poison event stops its view just before it, visibly, until the handler is mended', async () => {
+	await using notes = new TestedNotes();
+	const poison = new Set(['d']);
+	await notes.start({ projections: [lines(1, { poison })] });
+	await built(notes);
+	const token = await notes.write([...'abcd']);
+	// The token is now older than the events among which the log looks for it.
+	await notes.write(Array(600).fill('x'));
+	await stuck(notes);
+	assert.equal(await shown(notes), 'a1 b1 c1');
+	notes.clock.advance(3_000);
+	assert.partialDeepStrictEqual(await progress(notes), {
+		...{ lagPositions: 601, lagSeconds: 3 },
+		error: 'notes@1/written at position 4: Error: d is poison',
+	});
+	const swallowing = notes.call(({ read }) =>
+		read((t) => t.all(Line)`select line from ${all}`.catch(() => []), { after: token }),
+	);
+	await assert.rejects(meanwhile(notes.clock, swallowing, 100), { code: 'FLOTILLA_VIEW_BEHIND' });
+	const metrics = notes.fleet.telemetry.metrics.prometheusText();
+	assert.match(metrics, /^flotilla_view_lag_positions\{.*\} 601$/m);
+	assert.match(metrics, /^flotilla_view_lag_seconds\{.*\} [1-9]/m);
+	poison.clear();
+	await notes.until(1_000, async () => !('error' in (await progress(notes))));
+	assert.equal(await shown(notes, 'notes:latest'), `a1 b1 c1 d1${' x1'.repeat(600)}`);
+});
+
+test('queries read the old version until the new one is built, and those of new columns wait', async () => {
+	await using notes = new TestedNotes();
+	await notes.start({ projections: [lines(1)] });
+	await shown(notes, await notes.write([...'abc']));
+	const poison = new Set(['c']);
+	const next = lines(2, { poison, more: `, mark text default '!'` });
+	await notes.start({ projections: [next] });
+	await stuck(notes);
+	assert.equal(await shown(notes), 'a1 b1 c1');
+	notes.clock.advance(4_000);
+	assert.partialDeepStrictEqual(await progress(notes), {
+		state: 'building',
+		perSecond: 0.5,
+		secondsLeft: 2,
+	});
+
+	// With its handlers, the old version also stays up to date.
+	await notes.start({ projections: [lines(1), next] });
+	const marks = select(notes, sql`select mark as line from ${all}`);
+	assert.equal(await shown(notes, await notes.write(['d'])), 'a1 b1 c1 d1');
+	poison.clear();
+	assert.equal(await meanwhile(notes.clock, marks, 1), '! ! ! !');
+	assert.equal(await shown(notes), 'a2 b2 c2 d2');
+});
+
+test('a view keeps its log beyond retention for a rebuild, and unused tables go', async () => {
+	await using notes = new TestedNotes();
+	await notes.start({ projections: [lines(1)] });
+	await shown(notes, await notes.write([...'abc']));
+	await notes.start({ projections: [lines(2)], keepEventsMs: 0 });
+	await built(notes);
+	assert.equal(await tablesOf(notes), 'lines_v1_g1_all lines_v2_g2_all');
+	const left = (tables: string) =>
+		notes.until(limits.logSweepEveryMs, async () => (await tablesOf(notes)) === tables);
+	await left('lines_v2_g2_all');
+	await notes.operate('POST', '/events/rebuild?view=lines');
+	await left('lines_v2_g3_all');
+	assert.equal(await shown(notes), 'a2 b2 c2');
+	await notes.start({ projections: [] });
+	await left('');
+});
+
+test('a rebuild repairs a view whose log was restored from an older backup', async () => {
+	await using notes = new TestedNotes();
+	await notes.start({ projections: [lines(1)] });
+	await shown(notes, await notes.write([...'abc']));
+	await notes.call(({ tx }) =>
+		tx(async (t) => void (await t.run`delete from flotilla_log where position > 1`)),
+	);
+	await notes.start({ projections: [lines(1)] });
+	assert.match(String((await progress(notes)).error), /ends before the cursor/);
+	const recorded = sql`select error as line from flotilla_views where error is not null`;
+	await notes.until(0, async () => (await select(notes, recorded)) !== '');
+	// The log uses its positions again, and grows beyond the cursor.
+	assert.equal(await shown(notes, await notes.write([...'xyz'])), 'a1 b1 c1 z1');
+	await notes.start({ projections: [lines(1)] });
+	await shown(notes, await notes.write(['!']));
+	assert.match(String((await progress(notes)).error), /ends before the cursor/);
+	await notes.operate('POST', '/events/rebuild?view=lines');
+	await built(notes);
+	assert.equal(await shown(notes), 'a1 x1 y1 z1 !1');
+	assert.equal((await progress(notes)).error, undefined);
+});
+
+test('a start refuses a projection that is invalid, or has changed within its version', async () => {
+	await using notes = new TestedNotes();
+	await notes.start({ projections: [lines(1)] });
+	await assert.rejects(
+		notes.start({ projections: [lines(1, { more: ', mark text' })] }),
+		/raise its version from 1/,
+	);
+	await assert.rejects(notes.start({ projections: [lines(1), lines(1)] }), /lists it twice/);
+	const Other = contract('other', { version: 1, events: { done: { data: Line, key: 'line' } } });
+	const foreign = {
+		version: 1,
+		tables: {},
+		from: { other: Other },
+		on: { other: { done: () => {} } },
+	};
+	await assert.rejects(
+		notes.start({ projections: [projection('foreign', foreign)] }),
+		/lacks other@1 in its needs/,
+	);
+	assert.throws(() => projection('a; drop', foreign), /its name must be/);
+	assert.throws(() => lines(0), /its version/);
+	assert.throws(() => lines(2, { more: ', at timestamp' }), /not portable/);
+});
+
+test('a token beyond the end of its log is the fault of the caller, and holds no read up', async () => {
+	await using notes = new TestedNotes();
+	await notes.start({ projections: [lines(1)] });
+	await notes.write(['a']);
+	assert.equal(await shown(notes, 'notes:1'), 'a1');
+	await assert.rejects(shown(notes, 'notes:2'), { code: 'FLOTILLA_POSITION_INVALID' });
+});

@@ -1,0 +1,59 @@
+import type { Projection } from '../../service/projection.ts';
+import type { GenerationId } from './table-names.ts';
+
+/** Positions in logs, by name of the emitting service. A missing one is 0. */
+export type Cursors = Readonly<Record<string, number>>;
+
+/**
+ * One set of the tables of a view. It is `building` until it has caught up, `live` while queries read it, and
+ * `retired` until it is dropped. A version has at most one that builds, and one that is live.
+ */
+export interface Generation extends GenerationId {
+	readonly state: 'building' | 'live' | 'retired';
+	/** The tables have exactly the events up to these positions. */
+	readonly cursors: Cursors;
+	/** Its tables and events, as JSON. */
+	readonly definition: string;
+	/** How many positions it has read. */
+	readonly positionsRead: number;
+	readonly createdAtMs: number;
+	/** Why it is stuck. */
+	readonly error: string | undefined;
+}
+
+/** Ends the error of a generation whose log has gone back. Only a rebuild removes that error. */
+export const rewoundError = 'ends before the cursor: rebuild the view';
+
+type Version = Pick<Projection, 'name' | 'version'>;
+
+/** The generations to which this version applies events, the live one first. */
+export function maintained(all: readonly Generation[], { name, version }: Version): Generation[] {
+	return all
+		.filter((one) => one.view === name && one.version === version && one.state !== 'retired')
+		.sort((left, right) => left.number - right.number);
+}
+
+/** The generation that queries of this version read: its own, or until that is built, that of another version. */
+export function readable(
+	all: readonly Generation[],
+	{ name, version }: Version,
+): Generation | undefined {
+	const live = all.filter((one) => one.view === name && one.state === 'live');
+	return live.find((one) => one.version === version) ?? live.at(-1);
+}
+
+export function hasReached(
+	cursors: Cursors,
+	wanted: Cursors,
+	except: readonly string[] = [],
+): boolean {
+	return Object.entries(wanted).every(
+		([source, position]) => except.includes(source) || (cursors[source] ?? 0) >= position,
+	);
+}
+
+/** The generations that the projections of this process neither read nor write. */
+export function unneeded(all: readonly Generation[], running: readonly Version[]): Generation[] {
+	const needed = running.flatMap((one) => [...maintained(all, one), readable(all, one)]);
+	return all.filter((one) => !needed.includes(one));
+}

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { writer } from '../../database/reading.ts';
+import { pipelined } from './pipelined.ts';
+
+test('only a step that has more to do than its statement holds up the next one', async () => {
+	const sent: string[] = [];
+	const answer = Promise.withResolvers<{ rows: []; changes: number }>();
+	const query = ({ strings }: { readonly strings: readonly string[] }) => {
+		sent.push(strings.join());
+		return answer.promise;
+	};
+	const ended = pipelined(writer({ query }), [
+		(t) => t.run`a`,
+		(t) => t.run`b`.then(() => t.run`c`),
+		(t) => t.run`d`,
+	]);
+	await new Promise(setImmediate);
+	assert.deepEqual(sent, ['a', 'b']);
+	answer.resolve({ rows: [], changes: 1 });
+	await ended;
+	assert.deepEqual(sent, ['a', 'b', 'c', 'd']);
+});

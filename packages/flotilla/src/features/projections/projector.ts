@@ -1,0 +1,193 @@
+import { Lease } from '../../database/lease.ts';
+import { limits } from '../../limits.ts';
+import { Watcher } from '../events/change-signal.ts';
+import { GenerationWriter } from './generation-writer.ts';
+import { hasReached, maintained } from './generations.ts';
+import type { Source, View } from './view.ts';
+
+/**
+ * Keeps one version of a view up to date. Each round gives a batch to the live generation and then one to the
+ * generation that builds, so the second catches up with the first however fast events come.
+ *
+ * Instances that share a database elect one of them for each version. That only saves work: the cursor decides
+ * whose batch commits.
+ */
+export class Projector {
+	readonly #view: View;
+	readonly #lease: Lease | undefined;
+	readonly #work: Watcher;
+	readonly #watched = new Set<Source>();
+	/** When each log was last told to keep its events, on the monotonic clock. */
+	readonly #heldAtMs = new Map<Source, number>();
+	#writers: readonly GenerationWriter[] = [];
+	#loadedAtMs = Number.NEGATIVE_INFINITY;
+	/** Until when it works without the lease, on the monotonic clock. */
+	#standsInUntilMs = Number.NEGATIVE_INFINITY;
+	#running: Promise<void> | undefined;
+	#isClosed = false;
+
+	/** @param holder The unique name of this instance. */
+	constructor(view: View, holder: string) {
+		const { store, host, projection } = view;
+		this.#view = view;
+		this.#work = new Watcher(host.clock);
+		if (!store.database.shared) return;
+		this.#lease = new Lease({
+			...{ database: store.database, clock: host.clock, holder },
+			name: `view ${projection.name}@${projection.version}`,
+			gained: () => this.reload(),
+			lost: () => this.reload(),
+		});
+	}
+
+	start(): void {
+		this.#lease?.start();
+		this.#running = this.#run();
+	}
+
+	/** Called when the generations may have changed. */
+	reload(): void {
+		this.#loadedAtMs = Number.NEGATIVE_INFINITY;
+		this.#work.wake();
+	}
+
+	/** Works without the lease for as long as a lease lasts, because its holder seems to have stopped. */
+	standIn(): void {
+		if (this.#isInCharge) return;
+		this.#standsInUntilMs = this.#view.host.clock.monotonicMs() + limits.deliveryLeaseMs;
+		this.reload();
+	}
+
+	get #isInCharge(): boolean {
+		return (
+			this.#lease?.held !== false || this.#view.host.clock.monotonicMs() < this.#standsInUntilMs
+		);
+	}
+
+	/** Waits for the batch in progress. */
+	async close(): Promise<void> {
+		this.#isClosed = true;
+		this.#work.wake();
+		await this.#running;
+		await this.#lease?.close();
+	}
+
+	async #run(): Promise<void> {
+		const { logger, projection } = this.#view;
+		while (!this.#isClosed) {
+			try {
+				if (this.#isInCharge) await this.#round();
+				else this.#writers = [];
+				this.#measure();
+				await this.#idle();
+			} catch (error) {
+				logger.warn('a view could not be updated', { view: projection.name, error: String(error) });
+				this.#loadedAtMs = Number.NEGATIVE_INFINITY;
+				await this.#work.idle(limits.pollEveryMs);
+			}
+		}
+	}
+
+	async #round(): Promise<void> {
+		const { sources, host } = this.#view;
+		if (host.clock.monotonicMs() - this.#loadedAtMs >= limits.viewsReadEveryMs) await this.#load();
+		await this.#rebuildAsFault();
+		for (const source of sources) this.#watch(source);
+		const heads = Object.fromEntries(
+			sources.map(({ name, log }) => [name, log.head ?? Number.POSITIVE_INFINITY]),
+		);
+		const rewound: string[] = [];
+		for (const writer of this.#writers) {
+			for (const source of sources) {
+				if (writer.dueInMs(source) <= 0 && !(await writer.step(source))) this.reload();
+				if (await writer.isAheadOf(source).catch(() => false)) rewound.push(source.name);
+			}
+			const { state, cursors } = writer.generation;
+			if (state === 'building' && hasReached(cursors, heads)) await this.#switchTo(writer, rewound);
+		}
+	}
+
+	async #rebuildAsFault(): Promise<void> {
+		const { store, projection, host } = this.#view;
+		const isSettled = this.#writers.every(({ generation }) => generation.state === 'live');
+		if (!isSettled || host.faults?.strikes('point.view-rebuilt') !== true) return;
+		await store.rebuild(projection);
+		await this.#load();
+	}
+
+	async #idle(): Promise<void> {
+		const due = this.#writers.flatMap((one) =>
+			this.#view.sources.map((source) => one.dueInMs(source)),
+		);
+		const pauseMs = Math.min(limits.viewsReadEveryMs, ...due);
+		if (pauseMs > 0) await this.#work.idle(Math.ceil(pauseMs));
+	}
+
+	async #load(): Promise<void> {
+		const { store, projection, host } = this.#view;
+		this.#loadedAtMs = host.clock.monotonicMs();
+		this.#writers = maintained(await store.list(), projection).map((generation) => {
+			const known = this.#writers.find((one) => one.generation.number === generation.number);
+			return Object.assign(known ?? new GenerationWriter(this.#view, generation), { generation });
+		});
+		if (this.#writers.length > 0) return;
+		// This process was away for so long that another version has dropped its tables.
+		await store.open([projection]);
+		this.reload();
+	}
+
+	async #switchTo({ generation }: GenerationWriter, rewound: readonly string[]): Promise<void> {
+		const { store, logger, moved } = this.#view;
+		this.#loadedAtMs = Number.NEGATIVE_INFINITY;
+		if (!(await store.switchTo(generation, rewound))) return;
+		const { view, version, positionsRead: positions } = generation;
+		logger.info('a view was built', { view, version, positions });
+		moved();
+		this.#work.wake();
+	}
+
+	/** Wakes the loop when a log has grown. A log that is away holds up no other. */
+	#watch(source: Source): void {
+		if (this.#watched.has(source)) return;
+		this.#watched.add(source);
+		const { log } = source;
+		const { head } = log;
+		// Views share a log, so another one may hear of a new head meanwhile.
+		void this.#hold(source)
+			.then(() => (log.head === head ? log.changed() : undefined))
+			.then(() => {
+				this.#watched.delete(source);
+				this.#work.wake();
+			});
+	}
+
+	async #hold(source: Source): Promise<void> {
+		const nowMs = this.#view.host.clock.monotonicMs();
+		const heldAtMs = this.#heldAtMs.get(source) ?? Number.NEGATIVE_INFINITY;
+		if (nowMs - heldAtMs < limits.subscriptionRenewEveryMs) return;
+		try {
+			await source.log.hold(this.#view.projection.name);
+			this.#heldAtMs.set(source, nowMs);
+		} catch {
+			// The next round tries again.
+		}
+	}
+
+	#measure(): void {
+		const { sources, store, projection, telemetry } = this.#view;
+		for (const source of sources) {
+			const labels = {
+				service: store.database.name,
+				view: `${projection.name}@${projection.version}`,
+				emitter: source.name,
+			};
+			const { positions = 0, seconds = 0 } = this.#writers[0]?.lag(source) ?? {};
+			const gauge = (name: string, help: string) => telemetry.metrics.gauge(name, help, labels);
+			gauge(
+				'flotilla.view.lag_positions',
+				'Positions of a log that a view has yet to read.',
+			).value = positions;
+			gauge('flotilla.view.lag[s]', 'The age of the event at its cursor.').value = seconds;
+		}
+	}
+}

@@ -1,0 +1,173 @@
+import { uuidV7 } from '../../context/identifiers.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { limits } from '../../limits.ts';
+import type { FeatureParts } from '../../service/feature.ts';
+import type { Projection } from '../../service/projection.ts';
+import { loggerOf } from '../../service/running-service.ts';
+import type { Service } from '../../service/service.ts';
+import { requireDatabase } from '../../work/calling-context.ts';
+import { FollowedLog } from '../event-streaming/followed-log.ts';
+import { ChangeSignal, Watcher } from '../events/change-signal.ts';
+import { readable } from './generations.ts';
+import { progressOf, type ViewProgress } from './progress.ts';
+import { refuseProjection } from './projection.ts';
+import { Projector } from './projector.ts';
+import type { Source, View } from './view.ts';
+import { ViewReads } from './view-reads.ts';
+import { ViewStore } from './view-store.ts';
+
+/** The notifications between the instances of a service. */
+const messages = { moved: 'view moved', rebuilds: 'view rebuilds' } as const;
+
+/** The views of one service in this process. */
+export class ServiceViews {
+	readonly #parts: FeatureParts;
+	readonly #projections: readonly Projection[];
+	readonly #store: ViewStore;
+	readonly #moves: ChangeSignal;
+	/** The newest version of each view. Older ones only keep their tables up to date. */
+	readonly #views: readonly View[];
+	readonly #projectors: readonly Projector[];
+	readonly #closing: Watcher;
+	#sweeping: Promise<void> | undefined;
+	#isClosed = false;
+
+	/** @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID` */
+	constructor(service: Service, parts: FeatureParts) {
+		const { host, telemetry, units, peers } = parts;
+		const { contract, projections = [] } = service;
+		const unit = requireDatabase(units.get(contract.name), contract.name);
+		const store = new ViewStore(unit.database, host.clock);
+		const moves = new ChangeSignal(host.clock);
+		const moved = (): void => {
+			moves.changed(undefined);
+			unit.database.notify(messages.moved);
+		};
+		const shared = { store, host, telemetry, moved, logger: loggerOf(telemetry, contract.name) };
+		const views = withSources(service, parts).map((one) => ({ ...one, ...shared }));
+		const newest = views.filter(
+			({ projection: own }) =>
+				!projections.some(({ name, version }) => name === own.name && version > own.version),
+		);
+		const stalled = (view: View): void => this.#projectors[views.indexOf(view)]?.standIn();
+		const reads = new ViewReads({ views: newest, store, moves, stalled, clock: host.clock });
+		unit.snapshot = (work, request) => reads.snapshot(work, request);
+		unit.database.onNotify((message) => {
+			if (message === messages.moved) moves.changed(undefined);
+			if (message === messages.rebuilds) this.#reload();
+		});
+		const holder = `${peers.instance}/${uuidV7(host.clock, host.random)}`;
+		this.#parts = parts;
+		this.#projections = projections;
+		this.#store = store;
+		this.#moves = moves;
+		this.#views = newest;
+		this.#projectors = views.map((view) => new Projector(view, holder));
+		this.#closing = new Watcher(host.clock);
+	}
+
+	async start(): Promise<void> {
+		for (const { name } of await this.#store.open(this.#projections)) {
+			this.#parts.telemetry.log('warn', 'a view was built before an upcaster of its events', {
+				service: this.#store.database.name,
+				view: name,
+				remedy: 'If the upcaster changes a value that the view stores, raise its version.',
+			});
+		}
+		for (const projector of this.#projectors) projector.start();
+		this.#sweeping = this.#sweep();
+	}
+
+	/** Waits until no view borrows the tables of another version, so that a rolling deploy keeps its instances so long. */
+	async ready(): Promise<void> {
+		if (!this.#store.database.shared) return;
+		using moved = this.#moves.watch('');
+		while (!this.#isClosed) {
+			const all = await this.#store.list().catch(() => undefined);
+			if (
+				all &&
+				this.#projections.every((one) => (readable(all, one) ?? one).version === one.version)
+			)
+				return;
+			await moved.idle(limits.pollEveryMs);
+		}
+		throw new FlotillaError(
+			'FLOTILLA_UNAVAILABLE',
+			'This process stopped before its views were built.',
+		);
+	}
+
+	async progress(): Promise<readonly ViewProgress[]> {
+		const all = (await this.#store.list()).filter(({ state }) => state !== 'retired');
+		const ofView = (view: View) =>
+			all.filter((one) => one.view === view.projection.name).map((one) => progressOf(view, one));
+		return Promise.all(this.#views.flatMap(ofView));
+	}
+
+	/** Begins to build a view again. @returns The new generation; none if the service has no such view. */
+	async rebuild(
+		view: string,
+	): Promise<readonly Pick<ViewProgress, 'service' | 'view' | 'generation'>[]> {
+		const { database } = this.#store;
+		const projection = this.#views
+			.map((one) => one.projection)
+			.find(({ name }) => [name, `${database.name}/${name}`].includes(view));
+		if (projection === undefined) return [];
+		const { number } = await this.#store.rebuild(projection);
+		this.#reload();
+		database.notify(messages.rebuilds);
+		return [{ service: database.name, view: projection.name, generation: number }];
+	}
+
+	async close(): Promise<void> {
+		this.#isClosed = true;
+		this.#closing.wake();
+		this.#moves.changed(undefined);
+		await Promise.all([this.#sweeping, ...this.#projectors.map((projector) => projector.close())]);
+	}
+
+	#reload(): void {
+		for (const projector of this.#projectors) projector.reload();
+	}
+
+	async #sweep(): Promise<void> {
+		while (!this.#isClosed) {
+			await this.#store.sweep(this.#projections).catch((error: unknown) => {
+				const fields = { service: this.#store.database.name, error: String(error) };
+				this.#parts.telemetry.log('warn', 'old tables of views could not be dropped', fields);
+			});
+			await this.#closing.idle(limits.viewRetiredKeptMs);
+		}
+	}
+}
+
+/** Finds the logs of each projection. Views of one log share its long poll. */
+function withSources(
+	{ contract, needs, projections = [] }: Service,
+	{ peers, host: { clock } }: FeatureParts,
+): readonly Pick<View, 'projection' | 'sources'>[] {
+	const logs = [contract, ...Object.values(needs)].map((emitter) => ({
+		emitter,
+		log: new FollowedLog({ reader: contract.name, emitter, peers, clock }),
+	}));
+	return projections.map((projection, place) => {
+		const refuse = (reason: string): never =>
+			refuseProjection(projection.name, `'${contract.name}' ${reason}`);
+		if (
+			projections.findIndex(
+				({ name, version }) => name === projection.name && version === projection.version,
+			) < place
+		)
+			refuse('lists it twice');
+		const types = [...projection.handlers.values()].map(({ type }) => type);
+		const sources = [...Map.groupBy(types, (type) => type.service)].map(([name, own]): Source => {
+			const { log } =
+				logs.find(
+					({ emitter }) =>
+						emitter.name === name && own.every(({ version }) => version === emitter.version),
+				) ?? refuse(`lacks ${name}@${own[0]?.version} in its needs`);
+			return { name, log, events: own.map(({ address }) => address) };
+		});
+		return { projection, sources };
+	});
+}

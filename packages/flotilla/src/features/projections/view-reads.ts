@@ -1,0 +1,239 @@
+import { Cancellation } from '../../context/cancellation.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { SqlSession, SqlStatement } from '../../host/database.ts';
+import { limits } from '../../limits.ts';
+import type { SnapshotRequest } from '../../work/unit-of-work.ts';
+import { retryWhileAway } from '../event-streaming/insist.ts';
+import { readHead } from '../event-streaming/log-positions.ts';
+import type { ChangeSignal } from '../events/change-signal.ts';
+import { latest, parseToken } from '../events/token.ts';
+import { type Cursors, type Generation, readable } from './generations.ts';
+import { refuseProjection } from './projection.ts';
+import { replacePlaceholders, storedName, viewsNamed } from './table-names.ts';
+import type { Source, View } from './view.ts';
+import type { ViewStore } from './view-store.ts';
+
+export interface ViewReadsParts {
+	readonly views: readonly View[];
+	readonly store: ViewStore;
+	/** Signals that a view has moved on. */
+	readonly moves: ChangeSignal;
+	/** Called when a read has waited for a second, and the view has not moved. */
+	readonly stalled: (view: View) => void;
+	readonly clock: Clock;
+}
+
+/** One run of the function of a `read`. */
+interface Attempt {
+	readonly wanted: Cursors;
+	/** Why it must wait, and run again. */
+	obstacle?: string;
+	/** The view that lacks events, if that is the obstacle. */
+	behind?: View;
+	/** A view whose tables were those of another version. */
+	borrowed?: string;
+}
+
+/** A statement with the views that it reads, and its text for the generations that it read last. */
+interface Template {
+	readonly views: readonly View[];
+	generations: string;
+	strings: SqlStatement['strings'];
+}
+
+/**
+ * The snapshots of a service that has views. A statement that names a view reads the catalogue first, in the same
+ * snapshot. So it finds the tables that were live then, and knows exactly which events they have.
+ */
+export class ViewReads {
+	readonly #parts: ViewReadsParts;
+	readonly #templates = new WeakMap<SqlStatement['strings'], Template>();
+
+	constructor(parts: ViewReadsParts) {
+		this.#parts = parts;
+	}
+
+	/** @throws {FlotillaError} `FLOTILLA_VIEW_BEHIND`, `FLOTILLA_POSITION_INVALID` */
+	async snapshot<T>(
+		work: (session: SqlSession) => Promise<T>,
+		request: SnapshotRequest,
+	): Promise<T> {
+		const { moves, stalled, clock } = this.#parts;
+		const endMs = clock.monotonicMs() + limits.viewAwaitedMs;
+		const wanted = request.after === undefined ? {} : await this.#positionsOf(request);
+		using moved = moves.watch('');
+		let refusal: FlotillaError | undefined;
+		let last = { obstacle: '', sinceMs: 0 };
+		for (let isFirst = true; refusal === undefined; isFirst = false) {
+			const attempt: Attempt = { wanted };
+			try {
+				const result = await request.take((session) => work(this.#over(session, attempt)));
+				// `work` may have caught the error of its statement.
+				if (attempt.obstacle === undefined) return result;
+			} catch (error) {
+				if (attempt.borrowed !== undefined && isOtherLayout(error)) {
+					attempt.obstacle = `the new version of '${attempt.borrowed}' is still being built`;
+				}
+				if (attempt.obstacle === undefined) throw error;
+			}
+			const { obstacle, behind } = attempt;
+			const nowMs = clock.monotonicMs();
+			const leftMs = Math.floor(endMs - nowMs);
+			if (leftMs <= 0) throw this.#behind(obstacle);
+			// The obstacle names the position of the view.
+			if (obstacle !== last.obstacle) last = { obstacle, sinceMs: nowMs };
+			else if (behind !== undefined && nowMs - last.sinceMs >= limits.pollEveryMs) stalled(behind);
+			if (isFirst) {
+				this.#checkTokens(request, (error) => {
+					refusal = error;
+					moved.wake();
+				});
+			}
+			// A replica may get the rows later than the signal.
+			const pollMs = request.mayLag ? limits.replicaPollEveryMs : limits.pollEveryMs;
+			await moved.wait(Math.min(leftMs, pollMs), request.cancellation);
+		}
+		throw refusal;
+	}
+
+	/**
+	 * Refuses tokens beyond the end of their logs: a made-up one would hold its call for seconds, and then count as a
+	 * failure of this service. The read does not wait for this check, because the emitter may be away.
+	 */
+	#checkTokens({ after = [] }: SnapshotRequest, refuse: (error: FlotillaError) => void): void {
+		for (const { service, place } of [after].flat().map(parseToken)) {
+			const log = this.#logOf(service);
+			if (log === undefined || typeof place !== 'number' || place <= (log.head ?? 0)) continue;
+			const compare = (head: number): void => {
+				const message = `A token names position ${place}, but the log of ${service} ends before it.`;
+				if (head < place) refuse(new FlotillaError('FLOTILLA_POSITION_INVALID', message));
+			};
+			log.position({ place: latest }).then(compare, () => {});
+		}
+	}
+
+	#logOf(service: string): Source['log'] | undefined {
+		return this.#parts.views.flatMap(({ sources }) => sources).find(({ name }) => name === service)
+			?.log;
+	}
+
+	/** Turns tokens into positions. Leaves out those of logs from which no view is derived. */
+	async #positionsOf(request: SnapshotRequest): Promise<Cursors> {
+		const { after = [], cancellation: call } = request;
+		const { clock } = this.#parts;
+		const tokens = [after].flat();
+		if (tokens.length > limits.tokensPerRead) {
+			const message = `A read got ${tokens.length} tokens, more than ${limits.tokensPerRead}.`;
+			throw new FlotillaError('FLOTILLA_POSITION_INVALID', message);
+		}
+		using any = Cancellation.any([call]);
+		const { cancellation } = any;
+		const late = clock.setTimer(limits.viewAwaitedMs, () =>
+			cancellation.cancel(this.#behind('the service of its token does not answer')),
+		);
+		try {
+			const wanted: Record<string, number> = {};
+			for (const { service, place } of tokens.map(parseToken)) {
+				const log = this.#logOf(service);
+				if (log === undefined) continue;
+				const position =
+					typeof place === 'number'
+						? place
+						: ((await this.#latestOfReplica(service, place, request)) ??
+							(await retryWhileAway({ clock, cancellation }, () => log.position({ place }))));
+				wanted[service] = Math.max(position, wanted[service] ?? 0);
+			}
+			return wanted;
+		} finally {
+			late.cancel();
+		}
+	}
+
+	/** Finds the end of this service's own log at the level of the read, which then needs no other instance. */
+	async #latestOfReplica(
+		service: string,
+		place: string,
+		{ mayLag, take }: SnapshotRequest,
+	): Promise<number | undefined> {
+		if (!mayLag || place !== latest || service !== this.#parts.store.database.name)
+			return undefined;
+		const { head, unnumbered } = await take(readHead);
+		return unnumbered === undefined ? head : undefined;
+	}
+
+	/** Makes a session that puts the names of tables into statements. */
+	#over(session: SqlSession, attempt: Attempt): SqlSession {
+		let catalogue: Promise<readonly Generation[]> | undefined;
+		return {
+			query: async (statement) => {
+				const template = this.#templateOf(statement);
+				if (template.views.length === 0) return session.query(statement);
+				catalogue ??= this.#parts.store.list(session);
+				const all = await catalogue;
+				const chosen = template.views.map((view) => this.#choose(view, all, attempt));
+				return session.query(withTables(statement, template, chosen));
+			},
+		};
+	}
+
+	#choose(view: View, all: readonly Generation[], attempt: Attempt): Generation {
+		const { projection, sources } = view;
+		const refuse = (reason: string): never => {
+			attempt.obstacle = `'${projection.name}' ${reason}`;
+			throw this.#behind(attempt.obstacle);
+		};
+		const generation = readable(all, projection) ?? refuse('is still being built');
+		for (const { name } of sources) {
+			const [has = 0, needs = 0] = [generation.cursors[name], attempt.wanted[name]];
+			if (has >= needs) continue;
+			attempt.behind = view;
+			refuse(`has read ${name} up to position ${has}, not ${needs}`);
+		}
+		if (generation.version !== projection.version) attempt.borrowed = projection.name;
+		return generation;
+	}
+
+	#templateOf({ strings }: SqlStatement): Template {
+		const known = this.#templates.get(strings);
+		if (known !== undefined) return known;
+		const views = viewsNamed(strings.join('?')).map(
+			(name) =>
+				this.#parts.views.find(({ projection }) => projection.name === name) ??
+				refuseProjection(
+					name,
+					`'${this.#parts.store.database.name}' reads it, but does not list it in \`projections\``,
+				),
+		);
+		const template = { views, generations: '', strings };
+		this.#templates.set(strings, template);
+		return template;
+	}
+
+	#behind(reason: string): FlotillaError {
+		const message = `A read of ${this.#parts.store.database.name} waited for a view in vain: ${reason}.`;
+		return new FlotillaError('FLOTILLA_VIEW_BEHIND', message);
+	}
+}
+
+/** Keeps the same strings for the same generations, because engines find prepared statements by their identity. */
+function withTables(
+	{ strings, values, hasSchema }: SqlStatement,
+	template: Template,
+	chosen: readonly Generation[],
+): SqlStatement {
+	const generations = chosen.map((one) => storedName(one, '')).join();
+	if (template.generations !== generations) {
+		template.generations = generations;
+		template.strings = strings.map((text) => replacePlaceholders(text, chosen));
+	}
+	return { strings: template.strings, values, hasSchema };
+}
+
+/** Whether a query may have failed because it was written for other columns. */
+function isOtherLayout(error: unknown): boolean {
+	return (
+		isFlotillaError(error, 'FLOTILLA_DATABASE_STATEMENT') ||
+		isFlotillaError(error, 'FLOTILLA_ROW_INVALID')
+	);
+}

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { nodeHost } from '../../node/node-host.ts';
+import { Notes } from '../event-streaming/testing-notes.ts';
+import type { Generation } from './generations.ts';
+import { projection } from './projection.ts';
+import { ViewStore } from './view-store.ts';
+
+const lines = projection('lines', {
+	version: 1,
+	tables: { all: { columns: 'line text not null' } },
+	from: { notes: Notes },
+	on: { notes: { written: () => {} } },
+});
+
+test('a writer that knows an old state neither moves a generation nor makes the view go back', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { path: folder } = opened.use(await mkdtempDisposable(join(tmpdir(), 'views-')));
+	const { databases, clock } = nodeHost();
+	const database = await databases.open('notes', { folder });
+	opened.defer(() => database.close());
+	const store = new ViewStore(database, clock);
+	const newest = async () => (await store.list()).at(-1) ?? assert.fail();
+	const advance = (generation: Generation, notes: number) =>
+		store.advance(generation, { cursors: { notes }, positionsRead: notes }, async () => {});
+	await store.open([lines]);
+	const first = await newest();
+	assert.ok((await advance(first, 2)) && (await store.switchTo(first, [])));
+	assert.ok(!(await advance(first, 1)), 'its cursor has moved');
+	const live = await newest();
+
+	const next = await store.rebuild(lines);
+	await advance(await newest(), 1);
+	assert.ok(!(await store.switchTo(next, [])), 'the live generation is ahead');
+	await advance(await newest(), 2);
+	assert.ok(await store.switchTo(next, []));
+	assert.ok(!(await advance(live, 3)) && !(await store.switchTo(live, [])), 'it is retired');
+});

@@ -1,0 +1,257 @@
+import { schemaVersionOf } from '../../contract/upcast.ts';
+import { sharedNow } from '../../database/shared-clock.ts';
+import { singleStatement } from '../../database/single-statement.ts';
+import { type Sql, sql } from '../../database/sql.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { Database, ScriptSession, SqlRow, SqlSession } from '../../host/database.ts';
+import { limits } from '../../limits.ts';
+import type { Projection, ProjectionHandler } from '../../service/projection.ts';
+import { type Cursors, type Generation, hasReached, maintained, unneeded } from './generations.ts';
+import { refuseProjection } from './projection.ts';
+import { type GenerationId, storedName } from './table-names.ts';
+
+/** Views are disposable, so their catalogue needs no migration: it appears with the first of them. */
+const catalogue = `create table if not exists flotilla_views (
+	name text not null,
+	version bigint not null,
+	number bigint not null,
+	state text not null,
+	definition text not null,
+	cursors text not null default '{}',
+	positions_read bigint not null default 0,
+	error text,
+	created_at_ms bigint not null,
+	used_at_ms bigint not null,
+	primary key (name, number)
+)`;
+
+/** The generations of the views in the database of one service. */
+export class ViewStore {
+	readonly database: Database;
+	readonly #clock: Clock;
+
+	constructor(database: Database, clock: Clock) {
+		this.database = database;
+		this.#clock = clock;
+	}
+
+	/**
+	 * Creates the tables of the versions that have none.
+	 *
+	 * @returns The projections whose tables were begun with other upcasters than they have now.
+	 * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: a projection has changed, but not its version.
+	 */
+	async open(projections: readonly Projection[]): Promise<readonly Projection[]> {
+		// Usually nothing is missing, and nothing should be locked. The first start finds no catalogue.
+		const known = await this.list().catch(() => undefined);
+		if (known === undefined || withoutTables(projections, known).length > 0) {
+			await this.database.exclusive(async (session) => {
+				await session.script(catalogue);
+				const missing = withoutTables(projections, await this.list(session));
+				for (const projection of missing) await this.#create(session, projection);
+			});
+		}
+		return projections.filter((one) => predatesUpcasters(one, maintained(known ?? [], one)));
+	}
+
+	/** Begins another generation beside the live one. It replaces one that is still building. */
+	rebuild(projection: Projection): Promise<GenerationId> {
+		return this.database.exclusive(async (session) => {
+			const { name, version } = projection;
+			await this.#retire(
+				session,
+				sql`name = ${name} and version = ${version} and state = 'building'`,
+			);
+			return this.#create(session, projection);
+		});
+	}
+
+	/** Lists all generations, the oldest of each view first. */
+	async list(session?: SqlSession): Promise<readonly Generation[]> {
+		if (session === undefined) {
+			return singleStatement(this.database, 'snapshot', (own) => this.list(own));
+		}
+		const { rows } = await session.query(sql`
+			select name, version, number, state, definition, cursors, positions_read, error, created_at_ms
+			from flotilla_views order by name, number`);
+		return rows.map(toGeneration);
+	}
+
+	/**
+	 * Moves the cursors and applies the events between, in one transaction. The cursors must still be those of
+	 * `generation`: that fences off a process that has lost its lease, and a batch whose commit seemed to fail.
+	 *
+	 * @returns Whether they were.
+	 */
+	advance(
+		generation: Generation,
+		{ cursors, positionsRead }: Pick<Generation, 'cursors' | 'positionsRead'>,
+		apply: (session: SqlSession) => Promise<void>,
+	): Promise<boolean> {
+		const move = sql`
+			update flotilla_views set cursors = ${JSON.stringify(cursors)}, positions_read = ${positionsRead}
+			where ${rowOf(generation)} and state <> 'retired' and cursors = ${JSON.stringify(generation.cursors)}`;
+		// The lock on this row puts all writers of the tables in one order.
+		return this.database.transaction(async (session) => {
+			const { changes } = await session.query(move);
+			if (changes > 0) await apply(session);
+			return changes > 0;
+		}, 'read-committed');
+	}
+
+	/**
+	 * Makes queries read a generation, unless the one that it replaces is ahead: a view never goes back.
+	 *
+	 * @param rewound The logs that have gone back themselves.
+	 * @returns Whether it has switched.
+	 */
+	switchTo(next: GenerationId, rewound: readonly string[]): Promise<boolean> {
+		const { view: name, version, number } = next;
+		return this.database.transaction(async (session) => {
+			await this.#claim(session, { name, version });
+			const own = maintained(await this.list(session), { name, version });
+			const built = own.find((one) => one.number === number && one.state === 'building');
+			if (!built || !own.every(({ cursors }) => hasReached(built.cursors, cursors, rewound)))
+				return false;
+			// Other versions keep their tables while their processes run.
+			await this.#retire(session, sql`name = ${name} and version = ${version} and state = 'live'`);
+			await session.query(sql`update flotilla_views set state = 'live' where ${rowOf(next)}`);
+			return true;
+		}, 'read-committed');
+	}
+
+	/** Records why a generation is stuck, for operators who ask another instance. */
+	async report(generation: GenerationId, error: string | undefined): Promise<void> {
+		await singleStatement(this.database, 'transaction', (session) =>
+			session.query(sql`update flotilla_views set error = ${error} where ${rowOf(generation)}`),
+		);
+	}
+
+	/** Claims the generations of this process, and drops those that no process needs. */
+	async sweep(running: readonly Projection[]): Promise<void> {
+		const { database } = this;
+		for (const projection of running) {
+			await singleStatement(database, 'transaction', (session) => this.#claim(session, projection));
+		}
+		const find = (session: SqlSession) => this.#disposable(session, running);
+		if ((await database.snapshot(find, 'read-committed')).length === 0) return;
+		await database.exclusive(async (session) => {
+			for (const generation of await find(session)) {
+				await session.query(sql`delete from flotilla_views where ${rowOf(generation)}`);
+				for (const table of Object.keys(JSON.parse(generation.definition).tables)) {
+					await session.script(`drop table if exists ${storedName(generation, table)}`);
+				}
+			}
+		});
+		database.purge?.();
+	}
+
+	get #now(): Sql {
+		return sharedNow(this.database, this.#clock);
+	}
+
+	async #disposable(session: SqlSession, running: readonly Projection[]): Promise<Generation[]> {
+		const { rows } = await session.query(sql`
+			select name, number from flotilla_views where used_at_ms <= ${this.#now} - ${limits.viewUnusedKeptMs}
+				or (state = 'retired' and used_at_ms <= ${this.#now} - ${limits.viewRetiredKeptMs})`);
+		if (rows.length === 0) return [];
+		return unneeded(await this.list(session), running).filter(({ view, number }) =>
+			rows.some((row) => row.name === view && row.number === number),
+		);
+	}
+
+	/** Marks the generations of a version as used, which also locks their rows. */
+	async #claim(
+		session: SqlSession,
+		{ name, version }: Pick<Projection, 'name' | 'version'>,
+	): Promise<void> {
+		await session.query(sql`
+			update flotilla_views set used_at_ms = ${this.#now}
+			where name = ${name} and version = ${version} and state <> 'retired'`);
+	}
+
+	async #retire(session: SqlSession, which: Sql): Promise<void> {
+		await session.query(
+			sql`update flotilla_views set state = 'retired', used_at_ms = ${this.#now} where ${which}`,
+		);
+	}
+
+	async #create(session: ScriptSession, projection: Projection): Promise<GenerationId> {
+		const { name: view, version, layout } = projection;
+		const { rows } = await session.query(sql`
+			insert into flotilla_views (name, version, number, state, definition, created_at_ms, used_at_ms)
+			values (${view}, ${version}, (select coalesce(max(number), 0) + 1 from flotilla_views where name = ${view}),
+				'building', ${definitionOf(projection)}, ${this.#now}, ${this.#now})
+			returning number`);
+		const generation = { view, version, number: Number(rows[0]?.number) };
+		for (const [table, { columns, indexes = [] }] of Object.entries(layout)) {
+			const name = storedName(generation, table);
+			await session.script(`create table ${name} (${columns}\n)`);
+			for (const [place, index] of indexes.entries()) {
+				await session.script(`create index i${place}_${name} on ${name} (${index})`);
+			}
+		}
+		return generation;
+	}
+}
+
+function withoutTables(
+	projections: readonly Projection[],
+	all: readonly Generation[],
+): Projection[] {
+	return projections.filter((projection) => {
+		const [known] = maintained(all, projection);
+		if (
+			known !== undefined &&
+			structureOf(known.definition) !== structureOf(definitionOf(projection))
+		) {
+			const reason = `its tables or events have changed, so raise its version from ${known.version}`;
+			refuseProjection(projection.name, reason);
+		}
+		return known === undefined;
+	});
+}
+
+function rowOf({ view, version, number }: GenerationId): Sql {
+	return sql`name = ${view} and version = ${version} and number = ${number}`;
+}
+
+/** The tables of a projection, and its events with their schema versions. Order and white space do not count. */
+function definitionOf({ layout, handlers }: Projection): string {
+	const tables = Object.entries(layout).map(([table, { columns, indexes = [] }]) => [
+		table,
+		[columns, ...indexes].join(';').replaceAll(/\s+/g, ''),
+	]);
+	const events = [...handlers.keys()].sort();
+	const versions = events.map((event) =>
+		schemaVersionOf((handlers.get(event) as ProjectionHandler).type),
+	);
+	return JSON.stringify({
+		tables: Object.fromEntries(tables.sort()),
+		events,
+		...(versions.some((version) => version > 1) && { versions }),
+	});
+}
+
+/** The part of a definition that must not change within a version. */
+function structureOf(definition: string): string {
+	return JSON.stringify({ ...JSON.parse(definition), versions: undefined });
+}
+
+function predatesUpcasters(projection: Projection, own: readonly Generation[]): boolean {
+	return own.length > 0 && own.every(({ definition }) => definition !== definitionOf(projection));
+}
+
+function toGeneration(row: SqlRow): Generation {
+	return {
+		view: String(row.name),
+		version: Number(row.version),
+		number: Number(row.number),
+		state: row.state as Generation['state'],
+		definition: String(row.definition),
+		cursors: JSON.parse(String(row.cursors)) as Cursors,
+		positionsRead: Number(row.positions_read),
+		error: row.error === null ? undefined : String(row.error),
+		createdAtMs: Number(row.created_at_ms),
+	};
+}

@@ -1,0 +1,124 @@
+import type { EmbeddedDatabases } from '../../database/sqlite/sqlite-database.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Database, Databases } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
+import { addressesServed } from '../../service/app.ts';
+import type { FeatureFactory } from '../../service/feature.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
+import type { FabricOptions } from '../../transport/discovery/peers.ts';
+import { isLoopback } from '../../transport/trust.ts';
+import { parseAddress } from '../consensus/member-list.ts';
+import { MemberNetwork } from '../consensus/member-network.ts';
+import { Group } from './group.ts';
+import type { Replicated } from './replicated.ts';
+import { ReplicatedDatabase } from './replicated-database.ts';
+import { Roster } from './roster.ts';
+
+export interface MemberParts {
+	readonly host: Host;
+	readonly telemetry?: Telemetry;
+	readonly fabric: FabricOptions;
+	/** Holds the databases, and the log in `log`. The caller keeps other processes out. */
+	readonly folder: string;
+	readonly rerunShare: number;
+}
+
+/** Completes the fabric of a member. It listens where the others reach it, on a free port unless one is given. */
+export function fabricOfMember(
+	{ member, members }: Replicated,
+	fabric: FabricOptions = {},
+): FabricOptions {
+	const own = { host: parseAddress(members[member] as string).host, port: 0 };
+	const { listen = own } = fabric;
+	return {
+		instance: member,
+		...fabric,
+		listen: isLoopback(listen) ? { ...listen, host: own.host } : listen,
+	};
+}
+
+/** A process as a member of a group. Open its databases, `join`, then use them. */
+export class Member implements Databases {
+	readonly roster: Roster;
+	readonly #options: Replicated;
+	readonly #parts: MemberParts;
+	readonly #group: Group;
+
+	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_ADDRESS_UNAVAILABLE` */
+	static async listen(options: Replicated, parts: MemberParts): Promise<Member> {
+		const { host, fabric, folder, rerunShare } = parts;
+		if (!('openFile' in host.databases)) {
+			throw new FlotillaError(
+				'FLOTILLA_CONFIGURATION',
+				'This host has no SQLite files to replicate.',
+			);
+		}
+		const files = host.databases as EmbeddedDatabases;
+		const network = await MemberNetwork.open({
+			...fabric,
+			...options,
+			host,
+			telemetry: parts.telemetry,
+			listenHost: fabric.listen?.host,
+		});
+		const group = new Group(network, (name) => files.openFile(name, { folder, rerunShare }));
+		return new Member(options, parts, group);
+	}
+
+	private constructor(options: Replicated, parts: MemberParts, group: Group) {
+		this.#options = options;
+		this.#parts = parts;
+		this.#group = group;
+		this.roster = new Roster(group);
+	}
+
+	/** Also rejects with `FLOTILLA_DATA_FOREIGN`, if the database has entries of a log that is gone. */
+	async open(name: string): Promise<Database> {
+		const store = await this.#group.stores.open(name);
+		if (store.index > 0 && !(await this.#parts.host.disk.list(this.#logFolder))?.length) {
+			const message = `Database ${name} has entry ${store.index} of a log that is missing from ${this.#logFolder}.`;
+			throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
+		}
+		return new ReplicatedDatabase(this.#group, store);
+	}
+
+	/** Waits until this member has caught up with a majority. Throws like `startReplica`. */
+	join(): Promise<void> {
+		return this.#group.join(this.#logFolder, this.#options);
+	}
+
+	/** Lists the process in the roster while it takes calls, and describes the group to operators. */
+	readonly feature: FeatureFactory = ({ peers, services }) => {
+		const { member, protocol } = this.#options;
+		const { zone, release, weight } = this.#parts.fabric;
+		const traits = {
+			...(zone && { zone }),
+			...(release && { release }),
+			...(weight && { weight }),
+		};
+		this.#group.wait.isStarting = true;
+		return {
+			operations: {
+				'GET /members': async () => ({ member, protocol, ...(await this.roster.describe()) }),
+			},
+			ready: async () => {
+				this.#group.wait.isStarting = false;
+				const port = peers.address?.port;
+				if (port) this.roster.enter({ ...traits, port, serves: addressesServed(services) });
+			},
+			drain: async () => {
+				this.#group.wait.isStarting = false;
+				this.roster.leave();
+			},
+		};
+	};
+
+	/** Close the databases first. */
+	close(): Promise<void> {
+		return this.#group.close();
+	}
+
+	get #logFolder(): string {
+		return `${this.#parts.folder}/log`;
+	}
+}

@@ -1,0 +1,108 @@
+import { withoutTextsAndComments } from '../../database/portable-sql.ts';
+import type {
+	ChangesetConnection,
+	SqliteConnection,
+	SqliteStatement,
+} from '../../database/sqlite/sqlite-connection.ts';
+import type { Step } from './entry.ts';
+import { checkDropped, guardTables, unreplicable } from './schema-rules.ts';
+
+const changesSchema = /^[\s;]*(?:create|alter|drop)\b/i;
+const runsCode =
+	/^\s*create\s+(?:temp\s+|temporary\s+)?(trigger|virtual\s+table)\s+(?:if\s+not\s+exists\s+)?(\w*)/i;
+/** These outlast the transaction, at one member only. `foreign_keys` has no effect in a transaction. */
+const changesConnection = /^\s*(?:attach\b|pragma\b(?!\s+foreign_key(?:s|_check)\b)\s*[\w.]*)/i;
+/** Up to the next semicolon outside of texts, names and comments. Only a trigger has others. */
+const statements =
+	/(?:[^;'"`[/-]+|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[\s\S]*?\*\/|[^;])+/g;
+
+/**
+ * The connection on which transactions run. It records changes of the schema as SQL, and all others as rows, so
+ * `random()` and the time have one result for all members.
+ */
+export class Recorder implements SqliteConnection {
+	readonly #connection: ChangesetConnection;
+	#steps: Step[] = [];
+	#endChangeset: (() => Uint8Array) | undefined;
+	#isGuarded = true;
+
+	constructor(connection: ChangesetConnection) {
+		this.#connection = connection;
+	}
+
+	get inTransaction(): boolean {
+		return this.#connection.inTransaction;
+	}
+
+	start(): void {
+		this.#steps = [];
+		this.#isGuarded = true;
+		this.#record();
+	}
+
+	/** Returns the steps since `start`. Rows that were rolled back are not among them. */
+	stop(): readonly Step[] {
+		const end = this.#endChangeset;
+		this.#endChangeset = undefined;
+		const changeset = end?.();
+		if (changeset !== undefined && changeset.length > 0) this.#steps.push(changeset);
+		return this.#steps;
+	}
+
+	/** Stops after a failure too. */
+	discard(): void {
+		try {
+			this.stop();
+		} catch {
+			// The rollback has removed a table of the changeset.
+		}
+		this.#steps = [];
+	}
+
+	prepare(sql: string): SqliteStatement {
+		if (!changesSchema.test(withoutTextsAndComments(sql))) return this.#connection.prepare(sql);
+		throw unreplicable('to change its schema in a transaction. Use a migration');
+	}
+
+	exec(script: string): void {
+		for (const [sql] of script.matchAll(statements)) {
+			const code = withoutTextsAndComments(sql);
+			const setting = changesConnection.exec(code)?.[0].trim();
+			if (setting) throw unreplicable(`\`${setting}\`, which would reach only one member`);
+			if (changesSchema.test(code)) this.#changeSchema(sql, code);
+			else if (code.trim() !== '') {
+				this.#record();
+				this.#connection.exec(sql);
+			}
+		}
+		this.#record();
+	}
+
+	/** Does nothing: the connection goes on to apply entries. */
+	close(): void {}
+
+	#record(): void {
+		if (!this.#isGuarded) guardTables(this.#connection);
+		this.#isGuarded = true;
+		this.#endChangeset ??= this.#connection.recordChanges();
+	}
+
+	#changeSchema(sql: string, code: string): void {
+		const [, kind, name] = runsCode.exec(code) ?? [];
+		if (kind !== undefined) {
+			throw unreplicable(`the ${kind.toLowerCase()} ${name}. Do its work in the transactions`);
+		}
+		// A changeset knows one form of each table.
+		this.stop();
+		const before = this.#schemaVersion();
+		this.#connection.exec(sql);
+		if (this.#schemaVersion() === before) return;
+		if (/^\s*drop\s+table\b/i.test(code)) checkDropped(this.#connection);
+		this.#steps.push(sql);
+		this.#isGuarded = false;
+	}
+
+	#schemaVersion(): unknown {
+		return this.#connection.prepare('pragma schema_version').all([])[0]?.schema_version;
+	}
+}

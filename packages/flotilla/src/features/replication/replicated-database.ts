@@ -1,0 +1,119 @@
+import { findPrepared } from '../../database/sqlite/prepared-record.ts';
+import { SqliteDatabase } from '../../database/sqlite/sqlite-database.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type {
+	Database,
+	Dialect,
+	Isolation,
+	PreparedTransaction,
+	ReadReplica,
+	ReplicaRead,
+	ScriptSession,
+	SqlSession,
+} from '../../host/database.ts';
+import type { Group } from './group.ts';
+import { Proposer } from './proposer.ts';
+import { Recorder } from './recorder.ts';
+import type { Store } from './store.ts';
+
+/** A database of which each member has a copy. Every member reads and writes, as on a database server. */
+export class ReplicatedDatabase implements Database {
+	readonly name: string;
+	readonly dialect: Dialect = 'sqlite';
+	readonly shared: boolean = true;
+	readonly replica: ReadReplica;
+	readonly #group: Group;
+	readonly #store: Store;
+	readonly #writes: SqliteDatabase;
+	readonly #reads = new Set<Promise<unknown>>();
+	#isClosed = false;
+
+	constructor(group: Group, store: Store) {
+		const { reader: _reader, afterClose: _afterClose, ...file } = store.file;
+		this.name = file.name;
+		this.#group = group;
+		this.#store = store;
+		this.replica = {
+			get databases() {
+				return group.stores.names;
+			},
+			position: async () => store.index,
+			snapshot: (work, read) => this.#snapshotAt(work, read),
+		};
+		const writer = new Recorder(file.writer);
+		const agreement = new Proposer(group, store, writer);
+		this.#writes = new SqliteDatabase({ ...file, writer, agreement });
+	}
+
+	transaction<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T> {
+		return this.#writes.transaction(work, isolation);
+	}
+
+	snapshot<T>(work: (session: SqlSession) => Promise<T>): Promise<T> {
+		return this.#whenCurrent(() => this.#store.local.snapshot(work));
+	}
+
+	prepare<T>(id: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
+		return this.#writes.prepare(id, work);
+	}
+
+	decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
+		return this.#writes.decide(id, outcome);
+	}
+
+	async prepared(): Promise<readonly PreparedTransaction[]> {
+		const { local, file } = this.#store;
+		const find = () => findPrepared(file.writer, this.nowMs());
+		const found = await this.#whenCurrent(() => local.withWriter(find));
+		return found === undefined ? [] : [{ id: found.id, ageMs: found.ageMs }];
+	}
+
+	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T> {
+		return this.#writes.exclusive(work);
+	}
+
+	notify(message: string): void {
+		if (!this.#isClosed) this.#group.notices.send(this.name, message);
+	}
+
+	onNotify(listener: (message: string) => void): void {
+		this.#group.notices.listen(this.name, (message) => {
+			if (!this.#isClosed) listener(message);
+		});
+	}
+
+	nowMs(): number {
+		return this.#group.clock.nowMs();
+	}
+
+	purge(): void {
+		void this.#group.purge(this.name);
+	}
+
+	/** The copy stays open for the entries of other members, until the group closes. */
+	async close(): Promise<void> {
+		this.#isClosed = true;
+		await Promise.all([this.#writes.close(), Promise.allSettled(this.#reads)]);
+	}
+
+	#snapshotAt<T>(
+		work: (session: SqlSession) => Promise<T>,
+		{ atLeast, saw }: ReplicaRead,
+	): Promise<T> {
+		const report = (): void => saw(this.#store.index, this.#group.ageMs);
+		return this.#whenCurrent(() => this.#store.local.snapshot(work).finally(report), atLeast);
+	}
+
+	/** Reads this copy once it has every write that any member has acknowledged, or else the entry `enough`. */
+	async #whenCurrent<T>(read: () => Promise<T>, enough?: number): Promise<T> {
+		if (this.#isClosed) {
+			const message = `Database ${this.name} has been closed.`;
+			throw new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message);
+		}
+		const ready =
+			enough === undefined ? this.#group.current() : this.#group.reachedOrCurrent(enough);
+		const reading = ready.then(read);
+		this.#reads.add(reading);
+		return reading.finally(() => this.#reads.delete(reading));
+	}
+}

@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { test } from 'node:test';
+import { contract } from '../../contract/contract.ts';
+import { migrateApp } from '../../run/migrate-app.ts';
+import { run } from '../../run/run.ts';
+import { app } from '../../service/app.ts';
+import { service } from '../../service/service.ts';
+import { freeAddresses, until } from '../consensus/testing-group.ts';
+import { decodeEntry, encodeLine, format } from './entry.ts';
+import { replicated } from './replicated.ts';
+
+const Bell = contract('bell', { version: 1, commands: { ring: {} } });
+const tower = app('tower', [
+	service(Bell, { migrations: [] }, () => ({ commands: { ring: () => {} } })),
+]);
+
+test('wrong options of replicated() are refused by name', () => {
+	for (const [wrong, message] of [
+		[{ members: 'a=h:1,b=h:2' }, /3, 5 or 7 members/],
+		[{ members: 'a=h:1,a=h:2,c=h:3' }, /names a twice/],
+		[{ members: 'h:1' }, /NAME=HOST:PORT/],
+		[{ member: '' }, /both 'member' and 'members'/],
+		[{ member: 'd' }, /'d' is not among/],
+		[{ protocol: 'pbft' as never }, /'raft' or 'paxos'/],
+		[{ snapshotAfterEntries: 0 }, /from 1 to/],
+	] as const) {
+		const options = { member: 'a', members: 'a=h:1,b=h:2,c=h:3', ...wrong };
+		assert.throws(() => replicated(options), { code: 'FLOTILLA_CONFIGURATION', message });
+	}
+});
+
+test('an entry of a newer format is refused', () => {
+	assert.throws(() => decodeEntry(encodeLine({ format: format + 1 })), {
+		code: 'FLOTILLA_DATA_NEWER',
+	});
+});
+
+test('members find each other without a registry, show their group, and refuse foreign folders', async (t) => {
+	const folder = await mkdtemp(`${tmpdir()}/flotilla-tower-`);
+	t.after(() => rm(folder, { recursive: true }));
+	const members = await freeAddresses(['a', 'b', 'c']);
+	const start = (member: string, data = member) =>
+		run(tower, {
+			dataDir: `${folder}/${data}`,
+			logLevel: 'error',
+			serve: member === 'c' ? [] : ['bell'],
+			fabric: { token: 'the token of this test' },
+			databases: replicated({ member, members }),
+		});
+	const [a, b, c] = await Promise.all([start('a'), start('b'), start('c')]);
+	try {
+		await until(async () => (await c.health()).ready);
+		await c.client(Bell).ring();
+		await b.close();
+		await a.client(Bell).ring();
+		const { token } = JSON.parse(await readFile(`${folder}/a/operations.json`, 'utf8'));
+		const answer = await fetch(`${a.operationsUrl}/members`, {
+			headers: { authorization: `Bearer ${token}` },
+		});
+		const group = (await answer.json()) as { members: { behind: number | null }[] };
+		assert.deepEqual(
+			group.members.map(({ behind }) => behind === null),
+			[false, true, false],
+		);
+	} finally {
+		await Promise.all([a, b, c].map((fleet) => fleet.close()));
+	}
+	const code = 'FLOTILLA_DATA_FOREIGN';
+	await assert.rejects(start('a', 'b'), { code });
+	await assert.rejects(run(tower, { dataDir: `${folder}/a` }), {
+		code,
+		message: /belongs to a member/,
+	});
+	await assert.rejects(migrateApp(tower, { dataDir: `${folder}/a` }), { code });
+	await (await run(tower, { dataDir: `${folder}/alone` })).close();
+	await assert.rejects(start('a', 'alone'), { code, message: /not replicated/ });
+	await rm(`${folder}/a/replicated/log`, { recursive: true });
+	await assert.rejects(start('a'), { code, message: /log that is missing/ });
+});

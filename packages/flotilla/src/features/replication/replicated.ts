@@ -1,0 +1,70 @@
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { checkMembers } from '../consensus/member-list.ts';
+
+/** The place of a process in a group that replicates its databases. */
+export interface ReplicatedOptions {
+	/** The name of this member: 1 to 63 letters, digits, `-` or `_`. Its data folder keeps it. */
+	readonly member: string;
+	/**
+	 * The `host:port` of each of the 3, 5 or 7 members, the same at all; or as text, `a=host:port,b=…`. These ports
+	 * serve only members, with the token or the certificates of the fabric.
+	 */
+	readonly members: Readonly<Record<string, string>> | string;
+	/** `raft` when absent. A group keeps its protocol for all time. */
+	readonly protocol?: 'raft' | 'paxos' | undefined;
+	/**
+	 * A snapshot replaces the log after so many entries, or as many KiB: 1 to 100,000. When absent, after 100,000
+	 * entries or 64 MiB. Simulations and tests use few.
+	 */
+	readonly snapshotAfterEntries?: number | undefined;
+}
+
+/** Checked options, for `databases` of `run()`. */
+export interface Replicated extends ReplicatedOptions {
+	readonly members: Readonly<Record<string, string>>;
+	readonly protocol: 'raft' | 'paxos';
+}
+
+/**
+ * Keeps the SQLite databases of a process on all members of a group. A transaction is answered once a majority has
+ * synced it, so the loss of any minority loses nothing. `run()` waits for a majority; at the first start for all.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`
+ * @example
+ * const members = { a: 'a.internal:7500', b: 'b.internal:7500', c: 'c.internal:7500' };
+ * await run(shop, { dataDir, fabric: { token }, databases: replicated({ member: 'a', members }) });
+ */
+export function replicated(options: ReplicatedOptions): Replicated {
+	const { member, protocol = 'raft', snapshotAfterEntries: entries = 1 } = options;
+	if (!member || !options.members) refuse("Replicated databases need both 'member' and 'members'");
+	const members =
+		typeof options.members === 'string' ? parseMembers(options.members) : options.members;
+	checkMembers({ member, members });
+	if (protocol !== 'raft' && protocol !== 'paxos') {
+		refuse(`'protocol' is '${protocol}', but must be 'raft' or 'paxos'`);
+	}
+	if (!Number.isInteger(entries) || entries < 1 || entries > 100_000) {
+		refuse(`'snapshotAfterEntries' is ${entries}, but must be a whole number from 1 to 100000`);
+	}
+	return { ...options, members, protocol };
+}
+
+export function isReplicated(databases: object | undefined): databases is Replicated {
+	return databases !== undefined && 'members' in databases;
+}
+
+/** Reads `a=host:port,b=…`. @throws {FlotillaError} `FLOTILLA_CONFIGURATION` */
+export function parseMembers(list: string): Record<string, string> {
+	const members = new Map<string, string>();
+	for (const item of list.split(',')) {
+		const [, name, address] = /^\s*([^=]+)=(\S+)\s*$/.exec(item) ?? [];
+		if (!name || !address) refuse(`'${item}' in 'members' must be NAME=HOST:PORT`);
+		if (members.has(name)) refuse(`'members' names ${name} twice`);
+		members.set(name, address);
+	}
+	return Object.fromEntries(members);
+}
+
+function refuse(reason: string): never {
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', `${reason}.`);
+}

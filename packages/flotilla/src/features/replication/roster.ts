@@ -1,0 +1,100 @@
+import type { Timer } from '../../host/clock.ts';
+import { type Endpoint, type Registry, staticRegistry } from '../../host/registry.ts';
+import { RegistryListeners } from '../../host/registry-listeners.ts';
+import { limits } from '../../limits.ts';
+import { parseAddress } from '../consensus/member-list.ts';
+import { decodeLine, encodeLine } from './entry.ts';
+import { type Group, wayTo } from './group.ts';
+
+/** The services of a member, and where it takes their calls. The host is that of the member. */
+export interface Offer extends Omit<Endpoint, 'host'> {
+	readonly serves: readonly string[];
+}
+
+interface Report {
+	readonly appliedIndex: number;
+	readonly offer: Offer | undefined;
+}
+
+const handler = 'replication/report';
+
+/** Asks the members about themselves: for operators, and as the registry of their services. It needs no majority. */
+export class Roster implements Registry {
+	readonly #group: Group;
+	readonly #listeners = new RegistryListeners();
+	readonly onChange: (listener: () => void) => () => void = this.#listeners.onChange;
+	#offer: Offer | undefined;
+	#known = { text: '', registry: staticRegistry({}) };
+	/** The last offer of each member, by its address. */
+	readonly #offers = new Map<string, Offer | undefined>();
+	#timer: Timer | undefined;
+
+	constructor(group: Group) {
+		this.#group = group;
+		group.network.handle(handler, () => encodeLine(this.#report()));
+	}
+
+	instancesOf(service: string): readonly Endpoint[] {
+		return this.#known.registry.instancesOf(service);
+	}
+
+	/** Shows this process to the others, and begins to follow them. */
+	enter(offer: Offer): void {
+		this.#offer = offer;
+		this.#poll();
+	}
+
+	leave(): void {
+		this.#offer = undefined;
+		this.#timer?.cancel();
+	}
+
+	/** The group as this member sees it. `behind` counts entries, and is null for a member that does not answer. */
+	async describe(): Promise<object> {
+		const { term = 0, leader = null, decidedIndex = 0, members = [] } = this.#group.status ?? {};
+		const described = members.map(async ({ name, address, isVoter }) => {
+			const report = await this.#ask(name, address);
+			const role = name === leader ? 'leader' : isVoter ? 'follower' : 'learner';
+			const behind = report ? Math.max(0, decidedIndex - report.appliedIndex) : null;
+			return { name, address, role, behind };
+		});
+		return { term, leader, decided: decidedIndex, members: await Promise.all(described) };
+	}
+
+	#report(): Report {
+		return { appliedIndex: this.#group.status?.appliedIndex ?? 0, offer: this.#offer };
+	}
+
+	async #ask(name: string, address: string): Promise<Report | undefined> {
+		const { network } = this.#group;
+		if (name === network.member) return this.#report();
+		return network
+			.request(wayTo({ name, address }), handler, '')
+			.then(decodeLine<Report>, () => undefined);
+	}
+
+	#poll(): void {
+		for (const { name, address } of this.#group.status?.members ?? []) {
+			void this.#ask(name, address).then((report) => {
+				if (report !== undefined) this.#offers.set(address, report.offer);
+				this.#update();
+			});
+		}
+		this.#timer = this.#group.network.host.clock.setTimer(limits.pollEveryMs, () => this.#poll());
+	}
+
+	#update(): void {
+		const endpoints: Record<string, Endpoint[]> = {};
+		for (const { address } of this.#group.status?.members ?? []) {
+			const offer = this.#offers.get(address);
+			if (offer === undefined) continue;
+			const { serves, ...rest } = offer;
+			const endpoint = { ...rest, host: parseAddress(address).host };
+			for (const service of serves) endpoints[service] = [...(endpoints[service] ?? []), endpoint];
+		}
+		const text = JSON.stringify(endpoints);
+		if (text === this.#known.text) return;
+		this.#known = { text, registry: staticRegistry(endpoints) };
+		this.#listeners.changed();
+	}
+}

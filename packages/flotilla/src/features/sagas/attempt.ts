@@ -1,0 +1,432 @@
+import { bindAsyncContext } from '../../context/async-context.ts';
+import { type DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
+import { storableText } from '../../errors/error-text.ts';
+import type { Clock, Timer } from '../../host/clock.ts';
+import { limits } from '../../limits.ts';
+import type { Changes, Entry, Journal } from './journal.ts';
+import { type Ending, forgotten } from './saga.ts';
+import { readValue, storedValue } from './stored-value.ts';
+import { firstEnd, type Signal, type WaitInputs } from './waits.ts';
+
+export interface AttemptParts {
+	readonly journal: Journal;
+	/** Whether the saga is undone: then no new step begins. */
+	readonly isUndoing: boolean;
+	readonly clock: Clock;
+	readonly look: () => Promise<WaitInputs>;
+	/** Called for a signal that is dropped, because the code cannot read it. */
+	readonly dropped: (signal: Signal, problem: string) => void;
+	/** Runs a part of a step with keys of its own for the commands that it calls. */
+	readonly within: <T>(part: string, work: () => T) => T;
+	/** Whether a part that has failed took no effect in any service. */
+	readonly hadNoEffect: (part: string, error: unknown) => boolean;
+	/** Writes changes of the journal, if this instance still owns the run. */
+	readonly write: (changes: Changes) => Promise<void>;
+	/**
+	 * Runs `work` in a transaction that also writes the changes which `changesOf` returns for its result. Resolves
+	 * with these changes.
+	 */
+	readonly transact: (
+		part: string,
+		work: (t: unknown) => unknown,
+		changesOf: (result: unknown) => Changes,
+	) => Promise<Changes>;
+}
+
+interface Wait {
+	/** The name of the signal; `undefined` for a sleep. */
+	readonly signal: string | undefined;
+	readonly forMs: number;
+	/** Says why the code cannot read the data of a signal. */
+	readonly problemOf: (data: unknown) => Promise<string | undefined>;
+}
+
+type Change = Omit<Entry, 'number'>;
+
+/**
+ * Runs the code of a saga from its beginning, until it ends, fails, or only waits.
+ *
+ * The code gets each outcome from the journal, in the journal's order, and reacts to it before it gets the next.
+ * So it takes the same path on every run. Outcomes of this attempt follow those of earlier attempts, and an effect
+ * begins only after the journal has stored every outcome that the code had seen when it requested the effect.
+ */
+export class Attempt {
+	readonly #parts: AttemptParts;
+	readonly #journal: Journal;
+	readonly #ended = Promise.withResolvers<Ending | 'can be undone'>();
+	/** The outcomes that the code has yet to learn. */
+	readonly #known: Map<string, Entry>;
+	/** The steps for which the code waits. */
+	readonly #asked = new Map<string, PromiseWithResolvers<unknown>>();
+	readonly #waits = new Map<string, Wait>();
+	readonly #undos = new Map<string, (result: unknown) => Promise<unknown>>();
+	readonly #names = new Map<string, number>();
+	readonly #takenSignals = new Set<number>();
+	#ending: Ending | undefined;
+	#underWay = 0;
+	#isLooking = false;
+	/** Whether a transaction is about to commit an outcome, which comes before those that are noted meanwhile. */
+	#isCommitting = false;
+	/** Whether a look outside is under way. */
+	#isEndingWait = false;
+	/** When the next wait is over, and the number of signals that had come; `undefined` before a look outside. */
+	#pause: { readonly untilMs: number; readonly signalled: number } | undefined;
+	#pauseTimer: Timer | undefined;
+	#writing: Promise<unknown> = Promise.resolve();
+
+	constructor(parts: AttemptParts) {
+		this.#parts = parts;
+		this.#journal = parts.journal;
+		this.#known = new Map(parts.journal.known.map((entry) => [entry.step, entry]));
+	}
+
+	/** @param code Runs the code of the saga, which uses the steps of this attempt. */
+	async run(code: () => unknown): Promise<Ending> {
+		const { isUndoing, clock } = this.#parts;
+		Promise.try(code).then(
+			(answer) => this.#end({ type: 'answered', answer }),
+			(error) => this.#end(isDeclaredError(error) ? { type: 'refused', error } : failed(error)),
+		);
+		const search =
+			isUndoing && clock.setTimer(limits.sagaUndoSearchMs, () => this.#end(this.#missing()));
+		this.#look();
+		const ending = await this.#ended.promise;
+		if (search) search.cancel();
+		this.#pauseTimer?.cancel();
+		return ending === 'can be undone' ? this.#undo() : ending;
+	}
+
+	/** Implements `s.step`. */
+	step(name: string, run: () => unknown, undo?: (result: unknown) => unknown): Promise<unknown> {
+		const { within } = this.#parts;
+		const step = this.#stepOf(name);
+		const isUndoable = undo !== undefined;
+		if (isUndoable) {
+			this.#onUndo(step, async (result) => {
+				await within(`${step} undo`, () => undo(result));
+				this.#journal.note(this.#undone(step));
+				await this.#write();
+			});
+		}
+		return this.#answer(step, async () => {
+			if (this.#journal.find(step) === undefined) {
+				this.#journal.note({ step, state: 'begun', value: '', isUndoable });
+			}
+			await this.#write();
+			const value = stored(step, await within(step, run));
+			this.#learn({ step, state: 'done', value, isUndoable });
+		});
+	}
+
+	/** Implements `s.tx`. */
+	transaction(
+		name: string,
+		work: (t: unknown) => unknown,
+		undo?: (result: unknown, t: unknown) => unknown,
+	): Promise<unknown> {
+		const step = this.#stepOf(name);
+		const isUndoable = undo !== undefined;
+		if (isUndoable) {
+			this.#onUndo(step, (result) =>
+				this.#transact(
+					`${step} undo`,
+					(t) => undo(result, t),
+					() => this.#undone(step),
+				),
+			);
+		}
+		return this.#answer(step, async () => {
+			await this.#transact(step, work, (result) => {
+				return { step, state: 'done', value: stored(step, result), isUndoable };
+			});
+			this.#known.set(step, this.#journal.find(step) as Entry);
+		});
+	}
+
+	/** Waits for a signal, at most for some time. Resolves with `undefined` when it is over. */
+	wait(signal: string, forMs: number, problemOf: Wait['problemOf']): Promise<unknown> {
+		return this.#wait(`wait ${signal}`, { signal, forMs, problemOf });
+	}
+
+	sleep(forMs: number): Promise<unknown> {
+		return this.#wait('sleep', { signal: undefined, forMs, problemOf: async () => undefined });
+	}
+
+	/** Registers the compensation of a step, which runs in the same async context as the step. */
+	#onUndo(step: string, undo: (result: unknown) => Promise<unknown>): void {
+		this.#undos.set(step, bindAsyncContext(undo));
+	}
+
+	#wait(name: string, wait: Wait): Promise<unknown> {
+		const step = this.#stepOf(name);
+		return this.#answer(step, async () => {
+			this.#waits.set(step, wait);
+			this.#pause = undefined;
+		});
+	}
+
+	/** The second step of one name is another step. */
+	#stepOf(given: string): string {
+		const name = storableText(`${given}`);
+		let count = this.#names.get(name) ?? 0;
+		let step: string;
+		do {
+			count++;
+			step = count === 1 ? name : `${name}#${count}`;
+		} while (count > 1 && this.#names.has(step));
+		this.#names.set(step, 1).set(name, count);
+		return step;
+	}
+
+	/**
+	 * Answers a step from the journal, or by `perform`. Its promise stays pending if this attempt will not know the
+	 * outcome.
+	 */
+	#answer(step: string, perform: () => Promise<void>): Promise<unknown> {
+		const asked = Promise.withResolvers<unknown>();
+		// A saga may leave a step without awaiting it.
+		asked.promise.catch(() => {});
+		this.#asked.set(step, asked);
+		const isNew = this.#journal.find(step)?.state !== 'begun';
+		const mayBegin = this.#ending === undefined && !(this.#parts.isUndoing && isNew);
+		if (!this.#known.has(step) && mayBegin) void this.#perform(step, perform);
+		this.#look();
+		return asked.promise;
+	}
+
+	async #perform(step: string, perform: () => Promise<void>): Promise<void> {
+		this.#underWay++;
+		try {
+			await perform().catch((error: unknown) => this.#fail(step, error));
+		} catch (error) {
+			this.#end(failed(error));
+		}
+		this.#underWay--;
+		this.#look();
+	}
+
+	/** Notes a declared error as the outcome of a step. Throws any other one. */
+	#fail(step: string, error: unknown): void {
+		const hadNoEffect = this.#parts.hadNoEffect(step, error);
+		if (isDeclaredError(error)) {
+			if (!hadNoEffect) throw halfDone(step, error);
+			this.#learn({ step, state: 'refused', value: stored(step, error), isUndoable: false });
+		} else if (this.#parts.isUndoing && hadNoEffect) {
+			// An operator undoes a saga that cannot get past this step.
+			this.#journal.note({ step, state: 'undone', value: '', isUndoable: false });
+		} else throw error;
+	}
+
+	/** Notes an outcome, which the code learns when its turn comes. */
+	#learn(outcome: Change): void {
+		this.#known.set(outcome.step, this.#journal.note(outcome));
+	}
+
+	/** Tells the code an outcome from the journal. */
+	#tell({ step, state, value }: Entry): void {
+		const asked = this.#asked.get(step);
+		this.#asked.delete(step);
+		this.#known.delete(step);
+		if (state === 'refused') asked?.reject(readValue(value));
+		else asked?.resolve(readValue(value));
+	}
+
+	/** Takes the first ending. But as long as the outcome of a step is unknown, nothing can be decided. */
+	#end(ending: Ending): void {
+		if (this.#ending === undefined || ending.type === 'failed') this.#ending = ending;
+		this.#look();
+	}
+
+	/** Looks at the whole once the code has done everything that it can do now. */
+	#look(): void {
+		if (this.#isLooking) return;
+		this.#isLooking = true;
+		this.#parts.clock.defer(() => {
+			this.#isLooking = false;
+			this.#judge();
+		});
+	}
+
+	#judge(): void {
+		// The end of the transaction is another reason to look.
+		if (this.#isCommitting) return;
+		const next = this.#next();
+		if (next !== undefined) {
+			// One in each turn, so that the code reacts to it before it learns the next one.
+			this.#tell(next);
+			this.#look();
+		} else if (this.#mayEndWait) {
+			void this.#perform('', () => this.#endWait());
+		} else if (this.#underWay > 0) {
+			return;
+		} else if (this.#parts.isUndoing) {
+			this.#judgeUndoing();
+		} else if (this.#ending !== undefined) {
+			this.#ended.resolve(this.#ending);
+		} else if (this.#pause !== undefined) {
+			this.#ended.resolve({ type: 'waits', ...this.#pause });
+		}
+	}
+
+	/** The first outcome in the journal that the code has asked for and does not know yet. */
+	#next(): Entry | undefined {
+		let next: Entry | undefined;
+		for (const entry of this.#known.values()) {
+			if (this.#asked.has(entry.step) && !(next && next.number < entry.number)) next = entry;
+		}
+		return next;
+	}
+
+	get #mayEndWait(): boolean {
+		const isOpen = this.#ending === undefined && this.#waits.size > 0;
+		return isOpen && this.#pause === undefined && !this.#isEndingWait;
+	}
+
+	/** Looks outside, and ends the wait that was over first. Pauses if there is none. */
+	async #endWait(): Promise<void> {
+		this.#isEndingWait = true;
+		try {
+			const ended = await this.#nextEnd();
+			if (ended !== undefined) this.#learn(ended);
+		} finally {
+			this.#isEndingWait = false;
+		}
+	}
+
+	/** The outcome of the wait that was over first. */
+	async #nextEnd(): Promise<Change | undefined> {
+		const waits = this.#waits.size;
+		const { nowMs, signals, signalled } = await this.#parts.look();
+		// One that has just begun has to begin after the time that was read.
+		if (this.#waits.size > waits) return undefined;
+		const open = [...this.#waits].map(([step, { signal, forMs, problemOf }]) => {
+			return { step, signal, problemOf, untilMs: this.#untilMs(step, nowMs + forMs) };
+		});
+		const free = signals.filter(({ number }) => !this.#takenSignals.has(number));
+		const first = firstEnd(open, free);
+		if (first === undefined) return undefined;
+		const { wait, atMs, signal } = first;
+		if (signal === undefined && atMs > nowMs) {
+			this.#pauseUntil(atMs, atMs - nowMs, signalled);
+			return undefined;
+		}
+		if (signal !== undefined) {
+			this.#takenSignals.add(signal.number);
+			this.#journal.take(signal.number);
+			const problem = await wait.problemOf(readValue(signal.value));
+			if (problem !== undefined) {
+				this.#parts.dropped(signal, problem);
+				return undefined;
+			}
+		}
+		this.#waits.delete(wait.step);
+		return { step: wait.step, state: 'done', value: signal?.value ?? '', isUndoable: false };
+	}
+
+	/** The end of a wait, which begins now if the journal does not have it. */
+	#untilMs(step: string, untilMs: number): number {
+		const known = this.#journal.find(step);
+		if (known !== undefined) return known.value === '' ? Infinity : Number(known.value);
+		const value = untilMs === Infinity ? '' : String(untilMs);
+		this.#journal.note({ step, state: 'waits', value, isUndoable: false });
+		return untilMs;
+	}
+
+	/** Waits. If steps run meanwhile, the attempt goes on, and looks outside again. */
+	#pauseUntil(untilMs: number, forMs: number, signalled: number): void {
+		this.#pause = { untilMs, signalled };
+		this.#pauseTimer?.cancel();
+		this.#pauseTimer = this.#parts.clock.setTimer(Math.min(forMs, limits.pollEveryMs), () => {
+			this.#pause = undefined;
+			this.#look();
+		});
+	}
+
+	#judgeUndoing(): void {
+		const { unknown, undoable } = this.#journal;
+		const isReady = unknown.length === 0 && undoable.every(({ step }) => this.#undos.has(step));
+		if (isReady) this.#ended.resolve('can be undone');
+		else if (this.#ending !== undefined) {
+			this.#ended.resolve(this.#ending.type === 'failed' ? this.#ending : this.#missing());
+		}
+	}
+
+	/** The failure of an attempt to undo that has not found a step. */
+	#missing(): Ending {
+		const { unknown, undoable } = this.#journal;
+		const missing = [...unknown, ...undoable].find(({ step }) => !this.#undos.has(step));
+		return failed(forgotten(missing?.step ?? ''));
+	}
+
+	async #undo(): Promise<Ending> {
+		try {
+			for (const { step, value } of this.#journal.undoable) {
+				await this.#undos.get(step)?.(readValue(value));
+			}
+			return { type: 'undone' };
+		} catch (error) {
+			return failed(error);
+		}
+	}
+
+	#undone(step: string): Change {
+		return { ...(this.#journal.find(step) as Entry), state: 'undone' };
+	}
+
+	/** Writes the changes of the journal, if there are any. */
+	#write(): Promise<void> {
+		return this.#inTurn(async () => {
+			const changes = this.#journal.unwritten;
+			if (changes.entries.length + changes.taken.length === 0) return;
+			await this.#parts.write(changes);
+			this.#journal.written(changes);
+		});
+	}
+
+	/** @param changeOf The change of the journal for the result of the transaction, which may run several times. */
+	#transact(
+		part: string,
+		work: (t: unknown) => unknown,
+		changeOf: (result: unknown) => Change,
+	): Promise<void> {
+		return this.#inTurn(async () => {
+			try {
+				const changes = await this.#parts.transact(part, work, (result) => {
+					this.#isCommitting = true;
+					return this.#journal.unwrittenWith(changeOf(result));
+				});
+				this.#journal.written(changes);
+			} finally {
+				this.#isCommitting = false;
+			}
+		});
+	}
+
+	/** Writes one thing after another: the journal never has a step without those before it. */
+	#inTurn<T>(write: () => Promise<T>): Promise<T> {
+		const written = this.#writing.then(write);
+		this.#writing = written.catch(() => {});
+		return written;
+	}
+}
+
+function failed(error: unknown): Ending {
+	return { type: 'failed', error };
+}
+
+/** For a step that was refused after one of its calls took effect: nothing would undo that call. */
+function halfDone(step: string, { operation, code }: DeclaredError): Error {
+	return new Error(
+		`The step '${step}' failed with '${code}' of ${operation} after another of its calls had taken effect, which nothing would undo. Give each call with an effect a step of its own, or return the error instead of throwing it, so that the step can be undone.`,
+	);
+}
+
+/** The result of a step as JSON. */
+function stored(step: string, result: unknown): string {
+	try {
+		return storedValue(result);
+	} catch (error) {
+		const message = `The step '${step}' of a saga returned something that cannot be stored: ${(error as Error).message}.`;
+		throw new TypeError(message, { cause: error });
+	}
+}

@@ -1,0 +1,623 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { z } from 'zod';
+import { madeKeys } from '../../call/made-keys.ts';
+import { ManualClock } from '../../call/testing-manual-clock.ts';
+import { meanwhile } from '../../call/testing-meanwhile.ts';
+import type { Client } from '../../contract/client.ts';
+import { contract } from '../../contract/contract.ts';
+import { sql } from '../../database/sql.ts';
+import type { Database } from '../../host/database.ts';
+import { limits } from '../../limits.ts';
+import { nodeHost } from '../../node/node-host.ts';
+import type { Fleet } from '../../run/fleet.ts';
+import { run } from '../../run/run.ts';
+import { app } from '../../service/app.ts';
+import type { Call, Environment } from '../../service/environment.ts';
+import type { FeatureFactory, FeatureParts } from '../../service/feature.ts';
+import type { Saga, SagaTimeline } from '../../service/saga.ts';
+import { service } from '../../service/service.ts';
+import { sagaOperations } from './administration.ts';
+
+const Trip = z.object({ id: z.string() });
+const Seats = contract('seats', {
+	version: 1,
+	queries: { look: {} },
+	commands: {
+		hold: { input: Trip, output: z.object({ seat: z.int() }), errors: { full: Trip } },
+		release: { input: z.object({ seat: z.int() }) },
+	},
+});
+const Trips = contract('trips', {
+	version: 1,
+	commands: {
+		book: {
+			input: Trip,
+			output: z.object({ text: z.string() }),
+			errors: { declined: Trip },
+			http: 'POST /trips',
+			auth: 'public',
+			timeoutMs: 3_600_000,
+		},
+		/** Books a trip by a job. */
+		bookLater: { input: Trip },
+		/** Gives signals to a trip. */
+		tell: { input: z.object({ id: z.string(), names: z.array(z.string()), data: z.json() }) },
+	},
+});
+
+const needs = { seats: Seats, trips: Trips };
+type Steps = Saga<typeof Trips, typeof needs>;
+type Book = (
+	s: Steps,
+	trip: z.infer<typeof Trip>,
+	parts: Environment<typeof Trips, typeof needs> & {
+		readonly of: Call<(typeof Trips)['definition']['commands']['book']>;
+	},
+) => Promise<{ text: string }>;
+
+interface World extends AsyncDisposable {
+	readonly clock: ManualClock;
+	/** The effects on the seats: `hold 1`, `release 1`. */
+	readonly seats: string[];
+	/** Set to make the next calls of the seats fail. */
+	failures: number;
+	readonly fleet: () => Fleet;
+	readonly trips: () => Client<typeof Trips>;
+	/** Lets the clock run until a promise settles. */
+	during<T>(work: Promise<T>, stepMs?: number): Promise<T>;
+	restart(): Promise<void>;
+	/** Counts the idempotency records of the seats. */
+	records(): Promise<number>;
+	/** Does something with the last saga, as an operator. */
+	operate(
+		what: 'GET /sagas/one' | 'POST /sagas/again' | 'POST /sagas/undo',
+	): Promise<Shown | undefined>;
+}
+
+/** A saga as operators see it. */
+interface Shown {
+	readonly id: string;
+	readonly steps?: readonly { readonly name: string }[];
+}
+
+/** Resolves when something has happened. */
+async function until(isSo: () => boolean): Promise<void> {
+	while (!isSo()) await setImmediate();
+}
+
+/** @param before Runs in the handler before `saga`. */
+async function openWorld(
+	book: Book,
+	before?: (environment: Environment<typeof Trips, typeof needs>) => Promise<unknown>,
+): Promise<World> {
+	const folder = await mkdtemp(join(tmpdir(), 'sagas-'));
+	const clock = new ManualClock();
+	const seen: string[] = [];
+	const world = { failures: 0 };
+	const seats = service(Seats, { migrations: [] }, ({ tx }) => ({
+		queries: { look: () => {} },
+		commands: {
+			hold: ({ id }, { errors }) => {
+				if (world.failures-- > 0) throw new Error('the seats are in disorder');
+				if (id === 'late') throw errors.full({ id });
+				return tx(() => {
+					const seat = seen.length;
+					seen.push(`hold ${seat}`);
+					return { seat };
+				});
+			},
+			release: ({ seat }) =>
+				tx(() => {
+					seen.push(`release ${seat}`);
+				}),
+		},
+	}));
+	const trips = service(Trips, { needs, migrations: [] }, (environment) => ({
+		commands: {
+			book: async (trip, call) => {
+				if (before) await before(environment);
+				return environment.saga((s) => book(s, trip, { ...environment, of: call }));
+			},
+			bookLater: (trip) => environment.tx((t) => t.send.trips.book(trip)),
+			tell: ({ id, names, data }) =>
+				environment.tx((t) => {
+					for (const name of names) t.signal(id, name, data);
+				}),
+		},
+	}));
+	const logs = { write: () => {}, flush: async () => {} };
+	let database: Database | undefined;
+	let ofServices: FeatureParts['units'] = new Map();
+	const operations = sagaOperations(() =>
+		database === undefined ? [] : [{ service: 'trips', database, clock, wake: () => {} }],
+	);
+	const spy: FeatureFactory = ({ units }) => {
+		database = units.get('trips')?.database;
+		ofServices = units;
+		return {};
+	};
+	const start = (): Promise<Fleet> =>
+		run(app('tested', [seats, trips], { features: [spy] }), {
+			dataDir: join(folder, 'data'),
+			host: { ...nodeHost(), clock, logs },
+		});
+	let fleet = await meanwhile(clock, start());
+	return Object.assign(world, {
+		clock,
+		seats: seen,
+		fleet: () => fleet,
+		trips: () => fleet.client(Trips),
+		during: <T>(work: Promise<T>, stepMs = 1) => meanwhile(clock, work, stepMs),
+		restart: async () => {
+			await meanwhile(clock, fleet.close(), 1_000);
+			fleet = await meanwhile(clock, start());
+		},
+		records: async () => {
+			const found = ofServices
+				.get('seats')
+				?.database.snapshot((session) =>
+					session.query(sql`select count(*) as records from flotilla_once`),
+				);
+			return Number((await meanwhile(clock, Promise.resolve(found)))?.rows[0]?.records);
+		},
+		operate: async (what: Parameters<World['operate']>[0]) => {
+			const ask = async (route: string, id = ''): Promise<readonly Shown[]> => {
+				const request = { query: new URLSearchParams({ id }), body: '' };
+				return (await operations[route]?.(request)) as readonly Shown[];
+			};
+			const [saga] = await meanwhile(clock, ask('GET /sagas'));
+			return (await meanwhile(clock, ask(what, saga?.id)))[0];
+		},
+		[Symbol.asyncDispose]: async () => {
+			await meanwhile(clock, fleet.close(), 1_000);
+			await rm(folder, { recursive: true, force: true });
+		},
+	});
+}
+
+const hold = (s: Steps, { call }: Parameters<Book>[2], id: string) =>
+	s.step(`hold ${id}`, () => call.seats.hold({ id }), {
+		undo: ({ seat }) => call.seats.release({ seat }),
+	});
+
+test('a command waits for its saga, and a repeated command gets the same answer', async () => {
+	await using world = await openWorld(async (s, { id }, parts) => {
+		const { seat } = await hold(s, parts, id);
+		return s.tx('record', () => ({ text: `${id} has seat ${seat}` }));
+	});
+	const book = () => world.during(world.trips().book({ id: 'ada' }, { idempotencyKey: 'one' }));
+	assert.deepEqual(await book(), { text: 'ada has seat 0' });
+	assert.deepEqual(await book(), { text: 'ada has seat 0' });
+	assert.deepEqual(world.seats, ['hold 0']);
+});
+
+test('a declared error undoes the steps, the last one first, and is the answer', async () => {
+	await using world = await openWorld(async (s, { id }, parts) => {
+		await Promise.all(['a', 'b', 'c'].map((one) => hold(s, parts, one)));
+		throw parts.of.errors.declined({ id });
+	});
+	const book = () => world.during(world.trips().try.book({ id: 'ada' }, { idempotencyKey: 'one' }));
+	const first = await book();
+	assert.equal(first.ok, false);
+	assert.deepEqual(!first.ok && [first.error.code, first.error.data], ['declined', { id: 'ada' }]);
+	assert.deepEqual(world.seats.slice(3), ['release 2', 'release 1', 'release 0']);
+	assert.equal((await book()).ok, false);
+	assert.equal(world.seats.length, 6);
+});
+
+test('an error of a called service that nobody catches undoes the saga, too', async () => {
+	await using world = await openWorld(async (s, _, parts) => {
+		await hold(s, parts, 'ada');
+		await hold(s, parts, 'late');
+		return { text: 'never' };
+	});
+	await assert.rejects(world.during(world.trips().book({ id: 'ada' })), {
+		code: 'FLOTILLA_SAGA_UNDONE',
+		effect: 'none',
+		message: /seats@1\/hold answered full/,
+	});
+	assert.deepEqual(world.seats, ['hold 0', 'release 0']);
+});
+
+test('a saga calls services only in its steps, but its handler may ask a query before', async () => {
+	await using world = await openWorld(
+		async (s, trip, parts) => {
+			const { seats } = parts.call;
+			const refused = { code: 'FLOTILLA_CALL_OUTSIDE_STEP', effect: 'none' };
+			const failures = await Promise.allSettled([
+				assert.rejects(seats.look(), refused),
+				hold(s, parts, 'ada').then(() => assert.rejects(seats.hold(trip), refused)),
+			]);
+			return { text: failures.map(({ status }) => status).join() };
+		},
+		({ call }) => call.seats.look(),
+	);
+	const { text } = await world.during(world.trips().book({ id: 'ada' }));
+	assert.deepEqual([text, world.seats], ['fulfilled,fulfilled', ['hold 0']]);
+});
+
+test('a handler that has called a command begins no saga, which would call it again', async () => {
+	await using world = await openWorld(
+		async () => ({ text: 'never' }),
+		({ call }) => call.seats.hold({ id: 'ada' }),
+	);
+	const error = await world.during(world.trips().book({ id: 'ada' })).catch((thrown) => thrown);
+	assert.deepEqual(world.seats, ['hold 0']);
+	assert.match(String(error.cause), /cannot begin a saga after/);
+});
+
+test('a step that fails runs again until it succeeds; other steps do not', async () => {
+	let begun = 0;
+	await using world = await openWorld(async (s, _, parts) => {
+		await s.step('begin', () => void begun++);
+		const { seat } = await hold(s, parts, 'ada');
+		return { text: `seat ${seat}` };
+	});
+	world.failures = 4;
+	assert.deepEqual(await world.during(world.trips().book({ id: 'ada' }), 100), { text: 'seat 0' });
+	assert.equal(begun, 1);
+});
+
+test('a saga sleeps and waits across restarts, and goes on when it is told', async () => {
+	let id = '';
+	await using world = await openWorld(async (s, _, parts) => {
+		id = parts.of.commandId;
+		await hold(s, parts, 'ada');
+		await s.sleep(1_800_000);
+		const courier = await s.wait('courier', z.object({ name: z.string() }), {
+			withinMs: 7_200_000,
+		});
+		const second = await s.wait('second', z.string(), { withinMs: 60_000 });
+		return { text: `${courier?.name} ${second}` };
+	});
+	const options = { idempotencyKey: 'one', timeoutMs: 10 } as const;
+	await assert.rejects(world.during(world.trips().book({ id: 'ada' }, options)), {
+		code: 'FLOTILLA_DEADLINE_EXCEEDED',
+		effect: 'unknown',
+	});
+	const startMs = world.clock.wallMs();
+	await world.restart();
+	const tell = world.trips().tell({ id, names: ['courier'], data: { name: 'bob' } });
+	await world.during(tell);
+	const answer = await world.during(
+		world.trips().book({ id: 'ada' }, { idempotencyKey: 'one' }),
+		10_000,
+	);
+	assert.deepEqual(answer, { text: 'bob undefined' });
+	assert.ok(world.clock.wallMs() - startMs >= 1_860_000);
+	assert.deepEqual(world.seats, ['hold 0']);
+});
+
+test('a step that a deploy renames while its saga sleeps is a new one, and the old one blocks an undo', async () => {
+	let name = 'old';
+	let timeline = async (): Promise<SagaTimeline | undefined> => undefined;
+	await using world = await openWorld(async (s, trip, parts) => {
+		timeline = () => parts.timelineOf(parts.of.commandId);
+		await hold(s, parts, name);
+		await s.sleep(60_000);
+		throw parts.of.errors.declined(trip);
+	});
+	const reaches = async (wanted: RegExp): Promise<void> => {
+		for (let text = ''; !wanted.test(text); await setImmediate()) {
+			const { state, steps = [] } = (await timeline()) ?? {};
+			text = `${state}: ${steps.map((step) => `${step.name} ${step.state}`).join(', ')}`;
+		}
+	};
+	await world.during(world.trips().bookLater({ id: 'ada' }));
+	await world.during(reaches(/^running: hold old done, sleep waits$/));
+	name = 'new';
+	timeline = async () => undefined;
+	await world.restart();
+	await world.during(reaches(/^blocked: hold old done, hold new done, sleep done$/), 10_000);
+	assert.deepEqual(world.seats, ['hold 0', 'hold 1']);
+});
+
+test('a job that is repeated after its saga was undone succeeds again', async () => {
+	let hasEnded = async (): Promise<boolean> => false;
+	await using world = await openWorld(async (_, trip, { of, timelineOf }) => {
+		hasEnded = async () => (await timelineOf(of.commandId))?.state === 'ended';
+		throw of.errors.declined(trip);
+	});
+	const job = () => world.trips().book({ id: 'ada' }, { idempotencyKey: `${madeKeys.job}one` });
+	await world.during(job());
+	while (!(await world.during(hasEnded()))) await setImmediate();
+	await world.during(job());
+});
+
+test('a job whose command is a saga ends when the saga has begun', async () => {
+	let id = '';
+	await using world = await openWorld(async (s, _, parts) => {
+		id = parts.of.commandId;
+		await s.wait('never', z.string());
+		return { text: 'told' };
+	});
+	await world.during(world.trips().bookLater({ id: 'ada' }));
+	const { metrics } = world.fleet().telemetry;
+	const jobsSent = /flotilla_jobs\{[^}]*"trips",state="due"\} 0/;
+	await world.during(
+		(async () => {
+			while (id === '' || !jobsSent.test(metrics.prometheusText())) await setImmediate();
+		})(),
+		1_000,
+	);
+	assert.doesNotMatch(
+		metrics.prometheusText(),
+		/flotilla_jobs\{.*state="(delayed|parked|refused)"\} [1-9]/,
+	);
+});
+
+test('more sagas than may run at once wait for their turn in the database', async () => {
+	let running = 0;
+	let most = 0;
+	await using world = await openWorld(async (s, { id }) => {
+		await s.step('run', async () => {
+			most = Math.max(most, ++running);
+			await setImmediate();
+			running--;
+		});
+		return { text: id };
+	});
+	const ids = Array.from({ length: limits.sagasUnderWay + 200 }, (_, index) => `${index}`);
+	const answers = await world.during(Promise.all(ids.map((id) => world.trips().book({ id }))));
+	assert.deepEqual(
+		answers.map(({ text }) => text),
+		ids,
+	);
+	assert.ok(most > 1 && most <= limits.sagasUnderWay, `${most}`);
+});
+
+test('sagas that wait for others leave them the places that they need', async () => {
+	let outside = 0;
+	await using world = await openWorld(async (s, { id }, { call }) => {
+		if (id === 'inner') return { text: id };
+		outside++;
+		await s.step('wait for all', () => until(() => outside >= limits.sagasUnderWay));
+		return s.step('call', () => call.trips.book({ id: 'inner' }));
+	});
+	const ids = Array.from({ length: limits.sagasUnderWay + 10 }, (_, index) => `${index}`);
+	const startMs = world.clock.monotonicMs();
+	await world.during(Promise.all(ids.map((id) => world.trips().book({ id }))));
+	assert.ok(world.clock.monotonicMs() - startMs < 10_000);
+});
+
+test('an input that is too long begins no saga', async () => {
+	await using world = await openWorld(async (_, { id }) => ({ text: id.slice(0, 1) }));
+	// The JSON around the id has 9 characters.
+	const book = (length: number) => world.during(world.trips().book({ id: 'x'.repeat(length) }));
+	assert.deepEqual(await book(limits.sagaInputLength - 9), { text: 'x' });
+	await assert.rejects(book(limits.sagaInputLength - 8), { message: /a saga may have 1048576/ });
+});
+
+test('a saga that a guest has begun answers the same person after signing in', async () => {
+	await using world = await openWorld(async (s, _, parts) => {
+		const { seat } = await hold(s, parts, 'ada');
+		await s.sleep(60_000);
+		return { text: `seat ${seat}` };
+	});
+	const options = { idempotencyKey: 'one', timeoutMs: 10 } as const;
+	await assert.rejects(world.during(world.trips().book({ id: 'ada' }, options)));
+	const principal = { subject: 'ada', issuer: 'test', scopes: [] };
+	const member = world.fleet().client(Trips, { principal });
+	const answer = await world.during(member.book({ id: 'ada' }, { idempotencyKey: 'one' }), 1_000);
+	assert.deepEqual(answer, { text: 'seat 0' });
+	assert.deepEqual(world.seats, ['hold 0']);
+});
+
+test('a saga has a limited number of signals', async () => {
+	let id = '';
+	await using world = await openWorld(async (s, _, parts) => {
+		id = parts.of.commandId;
+		return { text: await s.wait('end', z.string()) };
+	});
+	const answer = world.trips().book({ id: 'ada' });
+	await world.during(until(() => id !== ''));
+	const tell = (names: string[]) => world.during(world.trips().tell({ id, names, data: 'done' }));
+	const others = Array.from({ length: limits.sagaSteps - 1 }, (_, index) => `${index}`);
+	await tell(others);
+	await tell(['end']);
+	assert.deepEqual(await world.during(answer), { text: 'done' });
+	const next = world.trips().book({ id: 'bob' });
+	const first = id;
+	await world.during(until(() => id !== first));
+	await assert.rejects(tell([...others, 'end', 'one more']), { code: 'FLOTILLA_OVERLOADED' });
+	await tell(['end']);
+	await world.during(next);
+});
+
+test('signals of one name queue up, and each wait takes the next one that it can read', async () => {
+	let id = '';
+	await using world = await openWorld(async (s, _, parts) => {
+		id = parts.of.commandId;
+		await s.sleep(3_600_000);
+		const first = await s.wait('review', z.string());
+		await s.step('review', () => 'a step may have the same name');
+		const second = await s.wait('review', z.string());
+		const third = await s.wait('review', z.string(), { withinMs: 1_000 });
+		return { text: `${first} ${second} ${third}` };
+	});
+	const answer = world.trips().book({ id: 'ada' }, { timeoutMs: 7_200_000 });
+	await world.during(until(() => id !== ''));
+	const startMs = world.clock.wallMs();
+	for (const data of ['one', 7, 'two']) {
+		await world.during(world.trips().tell({ id, names: ['sleep', 'review'], data }));
+	}
+	assert.deepEqual(await world.during(answer, 10_000), { text: 'one two undefined' });
+	assert.ok(world.clock.wallMs() - startMs >= 3_600_000);
+});
+
+test('a signal or a time reaches a saga although another of its steps still runs', async () => {
+	let id = '';
+	const slow = Promise.withResolvers<string>();
+	await using world = await openWorld(async (s, _, parts) => {
+		id = parts.of.commandId;
+		const [text] = await Promise.all([
+			s.step('slow', () => slow.promise),
+			s.sleep(1_000).then(() => s.step('warn', () => void world.seats.push('late'))),
+			s.wait('end', z.string()).then((end) => s.step('end', () => slow.resolve(end))),
+		]);
+		return { text };
+	});
+	const answer = world.trips().book({ id: 'ada' });
+	await world.during(
+		until(() => world.seats.length > 0),
+		100,
+	);
+	await world.during(world.trips().tell({ id, names: ['end'], data: 'told' }));
+	assert.deepEqual(await world.during(answer, 100), { text: 'told' });
+});
+
+test('a step that is refused after one of its calls took effect never counts as without effect', async () => {
+	let isRepaired = false;
+	await using world = await openWorld(async (s, _, { call, of }) => {
+		const { refusal } = await s.step(
+			'two calls',
+			async () => {
+				const { seat } = await call.seats.hold({ id: 'ada' });
+				const second = await call.seats.try.hold({ id: 'late' });
+				if (!second.ok && !isRepaired) throw second.error;
+				return { seat, refusal: second.ok ? undefined : second.error.data };
+			},
+			{ undo: ({ seat }) => call.seats.release({ seat }) },
+		);
+		if (refusal) throw of.errors.declined(refusal);
+		return { text: 'never' };
+	});
+	const book = (timeoutMs: number) =>
+		world.during(
+			world
+				.trips()
+				.book({ id: 'ada' }, { timeoutMs, idempotencyKey: 'one' })
+				.catch((error) => error),
+			100,
+		);
+	const { effect } = await book(600_000);
+	assert.deepEqual([effect, world.seats], ['unknown', ['hold 0']]);
+	isRepaired = true;
+	await world.operate('POST /sagas/again');
+	assert.deepEqual((await book(60_000)).code, 'declined');
+	assert.deepEqual(world.seats, ['hold 0', 'release 0']);
+});
+
+test('a step that goes on after months takes no effect again, and its record ends with the saga', async () => {
+	let isRepaired = false;
+	await using world = await openWorld(async (s, _, { call }) => {
+		const { seat } = await s.step('hold', async () => {
+			const held = await call.seats.hold({ id: 'ada' });
+			if (!isRepaired) throw new TypeError('a bug behind the call');
+			return held;
+		});
+		return { text: `seat ${seat}` };
+	});
+	const options = { idempotencyKey: 'one', timeoutMs: 60_000 } as const;
+	await assert.rejects(world.during(world.trips().book({ id: 'ada' }, options), 100));
+	const pass = async (days: number) => {
+		const endMs = world.clock.monotonicMs() + days * 86_400_000;
+		await world.during(
+			until(() => world.clock.monotonicMs() > endMs),
+			1_800_000,
+		);
+	};
+	await pass(60);
+	assert.equal(await world.records(), 1);
+	isRepaired = true;
+	await world.operate('POST /sagas/again');
+	const answer = await world.during(world.trips().book({ id: 'ada' }, options), 100);
+	assert.deepEqual([answer.text, world.seats], ['seat 0', ['hold 0']]);
+	await pass(2);
+	assert.equal(await world.records(), 0);
+});
+
+test('an undo while a step runs keeps the parallel steps behind it from taking effect', async () => {
+	const holding = Promise.withResolvers<void>();
+	await using world = await openWorld(async (s, _, parts) => {
+		await hold(s, parts, 'first');
+		await s.step('wait', () => holding.promise);
+		await Promise.all(['second', 'third'].map((id) => hold(s, parts, id)));
+		return { text: 'never' };
+	});
+	const answer = world.trips().book({ id: 'ada' });
+	await world.during(until(() => world.seats.length > 0));
+	await world.operate('POST /sagas/undo');
+	holding.resolve();
+	await assert.rejects(world.during(answer, 100), { code: 'FLOTILLA_SAGA_UNDONE', effect: 'none' });
+	assert.deepEqual(world.seats, ['hold 0', 'release 0']);
+});
+
+test('a saga that waits for ever can be shown and undone', async () => {
+	await using world = await openWorld(async (s) => ({ text: await s.wait('end', z.string()) }));
+	const answer = world.trips().book({ id: 'ada' });
+	let shown = await world.operate('GET /sagas/one');
+	while (!shown?.steps?.length) shown = await world.operate('GET /sagas/one');
+	assert.equal(shown.steps[0]?.name, 'wait end');
+	await world.operate('POST /sagas/undo');
+	await assert.rejects(world.during(answer, 100), { code: 'FLOTILLA_SAGA_UNDONE' });
+});
+
+test('a process that stops does not wait for a saga that waits', async () => {
+	await using world = await openWorld(async (s) => ({ text: await s.wait('end', z.string()) }));
+	const answer = world.trips().book({ id: 'ada' }, { idempotencyKey: 'one' });
+	const refused = assert.rejects(answer, { code: 'FLOTILLA_UNAVAILABLE', effect: 'unknown' });
+	const { metrics } = world.fleet().telemetry;
+	await world.during(
+		(async () => {
+			while (!/db_namespace="trips".*outcome="ok"/.test(metrics.prometheusText())) {
+				await setImmediate();
+			}
+		})(),
+	);
+	const startMs = world.clock.monotonicMs();
+	await world.during(world.fleet().close(), 10);
+	await refused;
+	assert.ok(world.clock.monotonicMs() - startMs < limits.drainMs);
+});
+
+test('an error that does not match its contract blocks the saga instead of running it for ever', async () => {
+	let attempts = 0;
+	await using world = await openWorld(async (_, __, { of }) => {
+		attempts++;
+		throw of.errors.declined({ id: 7 as never });
+	});
+	const answer = world.trips().book({ id: 'ada' }, { timeoutMs: 600_000 });
+	await assert.rejects(world.during(answer, 100), { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
+	assert.equal(attempts, limits.sagaBugs);
+});
+
+test('a version without the command leaves its sagas to one that has it', async () => {
+	const dataDir = await mkdtemp(join(tmpdir(), 'sagas-'));
+	const clock = new ManualClock();
+	const host = { ...nodeHost(), clock, logs: { write: () => {}, flush: async () => {} } };
+	const Older = contract('tours', { version: 1, commands: { walk: {} } });
+	const Newer = contract('tours', { version: 1, commands: { walk: {}, tour: {} } });
+	const older = service(Older, { migrations: [] }, () => ({ commands: { walk: () => {} } }));
+	const newer = service(Newer, { migrations: [] }, ({ saga }) => ({
+		commands: { walk: () => {}, tour: () => saga((s) => s.sleep(10_000)) },
+	}));
+	const options = { idempotencyKey: 'one', timeoutMs: 1_000 };
+	const tour = async (stepMs: number): Promise<unknown> => {
+		const fleet = await meanwhile(clock, run(app('tested', [newer]), { dataDir, host }));
+		const answer = fleet.client(Newer).try.tour(undefined, options);
+		const ended = await meanwhile(
+			clock,
+			answer.catch(({ code }) => code),
+			stepMs,
+		);
+		await meanwhile(clock, fleet.close(), 1_000);
+		return ended;
+	};
+	assert.equal(await tour(10), 'FLOTILLA_DEADLINE_EXCEEDED');
+	const fleet = await meanwhile(clock, run(app('tested', [older]), { dataDir, host }));
+	const startMs = clock.monotonicMs();
+	await meanwhile(
+		clock,
+		until(() => clock.monotonicMs() > startMs + 120_000),
+		100,
+	);
+	await meanwhile(clock, fleet.close(), 1_000);
+	assert.deepEqual(await tour(1), { ok: true, value: undefined });
+	await rm(dataDir, { recursive: true, force: true });
+});

@@ -1,0 +1,169 @@
+import { uuidV7 } from '../../context/identifiers.ts';
+import type { Schema } from '../../contract/schema.ts';
+import { Membership } from '../../database/membership.ts';
+import type { Migration } from '../../database/migration.ts';
+import { limits } from '../../limits.ts';
+import { checkNeeded } from '../../service/check-needed.ts';
+import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import { loggerOf } from '../../service/running-service.ts';
+import type { Saga } from '../../service/saga.ts';
+import type { AnyImplementation, Service } from '../../service/service.ts';
+import type { Needs } from '../../service/transaction.ts';
+import { fieldsOf, text, texts } from '../../transport/fields.ts';
+import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
+import type { Peer } from '../../transport/incoming-request.ts';
+import { callingCommand, requireDatabase } from '../../work/calling-context.ts';
+import type { CommandRunner } from '../../work/command.ts';
+import { livingSagasHandler } from '../../work/saga-records.ts';
+import type { UnitOfWork } from '../../work/unit-of-work.ts';
+import { sagaOperations } from './administration.ts';
+import type { Attempt } from './attempt.ts';
+import { sagasMigrations } from './migration.ts';
+import type { SagaCommand } from './saga-calls.ts';
+import { SagaCount } from './saga-count.ts';
+import { SagaKeeper } from './saga-keeper.ts';
+import { SagaRunner } from './saga-runner.ts';
+import { findLiving } from './saga-store.ts';
+import { Signalling, sagasMessage } from './signalling.ts';
+import { readTimeline } from './timeline.ts';
+
+/** The sagas of one service. */
+interface Sagas {
+	readonly unit: UnitOfWork;
+	readonly runner: SagaRunner;
+	readonly keeper: SagaKeeper;
+	/** The commands of the service, by address. */
+	readonly commands: Map<string, SagaCommand>;
+}
+
+/** The sagas feature: `saga` and `t.signal`. */
+export class SagasFeature implements Feature {
+	readonly migrations: readonly Migration[] = sagasMigrations;
+	readonly operations: Readonly<Record<string, OperationsHandler>> = sagaOperations(() =>
+		[...this.#sagas].map(([service, { unit, keeper }]) => ({
+			...{ service, database: unit.database, clock: this.#parts.host.clock },
+			wake: () => {
+				keeper.wake();
+				unit.database.notify(sagasMessage);
+			},
+		})),
+	);
+	readonly handlers: Readonly<Record<string, PeerHandler>> = {
+		[livingSagasHandler]: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
+			const fields = fieldsOf(body);
+			const service = text(fields, 'service');
+			checkNeeded(peer, this.#parts.app, service);
+			const { database } = requireDatabase(this.#sagas.get(service)?.unit, service);
+			const ids = texts(fields, 'sagas').map((saga) => saga.slice(service.length + 1));
+			const living = await database.snapshot((session) => findLiving(session, ids));
+			return JSON.stringify(living.map((id) => `${service}/${id}`));
+		}),
+	};
+	readonly #parts: FeatureParts;
+	readonly #sagas = new Map<string, Sagas>();
+
+	constructor(parts: FeatureParts) {
+		this.#parts = parts;
+		for (const [service, unit] of parts.units) this.#sagas.set(service, this.#open(service, unit));
+	}
+
+	environmentOf({ contract: { name } }: Service, commands: CommandRunner | undefined): object {
+		const sagas = this.#sagas.get(name);
+		sagas?.runner.serve(commands);
+		const run = async (work: (s: unknown) => unknown): Promise<unknown> => {
+			requireDatabase(sagas?.unit, name);
+			const call = callingCommand(name);
+			const attempt = sagas?.runner.attemptOf(call);
+			if (attempt === undefined) return sagas?.runner.begin(call);
+			if (call.command !== undefined) call.command.isBetweenSteps = true;
+			return work(handleOf(attempt));
+		};
+		return {
+			saga: (work: (s: unknown) => unknown) => {
+				const answer = run(work);
+				// Without this, a handler that forgets to await `saga` would end the process.
+				answer.catch(() => {});
+				return answer;
+			},
+			timelineOf: async (id: string) =>
+				requireDatabase(sagas?.unit, name).database.snapshot((session) =>
+					readTimeline(session, id),
+				),
+		};
+	}
+
+	implemented({ contract }: Service, { commands = {} }: AnyImplementation): void {
+		for (const operation of contract.operations.values()) {
+			const handler = commands[operation.name];
+			if (operation.kind !== 'command' || handler === undefined) continue;
+			this.#sagas.get(contract.name)?.commands.set(operation.address, { operation, handler });
+		}
+	}
+
+	async start(): Promise<void> {
+		for (const { keeper } of this.#sagas.values()) keeper.start();
+	}
+
+	async drain(): Promise<void> {
+		for (const { keeper } of this.#sagas.values()) keeper.drain();
+	}
+
+	async close(): Promise<void> {
+		await Promise.all([...this.#sagas.values()].map(({ keeper }) => keeper.close()));
+	}
+
+	#open(service: string, unit: UnitOfWork): Sagas {
+		const { host, telemetry, peers } = this.#parts;
+		const { database } = unit;
+		const owner = `${peers.instance}/${uuidV7(host.clock, host.random)}`;
+		const log = loggerOf(telemetry, service);
+		const commands = new Map<string, SagaCommand>();
+		const count = new SagaCount({ database, clock: host.clock, telemetry, commands, log });
+		const wake = (): void => keeper.wake();
+		const owners = database.shared
+			? new Membership({ database, clock: host.clock, group: 'sagas', name: owner })
+			: undefined;
+		const runner = new SagaRunner({
+			...{ unit, owner, owners, host, log, count, commands },
+			released: wake,
+			spans: telemetry.spans,
+		});
+		const parts = { database, owner, owners, runner, count, commands, clock: host.clock, log };
+		const keeper = new SagaKeeper(parts);
+		unit.join(new Signalling(database, host.clock, wake));
+		return { unit, runner, keeper, commands };
+	}
+}
+
+/** The handle `s` of the code of a saga. */
+function handleOf(attempt: Attempt): Saga<unknown, Needs> {
+	const waited = async (
+		name: string,
+		schema: Schema,
+		{ withinMs = Number.POSITIVE_INFINITY }: { readonly withinMs?: number } = {},
+	): Promise<unknown> => {
+		const problemOf = async (data: unknown): Promise<string | undefined> =>
+			(await schema['~standard'].validate(data)).issues?.[0]?.message;
+		const data = await attempt.wait(name, checkedMs(withinMs), problemOf);
+		if (data === undefined) return undefined;
+		const result = await schema['~standard'].validate(data);
+		if (result.issues === undefined) return result.value;
+		throw new TypeError(`The signal '${name}' no longer matches: ${result.issues[0]?.message}`);
+	};
+	return {
+		step: (name: string, run: () => unknown, options?: { undo?: (result: never) => unknown }) =>
+			attempt.step(name, run, options?.undo as never),
+		tx: (name: string, work: (t: never) => unknown, options?: { undo?: never }) =>
+			attempt.transaction(name, work as never, options?.undo),
+		wait: waited,
+		sleep: async (ms: number) => {
+			await attempt.sleep(checkedMs(ms));
+		},
+	} as never;
+}
+
+/** Rounds up, because the database holds whole milliseconds. */
+function checkedMs(ms: number): number {
+	if (ms >= 0 && (ms <= limits.jobDelayMs || ms === Number.POSITIVE_INFINITY)) return Math.ceil(ms);
+	throw new TypeError(`A saga was to wait for ${ms} ms, but may wait for 0 to 10 years.`);
+}

@@ -1,0 +1,67 @@
+import type { Migration } from '../../database/migration.ts';
+
+/**
+ * The sagas of a service, and the journals of their steps. `epoch` grows each time that an instance takes a saga,
+ * so that a former owner can write no more. `owner` is empty while the saga waits.
+ */
+const table: Migration = {
+	name: 'flotilla-0006-sagas',
+	sql: `
+create table flotilla_sagas (
+	id text primary key,
+	operation text not null,
+	input text not null,
+	context text not null,
+	depth bigint not null,
+	idempotency_key text not null,
+	state text not null,
+	outcome text not null,
+	owner text not null,
+	epoch bigint not null,
+	wake_at_ms bigint not null,
+	attempts bigint not null,
+	bugs bigint not null,
+	error text not null,
+	began_at_ms bigint not null,
+	changed_at_ms bigint not null
+);
+create index flotilla_sagas_by_time on flotilla_sagas (state, wake_at_ms);
+create table flotilla_saga_steps (
+	saga text not null,
+	step text not null,
+	state text not null,
+	value text not null,
+	is_undoable bigint not null,
+	number bigint not null,
+	at_ms bigint not null,
+	primary key (saga, step)
+);
+`,
+};
+
+/**
+ * The signals that a saga has not taken yet. `signals` counts all that have come: it numbers them, and tells a saga
+ * that begins to wait whether it has missed one.
+ */
+const signals: Migration = {
+	name: 'flotilla-0009-signals',
+	sql: `
+alter table flotilla_sagas add column signals bigint not null default 0;
+create table flotilla_saga_signals (
+	saga text not null,
+	number bigint not null,
+	name text not null,
+	value text not null,
+	at_ms bigint not null,
+	primary key (saga, number)
+);
+`,
+};
+
+/** The schema version of the input. Commands had no upcasters before, so older sagas have version 1. */
+const schemaVersions: Migration = {
+	name: 'flotilla-0024-saga-schema-versions',
+	sql: 'alter table flotilla_sagas add column schema_version bigint not null default 1;',
+};
+
+export const sagasMigrations: readonly Migration[] = [table, signals, schemaVersions];

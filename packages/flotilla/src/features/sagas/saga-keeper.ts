@@ -1,0 +1,136 @@
+import type { Logger } from '../../call/logger.ts';
+import type { Membership } from '../../database/membership.ts';
+import { sharedNow } from '../../database/shared-clock.ts';
+import type { Clock, Timer } from '../../host/clock.ts';
+import type { Database } from '../../host/database.ts';
+import { limits } from '../../limits.ts';
+import type { SagaCount } from './saga-count.ts';
+import type { SagaRunner } from './saga-runner.ts';
+import {
+	findIdleSagas,
+	hasSagasUnderWay,
+	releaseSagas,
+	retryFailedSagas,
+	takeSagas,
+} from './saga-store.ts';
+
+export interface SagaKeeperParts {
+	readonly database: Database;
+	/** The unique name of this instance. */
+	readonly owner: string;
+	/** The instances that share the database; `undefined` when there is only this one. */
+	readonly owners: Membership | undefined;
+	readonly runner: SagaRunner;
+	readonly count: SagaCount;
+	/** The commands of this version, by address. */
+	readonly commands: ReadonlyMap<string, unknown>;
+	readonly clock: Clock;
+	readonly log: Logger;
+}
+
+/**
+ * Takes the sagas that nobody runs: those that have waited long enough, and those of instances that are gone. It is
+ * the only way by which a saga goes on after a crash, a failure, a pause or a lost answer of the database.
+ */
+export class SagaKeeper {
+	readonly #parts: SagaKeeperParts;
+	#looking: Promise<void> | undefined;
+	#again = false;
+	#timer: Timer | undefined;
+	/** The time of the last look. An earlier one next means that the clock was set back. */
+	#lookedAtMs = Number.NEGATIVE_INFINITY;
+	#isOpen = false;
+
+	constructor(parts: SagaKeeperParts) {
+		this.#parts = parts;
+	}
+
+	start(): void {
+		this.#isOpen = true;
+		this.wake();
+	}
+
+	/** Called when there may be sagas to go on with. */
+	wake(): void {
+		if (!this.#isOpen) return;
+		this.#again = true;
+		this.#looking ??= this.#look().finally(() => {
+			this.#looking = undefined;
+			if (this.#again) this.wake();
+		});
+	}
+
+	/** Takes no more sagas. */
+	drain(): void {
+		this.#isOpen = false;
+		this.#timer?.cancel();
+		this.#parts.runner.drain();
+	}
+
+	/** Lets the sagas of this instance go on elsewhere. */
+	async close(): Promise<void> {
+		this.drain();
+		await this.#looking;
+		const { database, owner, runner } = this.#parts;
+		runner.close();
+		if (runner.running.length > 0) {
+			// If this fails, the others wait for the end of the lease.
+			await database.transaction((session) => releaseSagas(session, owner)).catch(() => {});
+		}
+		await this.#parts.owners?.leave();
+	}
+
+	async #look(): Promise<void> {
+		this.#timer?.cancel();
+		let waitMs: number = limits.pollEveryMs;
+		try {
+			while (this.#again && this.#isOpen) {
+				this.#again = false;
+				waitMs = await this.#takeIdle();
+			}
+			await this.#parts.count.refresh();
+		} catch (error) {
+			this.#parts.log.warn('sagas could not be read', { error: String(error) });
+		}
+		if (!this.#isOpen) return;
+		this.#timer = this.#parts.clock.setTimer(waitMs, () => this.wake());
+		this.#timer.keepAlive(false);
+	}
+
+	/** Takes idle sagas, as far as there is room. Returns the time until the next look. */
+	async #takeIdle(): Promise<number> {
+		const { database, owner, owners, runner, commands, clock } = this.#parts;
+		const hasSagas = await database.snapshot(hasSagasUnderWay, 'read-committed');
+		if (!hasSagas) return limits.sagasCountedEveryMs;
+		await owners?.enter();
+		const living = (await owners?.find()) ?? [];
+		const { taken } = runner;
+		const room = (depth: number): number => limits.sagasUnderWay - (taken.get(depth) ?? 0);
+		const fullDepths = [...taken.keys()].filter((depth) => room(depth) <= 0);
+		const others = living.filter((one) => one !== owner);
+		const limit = runner.running.length + limits.sagasTakenAtOnce;
+		const by = { others, fullDepths, limit, commands: [...commands.keys()] };
+		const now = sharedNow(database, clock);
+		const { found, nowMs, nextMs } = await database.snapshot(
+			(session) => findIdleSagas(session, { now, ...by }),
+			'read-committed',
+		);
+		if (nowMs < this.#lookedAtMs) await database.transaction(retryFailedSagas, 'read-committed');
+		this.#lookedAtMs = nowMs;
+		// Asked after the query: one that it has found may have begun here meanwhile.
+		const idle = found.filter(({ id }) => !runner.isRunning(id)).slice(0, limits.sagasTakenAtOnce);
+		const sagas = [...Map.groupBy(idle, ({ depth }) => depth)].flatMap(([depth, ofDepth]) =>
+			ofDepth.slice(0, room(depth)),
+		);
+		if (sagas.length > 0) {
+			const owned = await database.transaction(
+				(session) => takeSagas(session, sagas, owner),
+				'read-committed',
+			);
+			for (const { saga, entries } of owned) if (this.#isOpen) runner.run(saga, entries);
+		}
+		if (found.length === limit && (idle.length === 0 || sagas.length > 0)) this.#again = true;
+		// The clock may be set back, and other instances may end without a word.
+		return Math.min(nextMs, database.shared ? limits.pollEveryMs : limits.sagasCountedEveryMs);
+	}
+}

@@ -1,0 +1,129 @@
+import { describe } from '../../call/failure.ts';
+import type { Logger } from '../../call/logger.ts';
+import { runInContext } from '../../context/current.ts';
+import { sharedNow } from '../../database/shared-clock.ts';
+import type { Sql } from '../../database/sql.ts';
+import { storableText, stringOf } from '../../errors/error-text.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { Database } from '../../host/database.ts';
+import { limits } from '../../limits.ts';
+import { type RecordKey, replaceRecord } from '../../work/idempotency-store.ts';
+import { recordExpiry } from '../../work/unit-of-work.ts';
+import type { Changes, Journal } from './journal.ts';
+import type { Decision } from './saga.ts';
+import type { SagaCalls } from './saga-calls.ts';
+import { type NextState, type OwnedSaga, writeSaga } from './saga-store.ts';
+import { readOutside } from './signals.ts';
+import type { WaitInputs } from './waits.ts';
+
+export interface SagaRecorderParts {
+	readonly database: Database;
+	readonly clock: Clock;
+	readonly log: Logger;
+	/** Called when the answer of a command is recorded. */
+	readonly answered: (key: RecordKey) => void;
+}
+
+/** Records the progress of sagas in the database of their service. */
+export class SagaRecorder {
+	readonly #parts: SagaRecorderParts;
+
+	constructor(parts: SagaRecorderParts) {
+		this.#parts = parts;
+	}
+
+	/** The present on the same clock, as a piece of SQL. */
+	get now(): Sql {
+		return sharedNow(this.#parts.database, this.#parts.clock);
+	}
+
+	/** Reads the time and the signals of a saga. */
+	look({ id }: OwnedSaga): Promise<WaitInputs> {
+		return this.#parts.database.snapshot(
+			(session) => readOutside(session, id, this.now),
+			'read-committed',
+		);
+	}
+
+	/** Changes a saga, if this instance still owns it. */
+	async write(saga: OwnedSaga, changes: Changes, next?: NextState): Promise<void> {
+		await this.#parts.database.transaction(
+			(session) => writeSaga(session, saga, { ...changes, next, now: this.now }),
+			'read-committed',
+		);
+	}
+
+	/** Records how a saga goes on, together with the changes of its journal. */
+	async record(
+		saga: OwnedSaga,
+		journal: Journal,
+		decision: Decision,
+		calls: SagaCalls,
+	): Promise<void> {
+		switch (decision.next) {
+			case 'undo': {
+				// Refuses an error whose data the contract does not allow.
+				calls.refusal(decision.refusal);
+				const outcome = JSON.stringify(decision.refusal);
+				const changes = journal.unwritten;
+				await this.write(saga, changes, { state: 'undoing', outcome, isOwned: true });
+				return journal.written(changes);
+			}
+			case 'answer':
+			case 'refuse':
+				return this.#answer(saga, journal, decision, calls);
+			case 'wait':
+				return this.write(saga, journal.unwritten, {
+					state: 'running',
+					untilMs: Math.min(decision.untilMs, Number.MAX_SAFE_INTEGER),
+					signalled: decision.signalled,
+				});
+			case 'retry':
+			case 'block': {
+				const { attempts, bugs } = decision;
+				const isBlocked = decision.next === 'block';
+				const error = storableText(describe(decision.error).slice(0, limits.sagaErrorLength));
+				const message = isBlocked ? 'a saga is blocked' : 'a saga failed and will go on';
+				// The log line belongs to the trace of the saga.
+				runInContext(
+					calls.call,
+					() => this.#log(message, saga, decision.error),
+					undefined,
+					undefined,
+				);
+				const isUndoing = saga.refusal !== undefined;
+				return this.write(saga, journal.unwritten, {
+					state: isBlocked ? 'blocked' : isUndoing ? 'undoing' : 'running',
+					// The answer to the COMMIT of a decision may have been lost. Nothing has followed from it yet.
+					...(!isUndoing && { outcome: '' }),
+					...{ pauseMs: isBlocked ? 0 : decision.pauseMs, attempts, bugs, error },
+				});
+			}
+		}
+	}
+
+	/** Ends a saga and records the answer of its command together. */
+	async #answer(
+		saga: OwnedSaga,
+		journal: Journal,
+		decision: Decision & { readonly next: 'answer' | 'refuse' },
+		calls: SagaCalls,
+	): Promise<void> {
+		const isAnswer = decision.next === 'answer';
+		const record = isAnswer ? await calls.answer(decision.answer) : calls.refusal(decision.refusal);
+		const outcome = isAnswer ? 'answered' : JSON.stringify(decision.refusal);
+		const changes = journal.unwritten;
+		const { recordKey } = calls;
+		const expiresAtMs = recordExpiry(this.#parts.clock.wallMs());
+		await this.#parts.database.transaction(async (session) => {
+			const next: NextState = { state: 'ended', outcome };
+			await writeSaga(session, saga, { ...changes, next, now: this.now });
+			await replaceRecord(session, recordKey, record, expiresAtMs);
+		}, 'read-committed');
+		this.#parts.answered(recordKey);
+	}
+
+	#log(message: string, { id, operation }: OwnedSaga, error: unknown): void {
+		this.#parts.log.warn(message, { saga: id, operation, error: stringOf(error) });
+	}
+}

@@ -1,0 +1,95 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DeclaredError } from '../../contract/declared-error.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { limits } from '../../limits.ts';
+import { type Entry, Journal } from './journal.ts';
+import { type Decision, decide, type Ending, type Progress } from './saga.ts';
+
+const fresh: Progress = { operation: 'trips@1/book', refusal: undefined, attempts: 0, bugs: 0 };
+const declined = new DeclaredError('trips@1/book', 'declined', 7);
+const away = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'The seats are away.');
+
+const entry = (step: string, state: Entry['state'], number: number): Entry => ({
+	...{ step, state, number },
+	value: '',
+	isUndoable: true,
+});
+
+/** Decides again and again after the same ending, until there is something else than another try. */
+function decideOften(progress: Progress, ending: Ending): { last: Decision; tries: number } {
+	let now = progress;
+	for (let tries = 1; ; tries++) {
+		const last = decide(now, new Journal(), ending);
+		if (last.next !== 'retry' || tries >= 1_000) return { last, tries };
+		now = { ...progress, attempts: last.attempts, bugs: last.bugs };
+	}
+}
+
+test('a declared error undoes only outcomes that are known, and the others are asked for first', () => {
+	const refused: Ending = { type: 'refused', error: declined };
+	const done = entry('hold', 'done', 1);
+	const refusal = { code: 'declined', data: 7 };
+	assert.deepEqual(decide(fresh, new Journal([done]), refused), { next: 'undo', refusal });
+	assert.deepEqual(decide(fresh, new Journal(), refused), { next: 'refuse', refusal });
+	const journal = new Journal([done, entry('charge', 'begun', 2)]);
+	assert.equal(decide(fresh, journal, refused).next, 'retry');
+});
+
+test('a bug blocks a saga after five failures, and a service that is away never does', () => {
+	const bug = decideOften(fresh, { type: 'failed', error: new TypeError('x is undefined') });
+	assert.deepEqual([bug.last.next, bug.tries], ['block', limits.sagaBugs]);
+	const { tries } = decideOften(fresh, { type: 'failed', error: away });
+	assert.equal(tries, 1_000);
+});
+
+test('an undo that fails for about an hour blocks the saga', () => {
+	const undoing = { ...fresh, refusal: { reason: 'an operator has decided so' } };
+	let pausesMs = 0;
+	let now: Progress = undoing;
+	for (;;) {
+		const decision = decide(now, new Journal(), { type: 'failed', error: away });
+		if (decision.next !== 'retry') break;
+		pausesMs += decision.pauseMs;
+		now = { ...undoing, attempts: decision.attempts, bugs: decision.bugs };
+	}
+	assert.ok(pausesMs > 3_500_000 && pausesMs < 4_000_000, `${pausesMs}`);
+});
+
+test('progress makes former failures count no more', () => {
+	const journal = new Journal();
+	journal.note({ step: 'hold', state: 'done', value: '', isUndoable: true });
+	const failing = { ...fresh, attempts: 4, bugs: 4 };
+	const failed: Ending = { type: 'failed', error: new TypeError('x is undefined') };
+	assert.equal(decide(failing, journal, failed).next, 'retry');
+	assert.equal(decide(failing, new Journal(), failed).next, 'block');
+});
+
+test('steps are undone in the reverse order of their outcomes, not of their beginnings', () => {
+	const journal = new Journal();
+	const note = (step: string, state: Entry['state']): Entry =>
+		journal.note({ step, state, value: '', isUndoable: step !== 'look' });
+	for (const step of ['a', 'b', 'look', 'c']) note(step, 'begun');
+	for (const step of ['b', 'a', 'look']) note(step, 'done');
+	note('c', 'refused');
+	const names = (): readonly string[] => journal.undoable.map(({ step }) => step);
+	assert.deepEqual(names(), ['a', 'b']);
+	note('a', 'undone');
+	assert.deepEqual(names(), ['b']);
+	const changes = journal.unwritten;
+	assert.deepEqual(
+		changes.entries.map(({ step, state }) => `${step} ${state}`),
+		['a undone', 'b done', 'look done', 'c refused'],
+	);
+	journal.written(changes);
+	assert.deepEqual(journal.unwritten, { entries: [], taken: [] });
+});
+
+test('a saga has a limited number of steps', () => {
+	const journal = new Journal();
+	const note = (step: string): Entry =>
+		journal.note({ step, state: 'begun', value: '', isUndoable: false });
+	for (let count = 0; count < limits.sagaSteps; count++) note(`${count}`);
+	note('0');
+	assert.throws(() => note('one more'), /at most 1000 steps/);
+});

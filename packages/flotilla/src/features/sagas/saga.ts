@@ -1,0 +1,121 @@
+import { maxPauseMs } from '../../call/retry.ts';
+import { type DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
+import { errorTable, isErrorCode } from '../../errors/error-table.ts';
+import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import { limits } from '../../limits.ts';
+import type { Journal } from './journal.ts';
+
+/** Why a saga is undone, which is also the answer of its command. */
+export type Refusal =
+	| { readonly code: string; readonly data: unknown }
+	/** Without a declared error: the reason as text. */
+	| { readonly reason: string };
+
+/** The part of a run on which its next step depends. */
+export interface Progress {
+	/** The address of the command, whose own errors are its answers. */
+	readonly operation: string;
+	/** Set once the decision to undo is journaled. It is final. */
+	readonly refusal: Refusal | undefined;
+	/** The number of failed attempts in a row without any progress. */
+	readonly attempts: number;
+	/** How many of these failed because of a bug. */
+	readonly bugs: number;
+}
+
+/** How long a run waits. */
+interface Pause {
+	readonly untilMs: number;
+	/** The number of signals that had come. A further one ends the wait. */
+	readonly signalled: number;
+}
+
+/** The end of an attempt to bring a run further. */
+export type Ending =
+	| { readonly type: 'answered'; readonly answer: unknown }
+	| { readonly type: 'refused'; readonly error: DeclaredError }
+	/** The run waits, and nothing else is in progress. */
+	| ({ readonly type: 'waits' } & Pause)
+	| { readonly type: 'undone' }
+	/** The outcome of a step is unknown, or the code has a bug. */
+	| { readonly type: 'failed'; readonly error: unknown };
+
+/** The next state of a run. */
+export type Decision =
+	| { readonly next: 'answer'; readonly answer: unknown }
+	/** Journal the decision, then undo. */
+	| { readonly next: 'undo'; readonly refusal: Refusal }
+	/** All is undone: answer with the refusal. */
+	| { readonly next: 'refuse'; readonly refusal: Refusal }
+	| ({ readonly next: 'wait' } & Pause)
+	/** Try again after a pause, or `block` until an operator decides. */
+	| ({ readonly next: 'retry'; readonly pauseMs: number } & Failure)
+	| ({ readonly next: 'block' } & Failure);
+
+interface Failure {
+	readonly attempts: number;
+	readonly bugs: number;
+	readonly error: unknown;
+}
+
+const retryFirstMs = 1_000;
+
+/**
+ * Decides how a run goes on after an attempt.
+ *
+ * A declared error undoes the saga. Everything else leaves the outcome of a step unknown, so the step is
+ * asked again, under the same idempotency keys, until the outcome is known: it is never undone blindly.
+ */
+export function decide(
+	progress: Progress,
+	journal: Pick<Journal, 'unknown' | 'undoable' | 'hasProgressed'>,
+	ending: Ending,
+): Decision {
+	const before = journal.hasProgressed ? { ...progress, attempts: 0, bugs: 0 } : progress;
+	switch (ending.type) {
+		case 'answered':
+			return { next: 'answer', answer: ending.answer };
+		case 'refused': {
+			const [unknown] = journal.unknown;
+			if (unknown !== undefined) return afterFailure(before, forgotten(unknown.step));
+			const refusal = refusalOf(ending.error, progress.operation);
+			return { next: journal.undoable.length > 0 ? 'undo' : 'refuse', refusal };
+		}
+		case 'undone':
+			return { next: 'refuse', refusal: progress.refusal as Refusal };
+		case 'waits':
+			return { next: 'wait', untilMs: ending.untilMs, signalled: ending.signalled };
+		case 'failed':
+			return afterFailure(before, ending.error);
+	}
+}
+
+/** For a step that another version has begun, and that this one does not have. */
+export function forgotten(step: string): Error {
+	return new Error(
+		`The saga has to know the outcome of its step '${step}', or to undo it, but this version of the service does not get there.`,
+	);
+}
+
+function refusalOf(error: DeclaredError, operation: string): Refusal {
+	const { code, data } = error;
+	if (error.operation === operation) return { code, data };
+	// An error of a called service is no answer of this command, but will not change either.
+	return { reason: `${error.operation} answered ${code}, which its saga did not catch.` };
+}
+
+function afterFailure(progress: Progress, error: unknown): Decision {
+	const attempts = progress.attempts + 1;
+	const bugs = progress.bugs + (isAway(error) ? 0 : 1);
+	const isUndoing = progress.refusal !== undefined;
+	const isBlocked = isUndoing ? attempts >= limits.sagaUndoAttempts : bugs >= limits.sagaBugs;
+	if (isBlocked) return { next: 'block', attempts, bugs, error };
+	const pauseMs = maxPauseMs(attempts, retryFirstMs, limits.sagaRetryMaxMs);
+	return { next: 'retry', pauseMs, attempts, bugs, error };
+}
+
+/** Whether an error says that somebody is away or busy, rather than that the code is wrong. */
+function isAway(error: unknown): boolean {
+	if (isDeclaredError(error) || !isFlotillaError(error) || !isErrorCode(error.code)) return false;
+	return [429, 499, 502, 503, 504].includes(errorTable[error.code].status);
+}

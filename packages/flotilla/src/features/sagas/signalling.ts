@@ -1,0 +1,59 @@
+import { sharedNow } from '../../database/shared-clock.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { Database } from '../../host/database.ts';
+import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
+import { tellSaga } from './signals.ts';
+import { storedValue } from './stored-value.ts';
+
+interface Signal {
+	readonly id: string;
+	readonly name: string;
+	readonly value: string;
+}
+
+/** Tells the other processes of a database about sagas that can go on. */
+export const sagasMessage = 'sagas';
+
+/** Adds `t.signal` to the transactions of one service. */
+export class Signalling implements TransactionPart {
+	readonly #database: Database;
+	readonly #clock: Clock;
+	readonly #wake: () => void;
+
+	/** @param wake Called when sagas may have been told, here or in another process. */
+	constructor(database: Database, clock: Clock, wake: () => void) {
+		this.#database = database;
+		this.#clock = clock;
+		this.#wake = wake;
+		database.onNotify((message) => {
+			// An empty message means that any other one may have been lost.
+			if (message === sagasMessage || message === '') wake();
+		});
+	}
+
+	begin(): TransactionRun {
+		const signals: Signal[] = [];
+		let isClosed = false;
+		const signal = (id: string, name: string, data: unknown = null): void => {
+			if (isClosed) {
+				const message = `The signal '${name}' was given after its transaction had ended, and is lost.`;
+				throw new FlotillaError('FLOTILLA_TX_CLOSED', message);
+			}
+			signals.push({ id, name, value: storedValue(data) });
+		};
+		return {
+			members: { signal },
+			write: async (session) => {
+				isClosed = true;
+				const now = sharedNow(this.#database, this.#clock);
+				for (const one of signals) await tellSaga(session, one, now);
+			},
+			committed: () => {
+				if (signals.length === 0) return;
+				this.#wake();
+				this.#database.notify(sagasMessage);
+			},
+		};
+	}
+}

@@ -1,0 +1,35 @@
+import { isDeclaredError } from '../../contract/declared-error.ts';
+import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import { limits } from '../../limits.ts';
+import type { SpanShape } from '../../telemetry/spans.ts';
+
+interface Step {
+	readonly saga: string;
+	readonly service: string;
+	/** `charge`, or `charge undo` for its compensation. */
+	readonly part: string;
+}
+
+/** Describes one try of a step of a saga as a span. */
+export function stepShape(
+	{ saga, service, part }: Step,
+	failure: { readonly error: unknown } | undefined,
+): SpanShape {
+	const attributes = { 'flotilla.saga.id': saga };
+	const shape = {
+		name: `step ${part}`,
+		kind: 'internal',
+		service,
+		outcome: 'ok',
+		attributes,
+	} as const;
+	if (failure === undefined) return shape;
+	const { error } = failure;
+	const message = error instanceof Error ? error.message : '';
+	return {
+		...shape,
+		outcome:
+			isDeclaredError(error) || isFlotillaError(error) ? error.code : 'FLOTILLA_HANDLER_FAILED',
+		attributes: { ...attributes, 'error.message': message.slice(0, limits.spanErrorLength) },
+	};
+}

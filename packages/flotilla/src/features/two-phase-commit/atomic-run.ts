@@ -1,0 +1,102 @@
+import type { AtomicCalls, Branch } from '../../call/atomic-calls.ts';
+import { isRetried } from '../../call/retry.ts';
+import type { Operation } from '../../contract/compile-operations.ts';
+import { isDeclaredError } from '../../contract/declared-error.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
+import { mayJoin, toldOf, type Vote, type Votes, verdictOf, withVote } from './protocol.ts';
+
+/** The commands of one run of `atomic`, and their votes. */
+export class AtomicRun implements AtomicCalls {
+	readonly branch: Branch;
+	#votes: Votes = {};
+	readonly #underWay = new Set<Promise<void>>();
+	/** The first error after which the transaction must abort. */
+	#failure: unknown;
+
+	constructor(branch: Branch) {
+		this.branch = branch;
+	}
+
+	/** The services that may have prepared changes. */
+	get participants(): readonly string[] {
+		return toldOf(this.#votes);
+	}
+
+	async ask(
+		operation: Operation,
+		idempotencyKey: string | undefined,
+		call: () => Promise<unknown>,
+	): Promise<unknown> {
+		const refusal = refusalOf(this.#votes, operation, idempotencyKey);
+		const { service } = operation;
+		if (refusal !== undefined) {
+			this.#doom(service, refusal);
+			throw refusal;
+		}
+		this.#vote(service, 'asked');
+		const answer = call();
+		const voted = answer.then(
+			() => this.#vote(service, 'prepared'),
+			(error: unknown) => {
+				if (isDeclaredError(error)) this.#vote(service, 'refused');
+				else this.#doom(service, error);
+			},
+		);
+		this.#underWay.add(voted);
+		void voted.then(() => this.#underWay.delete(voted));
+		return answer;
+	}
+
+	/** Runs `work`, and waits for all commands that it has called. Rejects if the transaction must abort. */
+	async collect<T>(work: () => Promise<T> | T): Promise<T> {
+		try {
+			const result = await work();
+			await this.#allVoted();
+			if (verdictOf(this.#votes) === 'abort') throw this.#failure;
+			return result;
+		} catch (error) {
+			throw error === this.#failure ? abortedBy(error) : error;
+		} finally {
+			await this.#allVoted();
+		}
+	}
+
+	async #allVoted(): Promise<void> {
+		while (this.#underWay.size > 0) await Promise.all(this.#underWay);
+	}
+
+	#vote(service: string, vote: Vote): void {
+		this.#votes = withVote(this.#votes, service, vote);
+	}
+
+	#doom(service: string, error: unknown): void {
+		this.#failure ??= error;
+		this.#vote(service, 'unknown');
+	}
+}
+
+/** A command that may have prepared its changes is not repeated. The caller repeats the whole transaction instead. */
+function abortedBy(error: unknown): unknown {
+	if (!isFlotillaError(error) || !isRetried(error.code) || error.effect === 'none') return error;
+	const message = `The transaction was aborted, because ${error.details.operation} ended with ${error.code}.`;
+	return new FlotillaError('FLOTILLA_ATOMIC_ABORTED', message, { cause: error });
+}
+
+function refusalOf(
+	votes: Votes,
+	{ address, service, idempotent }: Operation,
+	idempotencyKey: string | undefined,
+): FlotillaError | undefined {
+	const refuse = (reason: string): FlotillaError =>
+		new FlotillaError(
+			'FLOTILLA_ATOMIC_CALL',
+			`${address} was not called within \`atomic\`: ${reason}.`,
+		);
+	if (idempotent) return refuse('it is `idempotent`, so its changes could not be undone');
+	if (idempotencyKey !== undefined) {
+		return refuse(
+			'it has an idempotency key of its own, under which it may have taken effect before',
+		);
+	}
+	return mayJoin(votes, service) ? undefined : refuse(`another command of '${service}' takes part`);
+}

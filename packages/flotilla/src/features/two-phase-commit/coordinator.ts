@@ -1,0 +1,185 @@
+import type { CallContext } from '../../call/call-context.ts';
+import { uuidV7 } from '../../context/identifiers.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { Timer } from '../../host/clock.ts';
+import type { Database } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
+import { limits } from '../../limits.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
+import type { Peers } from '../../transport/discovery/peers.ts';
+import type { CommandRunner } from '../../work/command.ts';
+import { AtomicRun } from './atomic-run.ts';
+import {
+	type Decision,
+	decideCommit,
+	findOutcome,
+	forgetCommit,
+	listCommits,
+	recover,
+} from './decisions.ts';
+import type { OutcomeMessage } from './messages.ts';
+import { answerTo, type Outcome } from './protocol.ts';
+
+export interface CoordinatorParts {
+	/** The name of the service. */
+	readonly service: string;
+	readonly database: Database;
+	readonly host: Host;
+	readonly telemetry: Telemetry;
+	readonly peers: Peers;
+}
+
+/** The name of the handler by which participants learn an outcome. */
+export const outcomeHandler = 'transaction-outcome';
+
+/** Runs the `atomic` transactions of one service: collects the votes, decides, and tells the participants. */
+export class Coordinator {
+	readonly #parts: CoordinatorParts;
+	/** The transactions that this process works on. */
+	readonly #underWay = new Set<string>();
+	#timer: Timer | undefined;
+	#closed = false;
+
+	constructor(parts: CoordinatorParts) {
+		this.#parts = parts;
+	}
+
+	/** Starts to look for commits that an ended process has left. */
+	start(): void {
+		this.#schedule();
+	}
+
+	close(): void {
+		this.#closed = true;
+		this.#timer?.cancel();
+	}
+
+	/** Implements `atomic` of the environment. */
+	async atomic<T>(
+		call: CallContext,
+		commands: CommandRunner,
+		work: () => Promise<T> | T,
+	): Promise<T> {
+		const command = commands.begin(call);
+		const { service, host, peers } = this.#parts;
+		const transaction = `${service}/${uuidV7(host.clock, host.random)}`;
+		const run = new AtomicRun({ transaction, instance: peers.instance });
+		const effectsBefore = command.effectsElsewhere;
+		command.atomic = run;
+		this.#underWay.add(transaction);
+		let outcome: Outcome | undefined = 'abort';
+		try {
+			const result = await run.collect(work);
+			command.atomic = undefined;
+			outcome = undefined;
+			const { participants } = run;
+			await this.#decide(call, commands, { transaction, participants }, result);
+			outcome = 'commit';
+			return result;
+		} catch (error) {
+			outcome ??= await this.#outcomeAfter(transaction, error);
+			if (outcome === 'abort') command.effectsElsewhere = effectsBefore;
+			throw error;
+		} finally {
+			command.atomic = undefined;
+			this.#underWay.delete(transaction);
+			if (outcome !== undefined) await this.#tellSoon(transaction, run.participants, outcome);
+		}
+	}
+
+	/** Answers a participant that asks for the outcome. */
+	async answer(transaction: string): Promise<Outcome | 'undecided'> {
+		const { database, host } = this.#parts;
+		const stored = await database.snapshot(
+			(session) => findOutcome(session, transaction),
+			'read-committed',
+		);
+		const answer = answerTo({ stored, isUnderWay: this.#underWay.has(transaction) });
+		return answer === 'recover' ? recover(database, transaction, host.clock.wallMs()) : answer;
+	}
+
+	/** Commits the decision together with the answer of the command. */
+	async #decide<T>(
+		call: CallContext,
+		commands: CommandRunner,
+		decision: Decision,
+		result: T,
+	): Promise<void> {
+		const { clock } = this.#parts.host;
+		const decide = async (t: Parameters<typeof decideCommit>[0]): Promise<T> => {
+			if (await decideCommit(t, decision, clock.wallMs())) return result;
+			const message = `${call.operation.address} was aborted: a participant did not hear from it for too long.`;
+			throw new FlotillaError('FLOTILLA_ATOMIC_ABORTED', message);
+		};
+		// It writes only tables of the platform, so it need not wait for a prepared transaction of this service.
+		await commands.transaction(call, decide, { isolation: 'read-committed' });
+	}
+
+	/** Finds out what became of a decision that failed; `undefined` while the database cannot tell. */
+	async #outcomeAfter(transaction: string, error: unknown): Promise<Outcome | undefined> {
+		if (isFlotillaError(error) && error.effect === 'none') return 'abort';
+		const { database, host } = this.#parts;
+		return recover(database, transaction, host.clock.wallMs()).catch(() => undefined);
+	}
+
+	/** Tells the participants. Waits for them, but not for long: the outcome is certain. */
+	async #tellSoon(
+		transaction: string,
+		participants: readonly string[],
+		outcome: Outcome,
+	): Promise<void> {
+		const { clock, faults } = this.#parts.host;
+		if (faults?.strikes('point.outcome-untold') === true) return;
+		const told = this.#tell(transaction, participants, outcome);
+		await new Promise<void>((resolve) => {
+			const timer = clock.setTimer(limits.outcomeToldMs, resolve);
+			void told.then(() => {
+				timer.cancel();
+				resolve();
+			});
+		});
+	}
+
+	/** Tells all participants once. A commit is forgotten when all of them know it. Never rejects. */
+	async #tell(
+		transaction: string,
+		participants: readonly string[],
+		outcome: Outcome,
+	): Promise<void> {
+		const { database, peers } = this.#parts;
+		try {
+			await Promise.all(
+				participants.map((participant) => {
+					const message: OutcomeMessage = { transaction, participant, outcome };
+					return peers.ask({ service: participant }, outcomeHandler, JSON.stringify(message));
+				}),
+			);
+			if (outcome === 'commit') await forgetCommit(database, transaction);
+		} catch {
+			// The participants that do not know it will ask, and a commit is told again.
+		}
+	}
+
+	#schedule(): void {
+		if (this.#closed) return;
+		const { clock } = this.#parts.host;
+		this.#timer = clock.setTimer(limits.leftTransactionsReadEveryMs, () => {
+			void this.#tellLeft().finally(() => this.#schedule());
+		});
+		this.#timer.keepAlive(false);
+	}
+
+	/** Tells commits again whose participants have not all confirmed them. */
+	async #tellLeft(): Promise<void> {
+		const { service, database, telemetry } = this.#parts;
+		try {
+			const left = await database.snapshot(listCommits, 'read-committed');
+			for (const { transaction, participants } of left) {
+				if (!this.#underWay.has(transaction)) await this.#tell(transaction, participants, 'commit');
+			}
+		} catch (error) {
+			const fields = { service, error: String(error) };
+			telemetry.log('warn', 'the decisions about transactions could not be read', fields);
+		}
+	}
+}

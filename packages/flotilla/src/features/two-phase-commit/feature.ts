@@ -1,0 +1,82 @@
+import type { Migration } from '../../database/migration.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { checkNeeded } from '../../service/check-needed.ts';
+import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import type { Service } from '../../service/service.ts';
+import { checkServes } from '../../transport/discovery/check-serves.ts';
+import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
+import type { Peer } from '../../transport/incoming-request.ts';
+import { callingCommand, requireDatabase } from '../../work/calling-context.ts';
+import type { CommandRunner } from '../../work/command.ts';
+import { logLateFailure } from '../../work/late-failure.ts';
+import { transactionOperations } from './administration.ts';
+import { Coordinator, outcomeHandler } from './coordinator.ts';
+import { decisionsMigration } from './decisions.ts';
+import { coordinatorOf, decodeOutcome, decodeQuestion } from './messages.ts';
+import { Participant, questionHandler } from './participant.ts';
+
+/** The feature of transactions over several services: `atomic`. */
+export class TwoPhaseCommit implements Feature {
+	readonly migrations: readonly Migration[] = [decisionsMigration];
+	readonly handlers: Readonly<Record<string, PeerHandler>> = {
+		[outcomeHandler]: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
+			const { transaction, participant, outcome } = decodeOutcome(body);
+			checkServes(peer, coordinatorOf(transaction), 'decide about its transactions');
+			await memberOf(this.#participants, participant).end(transaction, outcome);
+			return '';
+		}),
+		[questionHandler]: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
+			const { transaction } = decodeQuestion(body);
+			checkNeeded(peer, this.#parts.app, coordinatorOf(transaction));
+			return memberOf(this.#coordinators, coordinatorOf(transaction)).answer(transaction);
+		}),
+	};
+	readonly operations: Readonly<Record<string, OperationsHandler>> = transactionOperations(
+		() => this.#participants,
+	);
+	readonly #parts: FeatureParts;
+	/** By name of the service. */
+	readonly #coordinators = new Map<string, Coordinator>();
+	readonly #participants = new Map<string, Participant>();
+
+	constructor(parts: FeatureParts) {
+		this.#parts = parts;
+		const { units, host, telemetry, peers } = parts;
+		for (const [service, unit] of units) {
+			const { database } = unit;
+			this.#coordinators.set(
+				service,
+				new Coordinator({ service, database, host, telemetry, peers }),
+			);
+			this.#participants.set(service, new Participant({ service, unit, host, telemetry, peers }));
+		}
+	}
+
+	environmentOf({ contract: { name } }: Service, commands: CommandRunner | undefined): object {
+		const atomic = async (work: () => unknown): Promise<unknown> => {
+			requireDatabase(this.#parts.units.get(name), name);
+			const coordinator = memberOf(this.#coordinators, name);
+			return coordinator.atomic(callingCommand(name), commands as CommandRunner, work);
+		};
+		return {
+			atomic: (work: () => unknown) => logLateFailure(this.#parts.host, atomic(work)),
+		};
+	}
+
+	async start(): Promise<void> {
+		for (const participant of this.#participants.values()) await participant.start();
+		for (const coordinator of this.#coordinators.values()) coordinator.start();
+	}
+
+	async close(): Promise<void> {
+		for (const participant of this.#participants.values()) participant.close();
+		for (const coordinator of this.#coordinators.values()) coordinator.close();
+	}
+}
+
+function memberOf<T>(members: ReadonlyMap<string, T>, service: string): T {
+	const member = members.get(service);
+	if (member !== undefined) return member;
+	const message = `'${service}' does not run in this process, or has no database.`;
+	throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
+}

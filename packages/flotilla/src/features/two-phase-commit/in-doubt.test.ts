@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { limits } from '../../limits.ts';
+import { InDoubt } from './in-doubt.ts';
+
+const second = limits.doubtAskedEveryMs;
+
+test('a participant asks the coordinating instance after a while, and any other one if that is gone', () => {
+	const doubts = new InDoubt();
+	doubts.prepared('wallets/1', 'a', 0);
+	assert.deepEqual(doubts.due(second - 1), []);
+	assert.deepEqual(doubts.due(second), [{ transaction: 'wallets/1', instance: 'a' }]);
+	assert.deepEqual(doubts.due(9 * second), [], 'it waits for the answer');
+	doubts.unanswered('wallets/1', 9 * second, false);
+	assert.deepEqual(doubts.due(10 * second), [{ transaction: 'wallets/1', instance: 'a' }]);
+	doubts.unanswered('wallets/1', 10 * second, true);
+	assert.deepEqual(doubts.due(11 * second), [{ transaction: 'wallets/1', instance: undefined }]);
+	doubts.ended('wallets/1');
+	doubts.unanswered('wallets/1', 11 * second, true);
+	assert.ok(doubts.isEmpty);
+});
+
+test('it also asks about transactions that a process left behind, and forgets those that have ended', () => {
+	const doubts = new InDoubt();
+	doubts.prepared('wallets/1', 'a', 0);
+	doubts.prepared('wallets/3', 'a', 7);
+	assert.deepEqual(doubts.found(['wallets/2'], 7), ['wallets/1']);
+	const asked = doubts.due(7 + second).map(({ transaction, instance }) => [transaction, instance]);
+	assert.deepEqual(asked, [
+		['wallets/3', 'a'],
+		['wallets/2', undefined],
+	]);
+});
+
+test('a transaction that waits too long is reported once', () => {
+	const doubts = new InDoubt();
+	doubts.found(['wallets/1'], 5);
+	assert.deepEqual(doubts.overdue(limits.doubtReportedMs), []);
+	assert.deepEqual(doubts.overdue(limits.doubtReportedMs + 5), ['wallets/1']);
+	assert.deepEqual(doubts.overdue(limits.doubtReportedMs + 6), []);
+});

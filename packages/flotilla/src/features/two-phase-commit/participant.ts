@@ -1,0 +1,143 @@
+import type { Branch } from '../../call/atomic-calls.ts';
+import type { Timer } from '../../host/clock.ts';
+import type { PreparedTransaction } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
+import { limits } from '../../limits.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
+import type { Peers } from '../../transport/discovery/peers.ts';
+import type { UnitOfWork } from '../../work/unit-of-work.ts';
+import { InDoubt } from './in-doubt.ts';
+import { coordinatorOf, type OutcomeQuestion } from './messages.ts';
+import type { Outcome } from './protocol.ts';
+
+export interface ParticipantParts {
+	/** The name of the service. */
+	readonly service: string;
+	readonly unit: UnitOfWork;
+	readonly host: Host;
+	readonly telemetry: Telemetry;
+	readonly peers: Peers;
+}
+
+/** The name of the handler that tells an outcome to a participant that asks. */
+export const questionHandler = 'transaction-question';
+
+/** Ends the prepared transactions of one service: when their coordinator tells the outcome, or by asking for it. */
+export class Participant {
+	readonly #parts: ParticipantParts;
+	readonly #doubts = new InDoubt();
+	/** Announces the events and jobs of the transactions that were prepared in this process. */
+	readonly #committed = new Map<string, () => void>();
+	#timer: Timer | undefined;
+	#closed = false;
+
+	constructor(parts: ParticipantParts) {
+		this.#parts = parts;
+		parts.unit.onPrepared = (branch, committed) => this.#prepared(branch, committed);
+	}
+
+	/** Looks for transactions that ended processes have left. */
+	async start(): Promise<void> {
+		await this.#look();
+		this.#schedule();
+	}
+
+	close(): void {
+		this.#closed = true;
+		this.#timer?.cancel();
+	}
+
+	/** Ends a transaction. It may have ended before. */
+	async end(transaction: string, outcome: Outcome): Promise<void> {
+		const { database } = this.#parts.unit;
+		await database.decide(transaction, outcome);
+		this.#doubts.ended(transaction);
+		const committed = this.#committed.get(transaction);
+		if (outcome === 'commit' && committed === undefined) database.notify('');
+		this.#announce(transaction);
+	}
+
+	/** The transactions that wait for their outcome. */
+	list(): Promise<readonly PreparedTransaction[]> {
+		return this.#parts.unit.database.prepared();
+	}
+
+	/** Asks the coordinator for the outcome: a certain instance, or any. */
+	async ask(transaction: string, instance?: string): Promise<Outcome | 'undecided'> {
+		const to = { service: coordinatorOf(transaction), ...(instance && { instance }) };
+		const question: OutcomeQuestion = { transaction };
+		const answer = await this.#parts.peers.ask(to, questionHandler, JSON.stringify(question));
+		return new TextDecoder().decode(answer) as Outcome | 'undecided';
+	}
+
+	#prepared({ transaction, instance }: Branch, committed: () => void): void {
+		this.#doubts.prepared(transaction, instance, this.#nowMs);
+		this.#committed.set(transaction, committed);
+		this.#schedule();
+	}
+
+	/** The events of an aborted transaction do not exist, so announcing them does no harm. */
+	#announce(transaction: string): void {
+		this.#committed.get(transaction)?.();
+		this.#committed.delete(transaction);
+	}
+
+	get #nowMs(): number {
+		return this.#parts.host.clock.monotonicMs();
+	}
+
+	#schedule(): void {
+		if (this.#closed) return;
+		const { host, unit } = this.#parts;
+		this.#timer?.cancel();
+		this.#timer = undefined;
+		// Only this process can leave a transaction in an embedded database.
+		if (this.#doubts.isEmpty && !unit.database.shared) return;
+		const waitMs = this.#doubts.isEmpty
+			? limits.leftTransactionsReadEveryMs
+			: limits.doubtAskedEveryMs;
+		this.#timer = host.clock.setTimer(waitMs, () => {
+			void this.#look().finally(() => this.#schedule());
+		});
+		this.#timer.keepAlive(false);
+	}
+
+	async #look(): Promise<void> {
+		const { service, telemetry } = this.#parts;
+		try {
+			const readAtMs = this.#nowMs;
+			const prepared = await this.list();
+			const ids = prepared.map(({ id }) => id);
+			for (const ended of this.#doubts.found(ids, readAtMs)) this.#announce(ended);
+		} catch (error) {
+			telemetry.log('warn', 'prepared transactions could not be read', {
+				service,
+				error: String(error),
+			});
+		}
+		const nowMs = this.#nowMs;
+		for (const transaction of this.#doubts.overdue(nowMs)) {
+			const message = 'a transaction is in doubt: its coordinator does not tell the outcome';
+			telemetry.log('warn', message, {
+				service,
+				transaction,
+				coordinator: coordinatorOf(transaction),
+			});
+		}
+		for (const { transaction, instance } of this.#doubts.due(nowMs)) {
+			void this.#resolve(transaction, instance);
+		}
+	}
+
+	async #resolve(transaction: string, instance: string | undefined): Promise<void> {
+		let isGone = true;
+		try {
+			const answer = await this.ask(transaction, instance);
+			isGone = false;
+			if (answer !== 'undecided') await this.end(transaction, answer);
+		} catch {
+			// The next question comes soon, for as long as it takes.
+		}
+		this.#doubts.unanswered(transaction, this.#nowMs, isGone);
+	}
+}

@@ -1,0 +1,175 @@
+import { uuidV7 } from '../../context/identifiers.ts';
+import { Membership } from '../../database/membership.ts';
+import { migrate } from '../../database/migrate.ts';
+import type { Migration } from '../../database/migration.ts';
+import type { Timer } from '../../host/clock.ts';
+import type { Database, Databases } from '../../host/database.ts';
+import type { Host } from '../../host/host.ts';
+import type { Address } from '../../host/network.ts';
+import { type Endpoint, type Registry, staticRegistry } from '../../host/registry.ts';
+import { RegistryListeners } from '../../host/registry-listeners.ts';
+import { limits } from '../../limits.ts';
+import { fieldsOf, number, optional, text, texts, whole } from '../fields.ts';
+import type { FabricOptions } from './peers.ts';
+
+/** The name of its database. */
+const NAME = 'flotilla-registry';
+
+const leases: Migration = {
+	name: 'flotilla-registry-0001-leases',
+	sql: `
+create table flotilla_leases (
+	name text primary key,
+	holder text not null,
+	renewal bigint not null
+);
+`,
+};
+
+export interface DatabaseRegistryParts {
+	readonly databases: Databases;
+	/** The data folder of this process, and the name that it keeps. */
+	readonly folder: { readonly path: string; readonly instance: string };
+	readonly host: Host;
+	readonly fabric: Omit<FabricOptions, 'registry'>;
+	/** The services of this process, with their major versions: `orders@1`. */
+	readonly serves: readonly string[];
+}
+
+/** Processes that start together cause one look. */
+const SOON_MS = 20;
+
+/**
+ * A registry on the database server of the fleet. Each process enters itself, and is listed until it leaves or stops to
+ * renew its lease. While the server is away, the last known instances count.
+ */
+export class DatabaseRegistry implements Registry {
+	readonly #parts: DatabaseRegistryParts;
+	readonly #database: Database;
+	readonly #membership: Membership;
+	readonly #listeners = new RegistryListeners();
+	/** The living instances, as they described themselves. */
+	#living = '';
+	#known = staticRegistry({});
+	#timer: Timer | undefined;
+	/** Whether this process calls others. In a large fleet, reading the list in all processes would be much work for the server. */
+	#isRead = false;
+	#isClosed = false;
+
+	/**
+	 * Resolves when the instances are known.
+	 *
+	 * @throws {FlotillaError} The errors of opening and migrating a database.
+	 */
+	static async open(parts: DatabaseRegistryParts): Promise<DatabaseRegistry> {
+		const { databases, folder, host } = parts;
+		const database = await databases.open(NAME, { folder: folder.path });
+		try {
+			await migrate(database, { platform: [leases], service: [] }, host);
+			const registry = new DatabaseRegistry(parts, database);
+			await registry.#look();
+			return registry;
+		} catch (error) {
+			await database.close();
+			throw error;
+		}
+	}
+
+	private constructor(parts: DatabaseRegistryParts, database: Database) {
+		const { folder, fabric, host } = parts;
+		const { clock, random } = host;
+		this.#parts = parts;
+		this.#database = database;
+		// A process that starts again is another member: its former address may be gone.
+		const name = `${fabric.instance ?? folder.instance}/${uuidV7(clock, random)}`;
+		this.#membership = new Membership({ database, clock, group: 'instances', name });
+		database.onNotify(() => this.#lookIn(SOON_MS));
+	}
+
+	instancesOf(service: string): readonly Endpoint[] {
+		if (!this.#isRead) {
+			this.#isRead = true;
+			this.#lookIn(0);
+		}
+		return this.#known.instancesOf(service);
+	}
+
+	onChange(listener: () => void): () => void {
+		return this.#listeners.onChange(listener);
+	}
+
+	onFailure(listener: (reason: string) => void): () => void {
+		return this.#listeners.onFailure(listener);
+	}
+
+	/** Lists this process, which accepts calls on the port from now on. */
+	async enter({ host, port }: Address): Promise<void> {
+		const { fabric, serves } = this.#parts;
+		const { listen, zone, release, weight } = fabric;
+		// The name that it was told to listen on may be the one in its certificate.
+		const entry = { host: listen?.host ?? host, port, zone, release, weight, serves };
+		await this.#membership.enter(JSON.stringify(entry));
+		this.#database.notify('instances');
+	}
+
+	/** Takes this process from the list, before it refuses calls. */
+	async leave(): Promise<void> {
+		await this.#membership.leave();
+		this.#database.notify('instances');
+	}
+
+	async close(): Promise<void> {
+		this.#isClosed = true;
+		this.#timer?.cancel();
+		await this.#database.close();
+	}
+
+	async #look(): Promise<void> {
+		try {
+			this.#update(await this.#membership.find());
+			this.#listeners.read(NAME);
+		} catch (error) {
+			this.#listeners.failed(NAME, error);
+		}
+		this.#lookIn(limits.pollEveryMs);
+	}
+
+	#lookIn(ms: number): void {
+		this.#timer?.cancel();
+		if (this.#isClosed || !this.#isRead) return;
+		this.#timer = this.#parts.host.clock.setTimer(ms, () => void this.#look());
+		this.#timer.keepAlive(false);
+	}
+
+	#update(living: readonly string[]): void {
+		const text = living.join('\n');
+		if (text === this.#living) return;
+		this.#living = text;
+		const instances = new Map<string, Endpoint[]>();
+		for (const { serves, ...endpoint } of living.map(decodeEntry)) {
+			for (const service of serves) {
+				const own = instances.get(service);
+				if (own === undefined) instances.set(service, [endpoint]);
+				else own.push(endpoint);
+			}
+		}
+		this.#known = staticRegistry(Object.fromEntries(instances));
+		this.#listeners.changed();
+	}
+}
+
+/** Reads what a process of this or another version has written. */
+function decodeEntry(entry: string): Endpoint & { readonly serves: readonly string[] } {
+	const fields = fieldsOf(new TextEncoder().encode(entry));
+	const zone = optional(fields, 'zone', text);
+	const release = optional(fields, 'release', text);
+	const weight = optional(fields, 'weight', number);
+	return {
+		serves: texts(fields, 'serves'),
+		host: text(fields, 'host'),
+		port: whole(fields, 'port'),
+		...(zone !== undefined && { zone }),
+		...(release !== undefined && { release }),
+		...(weight !== undefined && { weight }),
+	};
+}

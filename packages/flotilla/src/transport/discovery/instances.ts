@@ -1,0 +1,116 @@
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { type Registry, serviceName } from '../../host/registry.ts';
+import type { ClientConnection } from '../client-connection.ts';
+import { CalledService, type LinkState } from './called-service.ts';
+import { Links, type LinksParts } from './links.ts';
+import { type Policy, usualPolicy } from './policy.ts';
+
+export interface InstancesParts extends LinksParts {
+	readonly registry: Registry;
+	readonly zone: string | undefined;
+	/** Differences from the usual policy, by name of the called service. */
+	readonly policies: Readonly<Record<string, Partial<Policy>>>;
+}
+
+/** The services in other processes that this one calls, and the connections to their instances. */
+export class Instances {
+	readonly #parts: InstancesParts;
+	readonly #links: Links;
+	readonly #services = new Map<string, CalledService>();
+	readonly #unregister: readonly ((() => void) | undefined)[];
+
+	constructor(parts: InstancesParts) {
+		this.#parts = parts;
+		this.#links = new Links(parts);
+		const { registry, telemetry } = parts;
+		const message = 'the registry cannot be read, so the last known instances count';
+		this.#unregister = [
+			registry.onFailure?.((error) => telemetry.log('warn', message, { error })),
+			registry.onChange?.(() => this.#forgetUnknown()),
+		];
+		telemetry.metrics.observe(() => this.#setGauges());
+	}
+
+	/** @param name With the major version, `orders@1`; or alone, for any version. */
+	service(name: string): CalledService {
+		let service = this.#services.get(name);
+		if (service === undefined) {
+			const { host, registry, zone, policies } = this.#parts;
+			const policy = { ...usualPolicy, ...policies[serviceName(name)] };
+			service = new CalledService(name, policy, { host, registry, zone, links: this.#links });
+			this.#services.set(name, service);
+		}
+		return service;
+	}
+
+	/**
+	 * The instance with that name among those that run a service. Connects to all of them, because only a
+	 * connection tells the name.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`: no reachable instance has the name.
+	 */
+	async named(service: string, instance: string): Promise<ClientConnection> {
+		// Any instance can claim a name. In a mesh, it has to prove its services.
+		const runs = ({ serves }: ClientConnection): boolean =>
+			this.#parts.mesh === undefined || serves.has(serviceName(service));
+		const isIt = (one: ClientConnection | undefined): one is ClientConnection =>
+			one?.isOpen === true && one.peer === instance && runs(one);
+		const links = this.service(service).targets.map(({ link }) => link);
+		const connected = links.map(({ connection }) => connection).find(isIt);
+		if (connected !== undefined) return connected;
+		const attempts = links.map(async (link) => {
+			const connection = link.connection ?? (await this.#links.connect(link, true));
+			if (isIt(connection)) return connection;
+			throw new Error('It is another instance.');
+		});
+		try {
+			return await Promise.any(attempts);
+		} catch {
+			const message = `The instance ${instance} of ${service} cannot be reached.`;
+			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message, { details: { service, instance } });
+		}
+	}
+
+	/**
+	 * The connection to each known instance of a service, or `undefined`. Opens those that are missing and not paused.
+	 *
+	 * @param mayWait Whether to return promises for these.
+	 */
+	all(
+		service: string,
+		mayWait: boolean,
+	): readonly (ClientConnection | Promise<ClientConnection> | undefined)[] {
+		return this.service(service).targets.map(({ link }) => {
+			const opening = link.connection ?? this.#links.connect(link);
+			return mayWait ? opening : link.connection;
+		});
+	}
+
+	/** The state of the way to each instance of each service in use. */
+	get links(): readonly LinkState[] {
+		return [...this.#services.values()].flatMap((service) => service.links);
+	}
+
+	/** Closes all connections. Requests in progress are lost. */
+	close(): void {
+		for (const end of this.#unregister) end?.();
+		this.#links.close();
+	}
+
+	#setGauges(): void {
+		const { metrics } = this.#parts.telemetry;
+		for (const [name, { openBreakers, bulkhead }] of this.#services) {
+			const labels = { 'rpc.service': name };
+			const open = 'Instances of a called service whose circuit breaker is not closed.';
+			metrics.gauge('flotilla.breakers.open', open, labels).value = openBreakers;
+			const used = 'The used share of the limit of calls to a service.';
+			metrics.gauge('flotilla.bulkhead.utilization[1]', used, labels).value = bulkhead.utilization;
+		}
+	}
+
+	/** Retires the connections to instances that the registry no longer lists. */
+	#forgetUnknown(): void {
+		this.#links.keep([...this.#services.values()].flatMap(({ endpoints }) => endpoints));
+		for (const service of this.#services.values()) service.registryChanged();
+	}
+}

@@ -1,0 +1,263 @@
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Host } from '../../host/host.ts';
+import type { Address, TlsOptions } from '../../host/network.ts';
+import { type Registry, serviceName } from '../../host/registry.ts';
+import { limits } from '../../limits.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { ask } from '../ask.ts';
+import type { ClientConnection } from '../client-connection.ts';
+import { decodeError } from '../error-body.ts';
+import { type Body, frameKind } from '../frame.ts';
+import {
+	answering,
+	checkHandlerName,
+	handleRequest,
+	type PeerHandler,
+	type RequestHandler,
+} from '../handlers.ts';
+import { type AnswerSink, IncomingRequest } from '../incoming-request.ts';
+import type { Mesh } from '../mesh.ts';
+import { FabricServer } from '../server.ts';
+import { Instances } from './instances.ts';
+import type { Policy } from './policy.ts';
+
+/** How a process connects to the others of its fleet. */
+export interface FabricOptions {
+	/** The address for other processes; when absent, this process only calls. */
+	readonly listen?: Address;
+	/**
+	 * Lists the instances that run a service. When absent, the database server of `databases` does: each
+	 * process enters itself there while it listens. If the app has services of other programs (`elsewhere`),
+	 * the server also lists those that this registry does not know.
+	 */
+	readonly registry?: Registry;
+	/**
+	 * The secret of the fleet, at least 16 characters. Both sides of a connection prove that they know it
+	 * before anything else. It does not encrypt. Beyond loopback, it or mutual TLS is required. When absent,
+	 * the processes of one user on one machine share a generated one: `~/.flotilla/APP/fleet-token`.
+	 */
+	readonly token?: string;
+	/** Certificates for mutual TLS, which encrypts. */
+	readonly tls?: TlsOptions;
+	/** The identity and the rules of a mesh, instead of `tls`. `runInMesh` of `@flotilla/mesh` sets it. */
+	readonly mesh?: Mesh;
+	/**
+	 * The name of this instance, by which others address it. When absent, the data folder keeps a generated
+	 * one.
+	 */
+	readonly instance?: string;
+	/** The zone of this process. Its calls go to instances of the same zone while these are not overloaded. */
+	readonly zone?: string;
+	/**
+	 * The version of its program, such as `1.4.0`. Releases get calls in proportion to their weights. Only for a
+	 * registry on the database server; others know it themselves.
+	 */
+	readonly release?: string;
+	/** The part of this instance in the weight of its release, more than 0; 1 when absent. See `release`. */
+	readonly weight?: number;
+}
+
+export interface PeersParts {
+	readonly host: Host;
+	readonly telemetry: Telemetry;
+	/** `undefined` when this process is alone. */
+	readonly fabric: (FabricOptions & { readonly registry: Registry }) | undefined;
+	/** The name of this instance. */
+	readonly instance: string;
+	/** The services of this process, with their major versions: `orders@1`. */
+	readonly serves: readonly string[];
+	/** Differences from the usual policy for calls, by name of the called service. */
+	readonly policies: Readonly<Record<string, Partial<Policy>>>;
+}
+
+/** Any instance of a service, or the one with that name. */
+export interface PeerAddress {
+	/** The name of the service, `orders`, or with its major version, `orders@1`. */
+	readonly service: string;
+	readonly instance?: string;
+}
+
+/** The connection of this process to the others of its fleet: answers their requests and sends its own. */
+export class Peers {
+	/** The connections to other instances; `undefined` when this process is alone. */
+	readonly instances: Instances | undefined;
+	readonly #parts: PeersParts;
+	readonly #handlers = new Map<string, RequestHandler>();
+	#server: FabricServer | undefined;
+
+	constructor(parts: PeersParts) {
+		this.#parts = parts;
+		const { host, telemetry, fabric, instance, serves, policies } = parts;
+		if (fabric === undefined) return;
+		const { registry, token, tls, mesh, zone } = fabric;
+		this.instances = new Instances({
+			...{ host, telemetry, registry, token, tls, mesh, instance, serves, zone, policies },
+		});
+	}
+
+	get instance(): string {
+		return this.#parts.instance;
+	}
+
+	/** The address for other processes; `undefined` when it does not listen. */
+	get address(): Address | undefined {
+		return this.#server?.address;
+	}
+
+	/** `undefined` when this process is in no mesh. */
+	get mesh(): Mesh | undefined {
+		return this.#parts.fabric?.mesh;
+	}
+
+	/** Whether a service runs in this process. */
+	serves(service: string): boolean {
+		const { serves } = this.#parts;
+		return serves.some((one) => one === service || serviceName(one) === service);
+	}
+
+	/**
+	 * Registers a handler that sends more than one reply, as for calls. Call it before `listen`.
+	 *
+	 * @throws {TypeError} The name is taken, or does not have 1 to 100 printable ASCII characters.
+	 */
+	handleRequests(name: string, handler: RequestHandler): void {
+		checkHandlerName(name);
+		if (this.#handlers.has(name)) throw new TypeError(`Two features handle '${name}'.`);
+		this.#handlers.set(name, handler);
+	}
+
+	/** Registers a handler for requests and messages with that name. Throws like `handleRequests`. */
+	handle(name: string, handler: PeerHandler): void {
+		const failed = (error: unknown): void => {
+			const { stack } = (error ?? {}) as { readonly stack?: unknown };
+			const fields = { handler: name, error: String(error), stack };
+			this.#parts.telemetry.log('error', 'a request of another instance failed', fields);
+		};
+		this.handleRequests(name, answering(handler, failed));
+	}
+
+	/** Starts to accept connections from other processes. */
+	async listen(): Promise<void> {
+		const { host, telemetry, fabric, instance, serves } = this.#parts;
+		if (fabric?.listen === undefined) return;
+		const { listen, token, tls, mesh } = fabric;
+		this.#server = await FabricServer.listen({
+			...{ host, listen, token, tls, mesh, instance, handlers: this.#handlers },
+			// Names without a version too, because events go to any version of a subscriber.
+			serves: serves.flatMap((service) => [service, serviceName(service)]),
+			refused: ({ message }, remote) =>
+				telemetry.log('warn', 'a connection was refused', { remote, error: message }),
+		});
+	}
+
+	/**
+	 * Sends a request once and resolves with its answer. A service of this process answers without the
+	 * network.
+	 *
+	 * @throws {FlotillaError} The error of the handler; `FLOTILLA_UNAVAILABLE` when no instance can be reached;
+	 *   `FLOTILLA_CONNECTION_LOST` when no answer arrives within `deliveryAnswerMs`, although the handler may
+	 *   have run.
+	 */
+	async ask(to: PeerAddress, name: string, body: Body): Promise<Uint8Array> {
+		checkHandlerName(name);
+		if (this.#isHere(to)) return new Promise((...settle) => this.#askHere(name, body, ...settle));
+		const { clock } = this.#parts.host;
+		const request = { name, body, of: to.service, clock, timeoutMs: limits.deliveryAnswerMs };
+		return ask(await this.#connectionTo(to), request);
+	}
+
+	/** Sends a message without an answer, which may get lost. Throws like `ask` if no instance can be reached. */
+	async tell(to: PeerAddress, name: string, body: Body): Promise<void> {
+		checkHandlerName(name);
+		if (this.#isHere(to)) this.#askHere(name, body);
+		else (await this.#connectionTo(to)).tell(name, body);
+	}
+
+	/**
+	 * Sends a message to every known instance of a service, this one too. Each copy may get lost.
+	 *
+	 * @param to.mayWait Whether the message waits for connections that are being opened.
+	 * @returns The number of instances to which it was not sent.
+	 */
+	async tellAll(
+		{ service, mayWait }: { readonly service: string; readonly mayWait: boolean },
+		name: string,
+		body: Body,
+	): Promise<number> {
+		checkHandlerName(name);
+		if (this.serves(service)) this.#askHere(name, body);
+		// The registry may list this instance, and another one under several addresses.
+		const told = new Set([this.instance]);
+		const sent = (this.instances?.all(service, mayWait) ?? []).map(async (opening) => {
+			const connection = await opening;
+			if (connection?.serves.has(service) !== true) return false;
+			if (!told.has(connection.peer)) connection.tell(name, body);
+			told.add(connection.peer);
+			return true;
+		});
+		const outcomes = await Promise.all(sent.map((one) => one.catch(() => false)));
+		return outcomes.filter((wasSent) => !wasSent).length;
+	}
+
+	/** Resolves when an instance of a service can be reached. Throws like `ask`. */
+	async reach(service: string): Promise<void> {
+		await this.#connectionTo({ service });
+	}
+
+	/** Refuses new connections and requests; those in progress continue. */
+	async drain(): Promise<void> {
+		await this.#server?.drain();
+	}
+
+	/** Resolves after `drain` when no other process awaits an answer, or soon. */
+	async empty(): Promise<void> {
+		await this.#server?.empty();
+	}
+
+	close(): void {
+		this.#server?.close();
+		this.instances?.close();
+	}
+
+	#isHere({ service, instance = this.instance }: PeerAddress): boolean {
+		return instance === this.instance && this.serves(service);
+	}
+
+	/** Sends a request to this instance itself. Its handler and its caller notice no difference. */
+	#askHere(
+		name: string,
+		body: Body,
+		resolve: (answer: Uint8Array) => void = () => {},
+		reject: (error: FlotillaError) => void = () => {},
+	): void {
+		const { instance, serves } = this.#parts;
+		const caller: AnswerSink = {
+			peer: { instance, serves },
+			isHeld: false,
+			answer: (_, kind, answer) => {
+				if (kind === frameKind.reply) resolve(copyOf(answer));
+				else reject(decodeError(copyOf(answer)));
+			},
+			item: () => {},
+		};
+		const request = new IncomingRequest(caller, 0);
+		const handle = (): void =>
+			handleRequest({ instance, handlers: this.#handlers }, name, copyOf(body), request);
+		this.#parts.host.clock.detach(handle);
+	}
+
+	async #connectionTo({ service, instance }: PeerAddress): Promise<ClientConnection> {
+		if (this.instances === undefined) {
+			const message = `${service} does not run in this process, which has no \`fabric\` to reach others.`;
+			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
+		}
+		if (instance !== undefined) return this.instances.named(service, instance);
+		const { connection } = await this.instances.service(service).choose();
+		if (connection !== undefined) return connection;
+		throw new FlotillaError('FLOTILLA_UNAVAILABLE', `The instance of ${service} has just stopped.`);
+	}
+}
+
+function copyOf(body: Body): Uint8Array {
+	return typeof body === 'string' ? new TextEncoder().encode(body) : new Uint8Array(body);
+}

@@ -1,0 +1,80 @@
+import type { FlotillaError } from '../../errors/flotilla-error.ts';
+import { limits } from '../../limits.ts';
+import type { ClientConnection } from '../client-connection.ts';
+import { type CallEnd, CircuitBreaker } from '../resilience/circuit-breaker.ts';
+import { RecentLatency } from '../resilience/recent-latency.ts';
+import type { Link } from './links.ts';
+
+/** The assumed latency of an instance that has not answered yet. One call finds out, and others go elsewhere. */
+const UNKNOWN_LATENCY_MS = 1_000;
+
+/** One service on one instance, with its recent record as a callee. */
+export class Target {
+	readonly link: Link;
+	readonly breaker: CircuitBreaker = new CircuitBreaker();
+	/** The last failure that counted for the breaker. */
+	failure: FlotillaError | undefined;
+	readonly #service: string;
+	readonly #latency = new RecentLatency();
+	#isMeasured = false;
+	#callsUnderWay = 0;
+	/** The time of the last answer, or of the first call since then. */
+	#silentSinceMs = 0;
+
+	constructor(service: string, link: Link) {
+		this.#service = service;
+		this.link = link;
+	}
+
+	/** `10.0.0.4:7400` */
+	get address(): string {
+		const { host, port } = this.link.endpoint;
+		return `${host}:${port}`;
+	}
+
+	/** The connection while it accepts requests for the service. */
+	get connection(): ClientConnection | undefined {
+		const { connection } = this.link;
+		return connection?.serves.has(this.#service) === true ? connection : undefined;
+	}
+
+	/** The cost of a call here, to compare with others; `undefined` if none may come here. */
+	costAt(nowMs: number): number | undefined {
+		const { connection } = this;
+		if (connection === undefined || !this.breaker.allows(nowMs)) return undefined;
+		const { underWay } = connection;
+		if (!this.#isMeasured) return underWay * latencyCost(UNKNOWN_LATENCY_MS);
+		const ageMs = nowMs - this.link.connectedAtMs;
+		const start = Math.min(1, Math.max(0.1, ageMs / limits.slowStartMs));
+		// A call that waits takes at least that long. So an instance that lost its power gets hardly any others.
+		const silentMs = this.#callsUnderWay === 0 ? 0 : nowMs - this.#silentSinceMs;
+		const latencyMs = Math.max(this.#latency.at(nowMs), silentMs);
+		return (latencyCost(latencyMs) * (underWay + 1)) / start;
+	}
+
+	/** Records a call that begins now. Returns a function for its end. */
+	begin(nowMs: number): (end: CallEnd, endedMs: number, error?: FlotillaError) => void {
+		const period = this.breaker.begin();
+		if (this.#callsUnderWay++ === 0) this.#silentSinceMs = nowMs;
+		return (end, endedMs, error) => {
+			this.#callsUnderWay--;
+			if (end === 'failed') this.failure = error;
+			if (end === 'succeeded') this.#silentSinceMs = endedMs;
+			// An error shows only that an answer takes at least that long. A quick one must not attract calls.
+			const tookMs = endedMs - nowMs;
+			if (error === undefined ? end === 'succeeded' : tookMs > this.#latency.at(endedMs)) {
+				this.#isMeasured = true;
+				this.#latency.record(tookMs, endedMs);
+			}
+			this.breaker.end(period, end, endedMs);
+		};
+	}
+}
+
+/**
+ * Latency weighs more than the number of calls, because an instance works on many at once: one with ten calls of 5 ms
+ * answers sooner than an idle one of 50 ms. Differences below a millisecond are chance.
+ */
+function latencyCost(latencyMs: number): number {
+	return (latencyMs + 1) * Math.sqrt(latencyMs + 1);
+}

@@ -1,0 +1,87 @@
+import type { ErrorCode } from '../../errors/error-table.ts';
+import { limits } from '../../limits.ts';
+import { RecentCounts } from './recent-counts.ts';
+
+/** The end of a call: `cancelled` says nothing about the callee. */
+export type CallEnd = 'succeeded' | 'failed' | 'cancelled';
+
+/**
+ * Whether a call only failed because its caller left it too little time. Users choose their deadlines, and twenty
+ * hasty requests of one must not open a breaker for all.
+ *
+ * @param usualMs The time that the call has unless its caller shortens it.
+ */
+export function isImpatience(code: ErrorCode, tookMs: number, usualMs: number): boolean {
+	return (
+		code === 'FLOTILLA_DEADLINE_EXCEEDED' &&
+		tookMs < Math.min(usualMs / 2, limits.breakerPatienceMs)
+	);
+}
+
+/**
+ * Spares an instance that fails, and its callers the wait.
+ *
+ * - **Closed**: calls pass. It opens when half of at least 20 calls in 10 s have failed.
+ * - **Open**: no call passes for 1 s.
+ * - **Half-open**: one call passes as a probe. If it succeeds, the breaker closes; if it fails, the breaker
+ *   opens again, each time for twice as long, up to 30 s.
+ *
+ * @see Nygard, "Release It!", second edition, 2018, "Circuit Breaker".
+ */
+export class CircuitBreaker {
+	#state: 'closed' | 'open' | 'half-open' = 'closed';
+	#results = new RecentCounts(limits.breakerWindowMs);
+	#opensForMs: number = limits.breakerOpenFirstMs;
+	#probeAtMs = 0;
+	/** Grows with each change of the state, so that calls from before it do not count. */
+	#period = 0;
+
+	get state(): 'closed' | 'open' | 'half-open' {
+		return this.#state;
+	}
+
+	/** Whether a call may begin. */
+	allows(nowMs: number): boolean {
+		return this.#state === 'closed' || (this.#state === 'open' && nowMs >= this.#probeAtMs);
+	}
+
+	/** Records the begin of an allowed call, and returns the argument for its `end`. */
+	begin(): number {
+		if (this.#state === 'open') this.#enter('half-open');
+		return this.#period;
+	}
+
+	end(period: number, end: CallEnd, nowMs: number): void {
+		if (period !== this.#period) return;
+		if (this.#state === 'half-open') this.#judgeProbe(end, nowMs);
+		else if (end !== 'cancelled') this.#count(end === 'failed', nowMs);
+	}
+
+	#count(hasFailed: boolean, nowMs: number): void {
+		this.#results.add(nowMs, hasFailed);
+		const { all, marked } = this.#results.at(nowMs);
+		if (all < limits.breakerCallsMin || marked * 2 < all) return;
+		this.#opensForMs = limits.breakerOpenFirstMs;
+		this.#open(nowMs);
+	}
+
+	#judgeProbe(end: CallEnd, nowMs: number): void {
+		if (end === 'succeeded') {
+			this.#results = new RecentCounts(limits.breakerWindowMs);
+			this.#enter('closed');
+		} else if (end === 'failed') {
+			this.#opensForMs = Math.min(this.#opensForMs * 2, limits.breakerOpenMaxMs);
+			this.#open(nowMs);
+		} else this.#enter('open');
+	}
+
+	#open(nowMs: number): void {
+		this.#probeAtMs = nowMs + this.#opensForMs;
+		this.#enter('open');
+	}
+
+	#enter(state: 'closed' | 'open' | 'half-open'): void {
+		this.#state = state;
+		this.#period++;
+	}
+}

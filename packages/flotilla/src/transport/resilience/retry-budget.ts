@@ -1,0 +1,29 @@
+import { limits } from '../../limits.ts';
+import { RecentCounts } from './recent-counts.ts';
+
+/**
+ * Keeps retries a small part of the calls to a service: a service that fails under its load would otherwise
+ * get a multiple of it.
+ *
+ * @see "Site Reliability Engineering", 2016, chapter 21, "Per-client retry budget".
+ */
+export class RetryBudget {
+	readonly #calls = new RecentCounts(limits.retryBudgetWindowMs);
+
+	/** Records a call, which is no retry. */
+	called(nowMs: number): void {
+		this.#calls.add(nowMs, false);
+	}
+
+	/**
+	 * Takes a retry from the budget, if there is one left. Take it before the pause that precedes the retry:
+	 * retries that wait count too, because they will all come.
+	 */
+	take(nowMs: number): boolean {
+		const { all, marked: retries } = this.#calls.at(nowMs);
+		const share = (all - retries) * limits.retryShare;
+		if (retries >= Math.max(limits.retriesAlways, share)) return false;
+		this.#calls.add(nowMs, true);
+		return true;
+	}
+}

@@ -194,7 +194,15 @@ async function startPostgres(initdb) {
 	const port = await freePort();
 	const settings = ['fsync=on', 'max_prepared_transactions=256', 'wal_level=logical'];
 	const command = [
-		...[tool('postgres'), '-D', data, '-h', '127.0.0.1', '-p', `${port}`, '-k', ''],
+		tool('postgres'),
+		'-D',
+		data,
+		'-h',
+		'127.0.0.1',
+		'-p',
+		`${port}`,
+		'-k',
+		'',
 		...[...settings, 'max_connections=200'].flatMap((setting) => ['-c', setting]),
 	];
 	const output = openSync(log, 'w');

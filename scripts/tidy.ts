@@ -8,12 +8,21 @@ import { checkManifests } from './tidy/manifests.ts';
 import { checkNames } from './tidy/names.ts';
 import { checkPackages, checkPlaces } from './tidy/packages.ts';
 import { readRepository } from './tidy/repository.ts';
+import { checkSpreads } from './tidy/spreads.ts';
 import { checkState } from './tidy/state.ts';
 import { checkWords } from './tidy/words.ts';
 
 const RULES = [
-	...[checkLayers, checkPackages, checkPlaces, checkState, checkNames],
-	...[checkWords, checkLinks, checkManifests, checkDependencies],
+	checkLayers,
+	checkPackages,
+	checkPlaces,
+	checkState,
+	checkNames,
+	checkSpreads,
+	checkWords,
+	checkLinks,
+	checkManifests,
+	checkDependencies,
 ];
 
 const repository = readRepository(fileURLToPath(new URL('..', import.meta.url)));

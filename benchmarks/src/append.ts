@@ -10,7 +10,10 @@ import { appends } from './event-store/workloads.ts';
 import type { Bench } from './harness/bench.ts';
 
 const floor: System = {
-	...{ id: 'sqlite', subject: 'node:sqlite', variant: 'group commit by hand', onPostgres: false },
+	id: 'sqlite',
+	subject: 'node:sqlite',
+	variant: 'group commit by hand',
+	onPostgres: false,
 	module: import.meta.resolve('./event-store/sqlite.ts'),
 };
 const handler: System = { ...emmett, id: 'handler', variant: 'PostgreSQL, command handler' };

@@ -6,7 +6,9 @@ const concurrencies = [4, 16];
 
 function subjectOf(id: string, variant: string, options: BalancingOptions): BenchSubject {
 	return {
-		...{ id, subject: 'Flotilla', variant },
+		id,
+		subject: 'Flotilla',
+		variant,
 		start: async () => (await import('./balancing/instances.ts')).startInstances(options),
 	};
 }
@@ -15,7 +17,11 @@ function subjectOf(id: string, variant: string, options: BalancingOptions): Benc
 const sooner = (against: string, words: string, atLeast?: number): Ratio[] =>
 	concurrencies.map((concurrency) => ({
 		name: `one of four instances ten times slower, ${concurrency} in flight: p99 ${words} over ours`,
-		...{ of: 'one slow', against, concurrency, figure: 'p99Ms', atLeast },
+		of: 'one slow',
+		against,
+		concurrency,
+		figure: 'p99Ms',
+		atLeast,
 	}));
 
 /** One of several instances is slow: how many callers notice? */

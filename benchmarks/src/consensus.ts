@@ -15,7 +15,10 @@ function flotilla(words: string, way: Way): BenchSubject {
 	const group = way.command === 'put' ? 'put' : 'three writes';
 	const variant = `${group}, ${words}`;
 	return {
-		...{ id: variant, group, subject: 'Flotilla', variant },
+		id: variant,
+		group,
+		subject: 'Flotilla',
+		variant,
 		start: inFolder(async (folder) => (await import('./consensus/flotilla.ts')).open(folder, way)),
 		...(way.databases === 'postgres' && { missing: noPostgres }),
 	};
@@ -24,7 +27,9 @@ function flotilla(words: string, way: Way): BenchSubject {
 function against(group: string, other: string, atLeast?: number): Ratio[] {
 	return concurrencies.map((concurrency) => ({
 		name: `${group}, Raft against ${other}, ${concurrency} in flight`,
-		...{ of: `${group}, Raft`, against: `${group}, ${other}`, concurrency },
+		of: `${group}, Raft`,
+		against: `${group}, ${other}`,
+		concurrency,
 		...(atLeast && concurrency === 64 && { atLeast }),
 	}));
 }
@@ -47,7 +52,10 @@ export const bench: Bench = {
 	subjects: [
 		flotilla('Raft', { command: 'put', databases: 'raft' }),
 		{
-			...{ id: 'put, etcd', group: 'put', subject: 'etcd', variant: 'put' },
+			id: 'put, etcd',
+			group: 'put',
+			subject: 'etcd',
+			variant: 'put',
 			start: inFolder(async (folder) => (await import('./consensus/etcd.ts')).open(folder)),
 			missing: () => (etcd ? undefined : 'there is no etcd (as root: npm run engines -- etcd)'),
 		},

@@ -13,8 +13,18 @@ function run(...words: string[]): { status: number | null; stdout: string; stder
 }
 
 const ROW_KEYS = [
-	...['bench', 'subject', 'variant', 'concurrency', 'unit', 'value', 'min', 'max'],
-	...['p50Ms', 'p99Ms', 'cpuUsPerOp', 'rssMiB'],
+	'bench',
+	'subject',
+	'variant',
+	'concurrency',
+	'unit',
+	'value',
+	'min',
+	'max',
+	'p50Ms',
+	'p99Ms',
+	'cpuUsPerOp',
+	'rssMiB',
 ];
 
 test('a smoke run prints a row for each subject and number of callers, then the ratios', () => {

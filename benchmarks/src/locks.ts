@@ -22,7 +22,10 @@ const peers = [
 
 function subjectOf(subject: string, store: Store, system: string): BenchSubject {
 	return {
-		...{ id: system === flotilla ? store : subject, group: store, subject, variant: store },
+		id: system === flotilla ? store : subject,
+		group: store,
+		subject,
+		variant: store,
 		missing: () =>
 			missingServers[store]() ?? (system.includes('peers') ? noPeers('lock') : undefined),
 		start: async () => {

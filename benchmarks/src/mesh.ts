@@ -49,7 +49,10 @@ export const bench: Bench = {
 		([against, words]) =>
 			concurrencies.map((concurrency) => ({
 				name: `${concurrency} in flight: CPU per call of ${words} over ours in a mesh`,
-				...{ of: 'mesh', against, concurrency, figure: 'cpuUsPerOp' as const },
+				of: 'mesh',
+				against,
+				concurrency,
+				figure: 'cpuUsPerOp' as const,
 			})),
 	),
 	packages: ['flotilla', 'zod'],

@@ -13,11 +13,15 @@ export const bench: Bench = {
 	plan: { rounds: 7 },
 	subjects: [
 		{
-			...{ id: 'plain', subject: 'plain async function', variant: 'no policies' },
+			id: 'plain',
+			subject: 'plain async function',
+			variant: 'no policies',
 			start: async () => (await import('./policies/next.ts')).start(),
 		},
 		{
-			...{ id: 'guard', subject: 'Flotilla', variant: 'guard with all policies' },
+			id: 'guard',
+			subject: 'Flotilla',
+			variant: 'guard with all policies',
 			start: async () => (await import('./policies/guard.ts')).start(),
 		},
 	],
@@ -25,7 +29,11 @@ export const bench: Bench = {
 	ratios: [
 		{
 			name: '0.1 us over the CPU per call with all policies',
-			...{ of: 'guard', against: 0.1, concurrency: 1, figure: 'cpuUsPerOp', atLeast: 1 },
+			of: 'guard',
+			against: 0.1,
+			concurrency: 1,
+			figure: 'cpuUsPerOp',
+			atLeast: 1,
 		},
 	],
 	packages: ['flotilla'],

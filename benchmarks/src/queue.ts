@@ -42,7 +42,9 @@ export const bench: Bench = {
 		),
 		subjectOf(
 			{
-				...{ id: 'bullmq', subject: 'BullMQ', variant: 'Redis, appendfsync always' },
+				id: 'bullmq',
+				subject: 'BullMQ',
+				variant: 'Redis, appendfsync always',
 				missing: () => noPeers('durable') ?? noProgram('redis-server', 'redis'),
 			},
 			import.meta.resolve('./peers/durable/bullmq.mjs'),

@@ -7,7 +7,10 @@ const concurrency = 64;
 function served(option: string, variant: string): BenchSubject {
 	const server = import.meta.resolve('./edge/flotilla.ts');
 	return {
-		...{ id: option, group: 'a request', subject: 'Flotilla', variant },
+		id: option,
+		group: 'a request',
+		subject: 'Flotilla',
+		variant,
 		start: async ({ trials }) => {
 			const { edgeSubject } = await import('./edge/edge-subject.ts');
 			return warmed(await edgeSubject({ server, option, method: 'GET' }), trials > 1 ? 500 : 0);
@@ -43,11 +46,17 @@ export const bench: Bench = {
 		served('kept', 'telemetry kept in the data folder'),
 		served('off', 'telemetry off'),
 		{
-			...{ id: 'span', group: 'a span', subject: 'Flotilla', variant: 'into the ring' },
+			id: 'span',
+			group: 'a span',
+			subject: 'Flotilla',
+			variant: 'into the ring',
 			start: async () => (await import('./telemetry/spans.ts')).ownSpans(),
 		},
 		{
-			...{ id: 'sdk', group: 'a span', subject: 'OpenTelemetry SDK', variant: 'only counted' },
+			id: 'sdk',
+			group: 'a span',
+			subject: 'OpenTelemetry SDK',
+			variant: 'only counted',
 			start: async () => (await import('./telemetry/spans.ts')).sdkSpans(),
 			missing: () => noPeers('opentelemetry'),
 		},
@@ -56,11 +65,19 @@ export const bench: Bench = {
 	ratios: [
 		{
 			name: 'CPU per request with telemetry off over that with telemetry kept',
-			...{ of: 'kept', against: 'off', concurrency, figure: 'cpuUsPerOp', atLeast: 0.91 },
+			of: 'kept',
+			against: 'off',
+			concurrency,
+			figure: 'cpuUsPerOp',
+			atLeast: 0.91,
 		},
 		{
 			name: 'CPU per span of the OpenTelemetry SDK over ours',
-			...{ of: 'span', against: 'sdk', concurrency, figure: 'cpuUsPerOp', atLeast: 5 },
+			of: 'span',
+			against: 'sdk',
+			concurrency,
+			figure: 'cpuUsPerOp',
+			atLeast: 5,
 		},
 	],
 	packages: ['flotilla', '@flotilla/opentelemetry'],

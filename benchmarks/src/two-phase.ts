@@ -18,17 +18,23 @@ interface Way {
 
 const ways: readonly Way[] = [
 	{
-		...{ id: 'atomic', subject: 'Flotilla', words: 'atomic' },
+		id: 'atomic',
+		subject: 'Flotilla',
+		words: 'atomic',
 		load: async () => (await import('./two-phase/flotilla.ts')).open('atomically'),
 	},
 	{
-		...{ id: 'saga', subject: 'Flotilla', words: 'saga' },
+		id: 'saga',
+		subject: 'Flotilla',
+		words: 'saga',
 		load: async () => (await import('./two-phase/flotilla.ts')).open('bySaga'),
 	},
 ];
 
 const byHand: Way = {
-	...{ id: 'by hand', subject: 'postgres', words: 'PREPARE TRANSACTION by hand' },
+	id: 'by hand',
+	subject: 'postgres',
+	words: 'PREPARE TRANSACTION by hand',
 	load: async () => (await import('./two-phase/by-hand.ts')).open,
 };
 

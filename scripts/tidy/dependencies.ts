@@ -2,8 +2,16 @@ import type { Finding } from './finding.ts';
 import type { LockedPackage, Repository } from './repository.ts';
 
 const LICENCES = new Set([
-	...['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'BlueOak-1.0.0', 'CC0-1.0'],
-	...['ISC', 'MIT', 'Python-2.0', 'Unlicense'],
+	'0BSD',
+	'Apache-2.0',
+	'BSD-2-Clause',
+	'BSD-3-Clause',
+	'BlueOak-1.0.0',
+	'CC0-1.0',
+	'ISC',
+	'MIT',
+	'Python-2.0',
+	'Unlicense',
 ]);
 const LICENCES_FOR_DEVELOPMENT = new Set([...LICENCES, 'MPL-2.0', 'PSF-2.0']);
 

@@ -13,8 +13,13 @@ const GOOD: Manifest = {
 	sideEffects: false,
 	exports: { '.': { 'flotilla-src': '', types: '', default: '' } },
 	files: [
-		...['dist', 'src', '!**/*.tsbuildinfo', '!dist/**/*.test.*', '!dist/**/testing-*'],
-		...['!src/**/*.test.*', '!src/**/testing-*'],
+		'dist',
+		'src',
+		'!**/*.tsbuildinfo',
+		'!dist/**/*.test.*',
+		'!dist/**/testing-*',
+		'!src/**/*.test.*',
+		'!src/**/testing-*',
 	],
 };
 const check = (manifest: Manifest, folder = 'packages/a') => {

@@ -3,8 +3,13 @@ import type { Repository, Workspace } from './repository.ts';
 
 /** Sources are published without tests, so that source maps lead to the original TypeScript. */
 const FILES = [
-	...['dist', 'src', '!**/*.tsbuildinfo', '!dist/**/*.test.*', '!dist/**/testing-*'],
-	...['!src/**/*.test.*', '!src/**/testing-*'],
+	'dist',
+	'src',
+	'!**/*.tsbuildinfo',
+	'!dist/**/*.test.*',
+	'!dist/**/testing-*',
+	'!src/**/*.test.*',
+	'!src/**/testing-*',
 ];
 
 /** Node takes the first condition that fits, so the one of this repository comes first. */

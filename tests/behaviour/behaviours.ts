@@ -102,10 +102,14 @@ export const behaviours: readonly Behaviour[] = [
 			const principal = { subject: 'ada', issuer: 'test', scopes: ['user', 'admin'] };
 			const scopes = [...principal.scopes];
 			assert.deepEqual(await world.client(Callee, { principal }).who(), {
-				...{ subject: 'ada', scopes, peer: 'outside' },
+				subject: 'ada',
+				scopes,
+				peer: 'outside',
 			});
 			assert.deepEqual(await world.client(Front, { principal }).ask(), {
-				...{ subject: 'ada', scopes, peer: 'front' },
+				subject: 'ada',
+				scopes,
+				peer: 'front',
 			});
 			assert.equal((await world.client(Callee).who()).subject, 'nobody');
 		},

@@ -70,8 +70,12 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 		for (const [step, message] of (await site.relayed(2)).entries()) {
 			const { id, time, traceparent, ...rest } = message.json<Record<string, string>>();
 			assert.deepEqual(rest, {
-				...{ specversion: '1.0', source: '/parcels/tracking', type: 'tracking.v1.moved' },
-				...{ datacontenttype: 'application/json', subject: 'a', partitionkey: 'a' },
+				specversion: '1.0',
+				source: '/parcels/tracking',
+				type: 'tracking.v1.moved',
+				datacontenttype: 'application/json',
+				subject: 'a',
+				partitionkey: 'a',
 				flotillaschema: 1,
 				data: { parcel: 'a', step },
 			});

@@ -327,8 +327,12 @@ suite('the storefront', { skip: noBrowser }, () => {
 				contentType: 'application/problem+json',
 				body: JSON.stringify({
 					type: 'urn:flotilla:error:FLOTILLA_HANDLER_FAILED',
-					...{ title: 'Internal error', status: 500, code: 'FLOTILLA_HANDLER_FAILED' },
-					...{ detail: 'It failed.', requestId: 'request-4711', effect: 'none' },
+					title: 'Internal error',
+					status: 500,
+					code: 'FLOTILLA_HANDLER_FAILED',
+					detail: 'It failed.',
+					requestId: 'request-4711',
+					effect: 'none',
 				}),
 			}),
 		);

@@ -26,9 +26,20 @@ export const fields: fc.Arbitrary<Record<string, unknown>> = fc
 
 /** The attributes that the store interprets. */
 const knownKey = fc.constantFrom(
-	...['service.name', 'service.instance.id', 'service.namespace', 'service.version', 'host.name'],
-	...['flotilla.run.id', 'flotilla.services', 'flotilla.outcome', 'peer.service', 'error.type'],
-	...['flotilla.objective.share', 'flotilla.objective.within_ms', 'db.system', 'reason'],
+	'service.name',
+	'service.instance.id',
+	'service.namespace',
+	'service.version',
+	'host.name',
+	'flotilla.run.id',
+	'flotilla.services',
+	'flotilla.outcome',
+	'peer.service',
+	'error.type',
+	'flotilla.objective.share',
+	'flotilla.objective.within_ms',
+	'db.system',
+	'reason',
 );
 const some = <T>(item: fc.Arbitrary<T>) => fc.array(item, { minLength: 1, maxLength: 3 });
 const int64 = fc.constantFrom('0', '3', '-1', '9007199254740993', '-9223372036854775808');

@@ -15,7 +15,9 @@ export async function sendLargeTrace(
 	const startMs = Date.now() - 2 * SPANS;
 	const idOf = (place: number): string => (place + 1).toString(16).padStart(16, '0');
 	const spans = Array.from({ length: SPANS }, (_, place) => ({
-		...{ traceId, spanId: idOf(place), name: `${name} ${place + 1}` },
+		traceId,
+		spanId: idOf(place),
+		name: `${name} ${place + 1}`,
 		...(place > 0 ? { parentSpanId: idOf(0) } : { status: { code: 2 } }),
 		startTimeUnixNano: `${startMs + place}000000`,
 		endTimeUnixNano: `${startMs + (place === 0 ? SPANS : place)}500000`,
@@ -23,7 +25,9 @@ export async function sendLargeTrace(
 	const resource = { attributes: [{ key: 'service.name', value: { stringValue: 'batch' } }] };
 	const sender = new Client(url);
 	const { statusCode, body } = await sender.request({
-		...{ method: 'POST', path: '/v1/traces', headers: { 'content-type': 'application/json' } },
+		method: 'POST',
+		path: '/v1/traces',
+		headers: { 'content-type': 'application/json' },
 		body: JSON.stringify({ resourceSpans: [{ resource, scopeSpans: [{ spans }] }] }),
 	});
 	assert.equal(statusCode, 200, await body.text());

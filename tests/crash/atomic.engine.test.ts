@@ -57,7 +57,10 @@ for (const [moment, unheard] of Object.entries(deaf)) {
 		const fleet = await run(
 			market(() => {}),
 			{
-				...{ dataDir: join(dataDir, 'others'), databases, operations: false, logLevel: 'error' },
+				dataDir: join(dataDir, 'others'),
+				databases,
+				operations: false,
+				logLevel: 'error',
 				serve: names.filter((name) => name !== 'exchange'),
 				fabric: {
 					token,
@@ -72,7 +75,11 @@ for (const [moment, unheard] of Object.entries(deaf)) {
 		const start = async (dieAt: string): Promise<void> => {
 			const port = fleet.address?.port ?? 0;
 			const settings: ExchangeSettings = {
-				...{ url, prefix, token, port, dieAt },
+				url,
+				prefix,
+				token,
+				port,
+				dieAt,
 				dataDir: join(dataDir, 'exchange'),
 			};
 			exchange = fork(file, [JSON.stringify(settings)]);
@@ -134,7 +141,9 @@ function withDecisions(
 		open: async (name, options) => {
 			const database = await databases.open(name, options);
 			const delegate: Database = {
-				...{ name, dialect: database.dialect, shared: database.shared },
+				name,
+				dialect: database.dialect,
+				shared: database.shared,
 				transaction: (work, isolation) => database.transaction(work, isolation),
 				snapshot: (work, isolation) => database.snapshot(work, isolation),
 				exclusive: (work) => database.exclusive(work),

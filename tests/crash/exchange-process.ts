@@ -95,7 +95,10 @@ if (process.send !== undefined && process.argv[2] !== undefined) {
 			if (moment === dieAt) process.kill(process.pid, 'SIGKILL');
 		}),
 		{
-			...{ dataDir, serve: ['exchange'], operations: false, logLevel: 'error' },
+			dataDir,
+			serve: ['exchange'],
+			operations: false,
+			logLevel: 'error',
 			databases: postgres({ url, layout: 'schema', prefix }),
 			fabric: {
 				token,

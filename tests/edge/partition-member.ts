@@ -26,7 +26,9 @@ const votes = service(Votes, { migrations }, ({ read, tx, shared }) => {
 
 const drill = new NetworkCut().feature().operations;
 const fleet = await run(app('poll', [votes]), {
-	...{ dataDir, logLevel: 'error', databases: replicated({ member, members }) },
+	dataDir,
+	logLevel: 'error',
+	databases: replicated({ member, members }),
 	fabric: { listen: { host: '127.0.0.1', port: 0 }, token: 'the token of this test' },
 });
 const { url } = await gateway(fleet, { port: 0, grpc: true });

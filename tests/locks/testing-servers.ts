@@ -22,8 +22,13 @@ export interface Engine {
 }
 
 export const etcdCommand = (url: string): readonly string[] => [
-	...[`${FLOTILLA_ETCD}`, '--listen-client-urls', url, '--advertise-client-urls', url],
-	...['--listen-peer-urls', 'http://127.0.0.1:0'],
+	`${FLOTILLA_ETCD}`,
+	'--listen-client-urls',
+	url,
+	'--advertise-client-urls',
+	url,
+	'--listen-peer-urls',
+	'http://127.0.0.1:0',
 ];
 
 export const engines: Readonly<Record<string, Engine>> = {
@@ -44,16 +49,17 @@ export const engines: Readonly<Record<string, Engine>> = {
 		isInstalled: FLOTILLA_ZOOKEEPER_JAR !== undefined,
 		keepsLocks: true,
 		command: (port) => [
-			...['sh', '-c', 'echo "$0" > zoo.cfg && exec "$@"'],
+			'sh',
+			'-c',
+			'echo "$0" > zoo.cfg && exec "$@"',
 			`clientPortAddress=127.0.0.1\nclientPort=${port}\ndataDir=./data\ntickTime=500\nmaxSessionTimeout=120000\nadmin.enableServer=false`,
-			...[
-				'java',
-				'-XX:TieredStopAtLevel=1',
-				'-XX:+UseSerialGC',
-				'-cp',
-				`${FLOTILLA_ZOOKEEPER_JAR}`,
-			],
-			...['org.apache.zookeeper.server.ZooKeeperServerMain', './zoo.cfg'],
+			'java',
+			'-XX:TieredStopAtLevel=1',
+			'-XX:+UseSerialGC',
+			'-cp',
+			`${FLOTILLA_ZOOKEEPER_JAR}`,
+			'org.apache.zookeeper.server.ZooKeeperServerMain',
+			'./zoo.cfg',
 		],
 		store: (port) => zookeeper({ servers: ['127.0.0.1:1', `127.0.0.1:${port}`] }),
 	},

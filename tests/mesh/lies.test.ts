@@ -185,8 +185,13 @@ test('a service cannot make up further names for itself', async () => {
 
 /** An event of a captured `products`, for any user. */
 const forged = {
-	...{ subscriber: 'orders', id: randomUUID(), event: 'products@1/flashed', orderingKey: '' },
-	...{ emittedAtMs: 0, data: { text: 'a' }, context: { traceparent: '', principal: ada } },
+	subscriber: 'orders',
+	id: randomUUID(),
+	event: 'products@1/flashed',
+	orderingKey: '',
+	emittedAtMs: 0,
+	data: { text: 'a' },
+	context: { traceparent: '', principal: ada },
 };
 
 test('a subscriber refuses the events of an emitter that ignores a withdrawn rule', async () => {

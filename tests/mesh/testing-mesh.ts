@@ -136,7 +136,10 @@ export class TestMesh extends AsyncDisposableStack {
 		const serve = services.filter((one) => one !== 'gateway');
 		return this.use(
 			await runInMesh(appOf(name, this.heard), {
-				...{ serve, dataDir: `${this.folder}/${name}`, host: this.host, ...options },
+				serve,
+				dataDir: `${this.folder}/${name}`,
+				host: this.host,
+				...options,
 				mesh: options.mesh ?? (await this.joining(...services)),
 				fabric: { ...(serve.length > 0 && { listen: loopback }), ...options.fabric },
 			}),

@@ -227,8 +227,8 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/features/jobs/feature.ts',
 		changes: [
 			[
-				'...{ idempotencyKey, principal, trace },',
-				'...{ idempotencyKey: idempotencyKey && undefined, principal, trace },',
+				'const options = {\n\t\t\tidempotencyKey,',
+				'const options = {\n\t\t\tidempotencyKey: idempotencyKey && undefined,',
 			],
 		],
 		simulations: [reminders],

@@ -14,8 +14,10 @@ export function buildahIn(folder: string): NodeJS.ProcessEnv {
 	);
 	return {
 		...environmentOf(process.execPath),
-		...{ CONTAINERS_STORAGE_CONF: storage, BUILDAH_ISOLATION: 'chroot' },
-		...{ DOCKER_HOST: 'unix:///nowhere', CONTAINER_HOST: 'unix:///nowhere' },
+		CONTAINERS_STORAGE_CONF: storage,
+		BUILDAH_ISOLATION: 'chroot',
+		DOCKER_HOST: 'unix:///nowhere',
+		CONTAINER_HOST: 'unix:///nowhere',
 	};
 }
 

@@ -78,7 +78,8 @@ test('a quiet stream holds neither the probe of a circuit breaker nor a place in
 		fabric: { registry: staticRegistry({}), listen, token },
 	});
 	const caller = await replay.start(app('news', [news]), 'caller', {
-		...{ serve: [], policies: { news: { concurrent: 20 } } },
+		serve: [],
+		policies: { news: { concurrent: 20 } },
 		fabric: { registry: staticRegistry({ news: [address] }), token },
 	});
 	const client = caller.client(News);

@@ -88,7 +88,9 @@ export const checks: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
 	'no event, job, saga or transaction waits or is parked': async ({ fleet }) => {
 		const work = await consoleOf(fleet).work({});
 		const waiting = [
-			...[...work.unreachable, ...work.parked, ...work.transactions],
+			...work.unreachable,
+			...work.parked,
+			...work.transactions,
 			...work.readers.filter((reader) => reader.waiting > 0),
 			...work.sagas.filter(({ isOpen }) => isOpen),
 			// Schedules wait for their time, and a checkout that ends unconfirmed is kept as refused.

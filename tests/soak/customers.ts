@@ -90,7 +90,9 @@ export class Customers {
 		const sku = random.pick(skus);
 		const order = () => this.order(customer, planOrder(this.#planned++, random));
 		const visit = random.pick<() => Promise<unknown>>([
-			...[order, order, order],
+			order,
+			order,
+			order,
 			() => this.rest('browse', Products, undefined, (one) => one.search({ query: 'tea' })),
 			() => this.rest('browse', Products, undefined, (one) => one.get({ sku })),
 			() => this.#grpc('browse', 'products.v1.Products/Get', customer, { sku }),

@@ -60,8 +60,12 @@ export class Fleet implements AsyncDisposable {
 			`--processes=${this.journal.folder}/fleet`,
 		]);
 		add('control', [
-			...['mesh', 'serve', `${shop}/mesh.ts`, `--app=${shop}/app.ts`],
-			...[`--listen=127.0.0.1:${control}`, `--certificate-seconds=${CERTIFICATE_SECONDS}`],
+			'mesh',
+			'serve',
+			`${shop}/mesh.ts`,
+			`--app=${shop}/app.ts`,
+			`--listen=127.0.0.1:${control}`,
+			`--certificate-seconds=${CERTIFICATE_SECONDS}`,
 		]);
 		await Promise.all([this.start('collector'), this.start('control')]);
 		const instances = Object.entries(servicesOf).flatMap(([kind, services]) =>

@@ -118,12 +118,11 @@ test("in four processes, an order's trace reaches its last delivery over a resta
 		}
 		const count = await scrape(folder.path, ports(), running);
 		for (const query of [
-			...[
-				'process_cpu_time_seconds_total > 0',
-				'v8js_memory_heap_used_bytes > 0',
-				'flotilla_calls_active',
-			],
-			...['nodejs_eventloop_utilization_ratio > 0', 'nodejs_eventloop_delay_p99_seconds'],
+			'process_cpu_time_seconds_total > 0',
+			'v8js_memory_heap_used_bytes > 0',
+			'flotilla_calls_active',
+			'nodejs_eventloop_utilization_ratio > 0',
+			'nodejs_eventloop_delay_p99_seconds',
 		]) {
 			await until(async () => (await count(query)) === 4);
 		}

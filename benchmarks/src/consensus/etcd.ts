@@ -13,9 +13,19 @@ export async function open(folder: string): Promise<Subject<boolean>> {
 	const members = names.map((name, at) => {
 		const [url = '', peerUrl = ''] = [urls[at], urls[at + 3]];
 		const command = [
-			...[`${process.env.FLOTILLA_ETCD}`, '--name', name, '--initial-cluster', cluster],
-			...['--listen-client-urls', url, '--advertise-client-urls', url],
-			...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
+			`${process.env.FLOTILLA_ETCD}`,
+			'--name',
+			name,
+			'--initial-cluster',
+			cluster,
+			'--listen-client-urls',
+			url,
+			'--advertise-client-urls',
+			url,
+			'--listen-peer-urls',
+			peerUrl,
+			'--initial-advertise-peer-urls',
+			peerUrl,
 		];
 		const child = spawnIn(opened, command, { cwd: folder, stdio: 'ignore' });
 		return { url, id: child.pid ?? assert.fail('etcd did not start') };

@@ -12,7 +12,10 @@ export interface System extends Omit<BenchSubject, 'start'> {
 }
 
 const embedded: System = {
-	...{ id: 'flotilla', subject: 'Flotilla', variant: 'SQLite', onPostgres: false },
+	id: 'flotilla',
+	subject: 'Flotilla',
+	variant: 'SQLite',
+	onPostgres: false,
 	module: import.meta.resolve('./flotilla.ts'),
 };
 export const onPostgres: System = {
@@ -23,7 +26,10 @@ export const onPostgres: System = {
 	missing: noPostgres,
 };
 export const emmett: System = {
-	...{ id: 'emmett', subject: 'Emmett', variant: 'PostgreSQL', onPostgres: true },
+	id: 'emmett',
+	subject: 'Emmett',
+	variant: 'PostgreSQL',
+	onPostgres: true,
 	module: import.meta.resolve('../peers/emmett/emmett.mjs'),
 	missing: () => noPeers('emmett') ?? noPostgres(),
 };

@@ -18,11 +18,9 @@ export async function readsAt(
 	let runs = 0;
 	const starting = Object.keys(members).map((member) =>
 		run(sums, {
-			...{
-				dataDir: join(folder, member),
-				logLevel: 'error',
-				fabric: { token: 'the token of this benchmark' },
-			},
+			dataDir: join(folder, member),
+			logLevel: 'error',
+			fabric: { token: 'the token of this benchmark' },
 			databases: replicated({ member, members }),
 			around: (_, next) => {
 				runs++;

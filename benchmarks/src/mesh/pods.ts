@@ -21,12 +21,10 @@ export async function joinPods(): Promise<void> {
 		await serveMesh(
 			{ domain: 'shop.internal', allow: [], foreign: ['orders'] },
 			{
-				...{
-					dataDir: `${folder}/control`,
-					contracts: [],
-					listen: { host: '127.0.0.1', port: 0 },
-					logLevel: 'error',
-				},
+				dataDir: `${folder}/control`,
+				contracts: [],
+				listen: { host: '127.0.0.1', port: 0 },
+				logLevel: 'error',
 				kubernetes: { namespace: 'default', url: api, folder },
 			},
 		),

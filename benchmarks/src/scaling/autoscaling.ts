@@ -15,7 +15,14 @@ export async function autoscaling(isShort: boolean): Promise<void> {
 	up.log.on('line', (line) => line.includes(' scales from ') && decidedAtMs.push(Date.now()));
 	const load = (rate: number, seconds: number) =>
 		flotilla<{ readonly requests: number; readonly failed: number }>([
-			...['load', 'hashes.block', '--url', up.url, '--rate', `${rate}`, '--for', `${seconds}s`],
+			'load',
+			'hashes.block',
+			'--url',
+			up.url,
+			'--rate',
+			`${rate}`,
+			'--for',
+			`${seconds}s`,
 		]);
 	await load(RATE, 15);
 	const doubledAtMs = Date.now();

@@ -13,7 +13,8 @@ export const pathOf = (relative: string): string =>
 
 /** The words that start the command. */
 export const FLOTILLA: readonly string[] = [
-	...[process.execPath, '--conditions=flotilla-src'],
+	process.execPath,
+	'--conditions=flotilla-src',
 	pathOf('../../../packages/flotilla/bin/flotilla.js'),
 ];
 
@@ -62,7 +63,10 @@ export async function serve(...args: readonly string[]): Promise<Serving> {
 	const [line] = await Promise.race([once(createInterface(child.stdout), 'line'), ended]);
 	assert.equal(typeof line, 'string', 'the app did not start');
 	return {
-		...{ url: JSON.parse(line).url, data: folder.path, processId: child.pid, log },
+		url: JSON.parse(line).url,
+		data: folder.path,
+		processId: child.pid,
+		log,
 		[Symbol.asyncDispose]: async () => {
 			child.kill();
 			await ended;

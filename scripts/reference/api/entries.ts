@@ -40,8 +40,14 @@ export function compileEntries(root: string, folder: string): Entry[] {
 	const config = {
 		extends: join(up, 'tsconfig.base.json'),
 		compilerOptions: {
-			...{ composite: false, declaration: true, emitDeclarationOnly: true },
-			...{ declarationMap: false, sourceMap: false, types: ['node'], rootDir: up, outDir: '.' },
+			composite: false,
+			declaration: true,
+			emitDeclarationOnly: true,
+			declarationMap: false,
+			sourceMap: false,
+			types: ['node'],
+			rootDir: up,
+			outDir: '.',
 		},
 		// All files by name: those that are reached through node_modules would count as external.
 		files: manifests

@@ -17,7 +17,11 @@ const steps: SequenceStep[] = report.messages
 	.filter(({ from, to }) => machines.includes(from) && machines.includes(to))
 	.filter(({ text, sentAtMs }) => isShown(text, sentAtMs) && sentAtMs < adaAnsweredMs)
 	.map(({ from, to, text, sentAtMs: atMs }) => ({
-		...{ kind: 'message', atMs, from, to, isAnswer: text.startsWith('reply') },
+		kind: 'message',
+		atMs,
+		from,
+		to,
+		isAnswer: text.startsWith('reply'),
 		text: text
 			.replaceAll(/ #\d+|"?transaction"?:|[{}"]/g, '')
 			.replaceAll(/exchange\/[0-9a-f-]+/g, 'exchange/1'),

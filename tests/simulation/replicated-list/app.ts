@@ -105,7 +105,10 @@ const member: FeatureFactory = ({ host, peers: { instance } }) => ({
 			replaceMember(access, { member: victim, by: victim, timeoutMs: 3_000 }).catch(() => {});
 		if (isHarmed) void whileWaiting(replace);
 		replica = await startReplica(network, {
-			...{ group: 'list', folder, state, protocol: settings.protocol },
+			group: 'list',
+			folder,
+			state,
+			protocol: settings.protocol,
 			snapshotAfter: { entries: Math.random() < 0.5 ? 8 : 200, bytes: Infinity },
 			tuning: { keptBytes: 200, messageBytes: 500, heartbeatMs: 150 },
 		}).catch(async (error) => {

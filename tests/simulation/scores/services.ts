@@ -46,7 +46,9 @@ export function scores(version: number): App {
 		on: { games: { scored } },
 	});
 	const both = projection('totals', {
-		...{ version, tables, from: { games: Games, league: League } },
+		version,
+		tables,
+		from: { games: Games, league: League },
 		on: { games: { scored }, league: { scored } },
 	});
 	const games = service(Games, { migrations: [], projections: [own] }, (environment) => {

@@ -24,12 +24,14 @@ export async function open({ folder, handle }) {
 	const queue = new Queue('messages', {
 		connection,
 		defaultJobOptions: {
-			...{ attempts: 20, backoff: { type: 'exponential', delay: 1_000 } },
+			attempts: 20,
+			backoff: { type: 'exponential', delay: 1_000 },
 			removeOnComplete: true,
 		},
 	});
 	const worker = new Worker('messages', async ({ data }) => handle(data.n), {
-		...{ connection, concurrency: workers },
+		connection,
+		concurrency: workers,
 	});
 	for (const one of [queue, worker]) one.on('error', () => {});
 	await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()]);

@@ -47,8 +47,10 @@ export async function open({ databaseUrl, callsServices, work }) {
 		{ name: 'book' },
 	);
 	DBOS.setConfig({
-		...{ name: 'trips', logLevel: 'error' },
-		...{ systemDatabaseUrl: databaseUrl, systemDatabasePool: system },
+		name: 'trips',
+		logLevel: 'error',
+		systemDatabaseUrl: databaseUrl,
+		systemDatabasePool: system,
 	});
 	await DBOS.launch();
 	return {

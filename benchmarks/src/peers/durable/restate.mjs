@@ -71,7 +71,9 @@ export async function open({ folder, callsServices, work }) {
 	return {
 		book: async (trip, input) => {
 			const { status, body } = await client.ask({
-				...{ method: 'POST', path: '/agency/book', headers: { 'idempotency-key': trip } },
+				method: 'POST',
+				path: '/agency/book',
+				headers: { 'idempotency-key': trip },
 				body: { trip, ...input },
 			});
 			if (status === REFUSED) return undefined;

@@ -93,8 +93,12 @@ export class Orders {
 			await t.run(
 				`insert into orders (id, user_id, status, lines, total_minor, created_at_ms)
 				values (?, ?, ?, ?, ?, ?)`,
-				...[order.id, userId, order.status, JSON.stringify(order.lines)],
-				...[order.total.amountMinor, Date.parse(order.createdAt)],
+				order.id,
+				userId,
+				order.status,
+				JSON.stringify(order.lines),
+				order.total.amountMinor,
+				Date.parse(order.createdAt),
 			);
 			return true;
 		});
@@ -123,7 +127,10 @@ export class Orders {
 		const rows = await this.#db.all<OrderRow>(
 			`${SELECT_ORDERS} where user_id = ? and (created_at_ms, id) < (?, ?)
 			order by created_at_ms desc, id desc limit ?`,
-			...[userId, createdAtMs, behind, limit + 1],
+			userId,
+			createdAtMs,
+			behind,
+			limit + 1,
 		);
 		const items = rows.slice(0, limit).map(toOrder);
 		const last = rows.length > limit ? rows[limit - 1] : undefined;
@@ -135,7 +142,8 @@ export class Orders {
 		const changes = await this.#db.run(
 			`update orders set status = 'cancelled'
 			where id = ? and user_id = ? and status in ('pending', 'confirmed')`,
-			...[id, userId],
+			id,
+			userId,
 		);
 		if (changes > 0) {
 			this.#wake(id, { status: 'cancelled' });
@@ -152,7 +160,9 @@ export class Orders {
 			news === 'captured' ? { status: 'confirmed' } : { status: 'rejected', reason: news };
 		const changes = await this.#db.run(
 			"update orders set status = ?, reason = ? where id = ? and status = 'pending'",
-			...[decision.status, decision.reason ?? null, orderId],
+			decision.status,
+			decision.reason ?? null,
+			orderId,
 		);
 		if (changes === 0) return;
 		this.#wake(orderId, decision);
@@ -184,7 +194,8 @@ export class Orders {
 	async #known(userId: string, key: string, hash: string): Promise<string | undefined> {
 		const [row] = await this.#db.all<{ order_id: string; input_hash: string }>(
 			'select order_id, input_hash from idempotency_keys where user_id = ? and key = ?',
-			...[userId, key],
+			userId,
+			key,
 		);
 		if (row !== undefined && row.input_hash !== hash) {
 			throw new Refusal(422, 'idempotencyKeyReused');

@@ -97,7 +97,13 @@ async function book(
 	await t.run(
 		`insert into entries (order_id, booking, account, amount_minor, booked_at_ms)
 		values (?, ?, 'cash', ?, ?), (?, ?, 'sales', ?, ?)`,
-		...[orderId, booking, amountMinor, now],
-		...[orderId, booking, -amountMinor, now],
+		orderId,
+		booking,
+		amountMinor,
+		now,
+		orderId,
+		booking,
+		-amountMinor,
+		now,
 	);
 }

@@ -80,7 +80,9 @@ export class Products {
 			`${SELECT_PRODUCTS} where products.sku > ?
 			${words.map(() => "and search_text like ? escape '!'").join(' ')}
 			order by products.sku limit ?`,
-			...[after, ...words.map((word) => `%${word.replaceAll(/[!%_]/g, '!$&')}%`), asked.limit + 1],
+			after,
+			...words.map((word) => `%${word.replaceAll(/[!%_]/g, '!$&')}%`),
+			asked.limit + 1,
 		);
 		const items = rows.slice(0, asked.limit).map(toProduct);
 		const last = rows.length > asked.limit ? items.at(-1) : undefined;
@@ -114,7 +116,10 @@ export class Products {
 		const [adjusted] = await this.#db.all<Stock>(
 			`update stock set on_hand = ?, version = version + 1
 			where sku = ? and version = ? and reserved <= ? returning ${STOCK}`,
-			...[onHand, sku, version, onHand],
+			onHand,
+			sku,
+			version,
+			onHand,
 		);
 		if (adjusted !== undefined) return adjusted;
 		const stock = await this.stock(sku);
@@ -160,7 +165,9 @@ async function reserve(t: Statements, orderId: string, lines: readonly Line[]): 
 		const changed = await t.run(
 			`update stock set reserved = reserved + ?, version = version + 1
 			where sku = ? and on_hand - reserved >= ?`,
-			...[quantity, sku, quantity],
+			quantity,
+			sku,
+			quantity,
 		);
 		if (changed === 0) throw new Refusal(409, 'outOfStock', { sku });
 	}

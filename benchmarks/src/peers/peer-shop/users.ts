@@ -47,7 +47,11 @@ export class Users {
 		const changes = await this.#db.run(
 			`insert into users (id, email, name, password_hash, created_at_ms)
 			values (?, ?, ?, ?, ?) on conflict do nothing`,
-			...[user.id, email, name, passwordHash, Date.now()],
+			user.id,
+			email,
+			name,
+			passwordHash,
+			Date.now(),
 		);
 		if (changes === 0) throw new Refusal(409, 'emailTaken', { email });
 		return user;

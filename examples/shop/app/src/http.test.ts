@@ -280,7 +280,8 @@ test('the operator corrects the stock that has been seen, and sees the ledger', 
 	assert.equal(seenTag, `"${seen.body.version}"`);
 	const put = (body: object, ifMatch?: string) =>
 		shop.ask('PUT /v1/products/COF-001/stock', {
-			...{ token, body },
+			token,
+			body,
 			headers: ifMatch === undefined ? {} : { 'if-match': ifMatch },
 		});
 	const blind = await put({ onHand: 7 });

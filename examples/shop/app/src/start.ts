@@ -82,7 +82,9 @@ export async function openShop(settings: Settings, processId: number): Promise<O
 	if (telemetry?.collector) {
 		opened.use(
 			openConsole({
-				...{ collector: telemetry.collector, folder: join(folder, 'telemetry'), auth },
+				collector: telemetry.collector,
+				folder: join(folder, 'telemetry'),
+				auth,
 				// Once other machines can reach the shop, its console asks for the operator's token.
 				isDevelopment: listener.address.host === '127.0.0.1' && settings.trustedProxies === '',
 				dataFolders: () => [folder],

@@ -110,7 +110,10 @@ export function readApi(json: JsonObject): Api {
 		operations: operations.filter(({ tag }) => tag === name),
 	}));
 	return {
-		...{ title, version, description, document },
+		title,
+		version,
+		description,
+		document,
 		tags: tags.filter((tag) => tag.operations.length > 0),
 		graphql: document['x-graphql'] ?? '',
 	};
@@ -134,8 +137,13 @@ function readOperation(
 			place === 'cookie'
 				? []
 				: {
-						...{ place, description, isRequired: required, field: parameter['x-field'] },
-						...{ name: parameter.name, schema: parameter.schema, example: parameter.example },
+						place,
+						description,
+						isRequired: required,
+						field: parameter['x-field'],
+						name: parameter.name,
+						schema: parameter.schema,
+						example: parameter.example,
 					},
 		),
 		body: requestBody && {
@@ -145,7 +153,10 @@ function readOperation(
 		answers: Object.entries(responses).map(([status, { description, headers, content = {} }]) => {
 			const [[mediaType, described] = []] = Object.entries(content);
 			return {
-				...{ status, description, mediaType, schema: described?.schema },
+				status,
+				description,
+				mediaType,
+				schema: described?.schema,
 				headers: Object.entries(headers ?? {}).map(([name, header]) => ({
 					name,
 					description: textOf(dereference(header, document).description),

@@ -55,7 +55,13 @@ export function planOf(
 	const bitOf = slotOf.map((slot) => unknownWords * 32 + slot);
 	for (const [bit, operation] of unknown.entries()) bitOf[operation] = bit;
 	return {
-		...{ callOf, returnOf, slotOf, slotBefore, bitOf, unknown, unknownWords },
+		callOf,
+		returnOf,
+		slotOf,
+		slotBefore,
+		bitOf,
+		unknown,
+		unknownWords,
 		slots: lastIn.length,
 		twins: twinsOf(operations, unknown),
 		predecessors: predecessorsOf(operations),

@@ -55,7 +55,10 @@ test('where its process cannot tell what came first, an operation without an ans
 		outcome: 'unknown',
 	};
 	const read = (calledAt: number): RegisterOperation => ({
-		...{ process: 0, calledAt, returnedAt: 5, outcome: 'ok' },
+		process: 0,
+		calledAt,
+		returnedAt: 5,
+		outcome: 'ok',
 		input: { kind: 'read' },
 		output: 1,
 	});
@@ -85,13 +88,19 @@ test('out of budget is unknown', () => {
 	const operations = Array.from(
 		{ length: 8 },
 		(_, process): RegisterOperation => ({
-			...{ process, calledAt: 0, returnedAt: 1, outcome: 'ok' },
+			process,
+			calledAt: 0,
+			returnedAt: 1,
+			outcome: 'ok',
 			input: { kind: 'write', value: process },
 			output: null,
 		}),
 	);
 	const impossible: RegisterOperation = {
-		...{ process: 9, calledAt: 0, returnedAt: 1, outcome: 'ok' },
+		process: 9,
+		calledAt: 0,
+		returnedAt: 1,
+		outcome: 'ok',
 		input: { kind: 'read' },
 		output: 99,
 	};

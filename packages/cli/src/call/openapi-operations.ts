@@ -36,7 +36,11 @@ function describe({ id, method, path, parameters, body }: Operation): DescribedO
 	const namesIn = (wanted: string): readonly string[] =>
 		parameters.filter(({ place }) => place === wanted).map(({ name }) => name);
 	return {
-		...{ id, method, path, pathFields: namesIn('path'), queryFields: namesIn('query') },
+		id,
+		method,
+		path,
+		pathFields: namesIn('path'),
+		queryFields: namesIn('query'),
 		hasBody: body !== undefined,
 		matchField: parameters.find(({ field }) => field !== undefined)?.field,
 		takesIdempotencyKey: namesIn('header').includes('Idempotency-Key'),

@@ -9,15 +9,22 @@ const { groups } = releaseOn('postgres', APART);
 const measured = (rate: number, cores: number, transactions = 0): Measurement => ({
 	rate,
 	processes: groups.map(({ name, services }) => ({
-		...{ services, busy: 0, memoryMiB: 100 },
+		services,
+		busy: 0,
+		memoryMiB: 100,
 		...(name === 'orders' ? { cores, transactions } : { cores: 0.001, transactions: 0 }),
 	})),
 });
 
 const plan = (changes: Partial<Question>) =>
 	planCapacity({
-		...{ rate: 800, groups, machines: 3, connections: 100, coreHour: 0.5 },
-		...{ measurements: [measured(100, 0.25)], ...changes },
+		rate: 800,
+		groups,
+		machines: 3,
+		connections: 100,
+		coreHour: 0.5,
+		measurements: [measured(100, 0.25)],
+		...changes,
 	});
 
 test('a rate gets processes with room to spare, a price, and the load after a machine has failed', () => {
@@ -27,8 +34,14 @@ test('a rate gets processes with room to spare, a price, and the load after a ma
 		bottleneck,
 	} = plan({});
 	assert.deepEqual(orders, {
-		...{ name: 'orders', processes: 4, cpuMsPerRequest: 2.5, cores: 2, reservedCores: 4 },
-		...{ memoryMiB: 400, busy: 0.5, busyAfterFailure: 1 },
+		name: 'orders',
+		processes: 4,
+		cpuMsPerRequest: 2.5,
+		cores: 2,
+		reservedCores: 4,
+		memoryMiB: 400,
+		busy: 0.5,
+		busyAfterFailure: 1,
 	});
 	assert.equal(users?.busyAfterFailure, null);
 	assert.equal(costPerMonth, (4 + 1 + 2 + 2) * 365);

@@ -61,7 +61,9 @@ export function planCapacity(question: Question): CapacityPlan {
 	const groups = question.groups.map((group) => planGroup(question, group));
 	const reservedCores = sum(groups, (one) => one.reservedCores);
 	return {
-		...{ rate, groups, reservedCores },
+		rate,
+		groups,
+		reservedCores,
 		cores: sum(groups, (one) => one.cores),
 		memoryMiB: sum(groups, (one) => one.memoryMiB),
 		bottleneck: bottlenecksOf(question)
@@ -84,7 +86,10 @@ function planGroup(question: Question, group: ProcessGroup): PlannedGroup {
 	const left = processes - Math.ceil(processes / machines);
 	const sizes = measurements.flatMap((one) => usagesOf(one, group)).map((one) => one.memoryMiB);
 	return {
-		...{ name: group.name, processes, cores, cpuMsPerRequest: (1_000 * cores) / rate },
+		name: group.name,
+		processes,
+		cores,
+		cpuMsPerRequest: (1_000 * cores) / rate,
 		reservedCores: processes * group.cpus,
 		memoryMiB: processes * Math.ceil(Math.max(...sizes)),
 		busy: work / processes,

@@ -7,8 +7,13 @@ const percent = (share: number): string => `${Math.round(share * 100)} %`;
 /** Describes a plan for people. */
 export function planText(question: Question, plan: CapacityPlan): string {
 	const rows = plan.groups.map((one) => [
-		...[one.name, `${one.processes}`, `${one.cpuMsPerRequest.toFixed(2)} ms`, one.cores.toFixed(2)],
-		...[`${one.memoryMiB} MiB`, percent(one.busy), afterFailure(one.busyAfterFailure)],
+		one.name,
+		`${one.processes}`,
+		`${one.cpuMsPerRequest.toFixed(2)} ms`,
+		one.cores.toFixed(2),
+		`${one.memoryMiB} MiB`,
+		percent(one.busy),
+		afterFailure(one.busyAfterFailure),
 	]);
 	const { bottleneck, costPerMonth } = plan;
 	const price = costPerMonth === undefined ? '' : `, which cost ${costPerMonth.toFixed(2)} a month`;

@@ -108,7 +108,8 @@ function show(changes: readonly ContractChange[], json: boolean | undefined): vo
 	printRows(changes, json, () => {
 		if (changes.length === 0) return 'The contracts have not changed.';
 		const rows = changes.map(({ verdict, contract, place, text: change, affects }) => [
-			...[verdict, `${contract} ${place}`.trim()],
+			verdict,
+			`${contract} ${place}`.trim(),
 			affects.length === 0 ? change : `${change} (${affects.join(', ')})`,
 		]);
 		return table(rows).replaceAll(/^\w+/gm, (verdict) =>

@@ -13,7 +13,9 @@ export function phaseTable({ phases }: Outcome): string {
 	return table([
 		['', 'CALLS', 'FAILED', 'P50', 'P99', 'LONGEST'],
 		...phases.map(({ phase, requests, failed, p50Ms, p99Ms, longestMs }) => [
-			...[phase, String(requests), String(failed)],
+			phase,
+			String(requests),
+			String(failed),
 			...[p50Ms, p99Ms, longestMs].map((ms) => (ms === null ? '-' : milliseconds(ms))),
 		]),
 	]);

@@ -54,7 +54,9 @@ export async function list(asked: AskedProcesses): Promise<void> {
 	printRows(states, asked.json, () => {
 		if (states.length === 0) return 'No service here emits events that another one reads.';
 		const rows = states.map(({ service, reader, waiting, oldestAtMs, parked }) => [
-			...[service, reader, String(waiting)],
+			service,
+			reader,
+			String(waiting),
 			oldestAtMs === undefined ? '' : duration(Math.max(0, Date.now() - oldestAtMs)),
 			parked === 0 ? '' : quantity(parked, 'key'),
 		]);

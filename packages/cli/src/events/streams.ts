@@ -90,8 +90,11 @@ function momentOf(at: string | undefined): { readonly version?: string; readonly
 function streamText(stream: string, { service, version, state, history }: Shown): string {
 	const text = (value: unknown): string => JSON.stringify(value) ?? 'none';
 	const rows = history.map((entry) => [
-		...[String(entry.version), new Date(entry.atMs).toISOString(), entry.name],
-		...[entry.actor?.subject ?? '', entry.cause?.address ?? ''],
+		String(entry.version),
+		new Date(entry.atMs).toISOString(),
+		entry.name,
+		entry.actor?.subject ?? '',
+		entry.cause?.address ?? '',
 		entry.changes
 			.map(({ path, before, after }) => `${path} ${text(before)} → ${text(after)}`)
 			.join(', '),

@@ -15,7 +15,9 @@ const Carrier = contract('carrier', {
 test('a feed waits at its limit of rejected messages, until an operator retries or drops some', async () => {
 	const most = limits.feedMessagesRejected;
 	const messages = Array.from({ length: most + 1 }, (_, index) => ({
-		...{ cursor: `${index + 1}`, topic: 'scans', headers: {} },
+		cursor: `${index + 1}`,
+		topic: 'scans',
+		headers: {},
 		body: new TextEncoder().encode(`p${index + 1}`),
 	}));
 	const [refused, taken] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];

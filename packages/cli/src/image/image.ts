@@ -39,7 +39,9 @@ export function buildImage(path: string | undefined, { tag, base, json }: ImageO
 		);
 	}
 	const args = [
-		...['build', '--tag', tag],
+		'build',
+		'--tag',
+		tag,
 		// The OCI format has no health checks.
 		...(builder === 'docker' ? [] : ['--format', 'docker']),
 		...(base === undefined ? [] : ['--build-arg', `BASE=${base}`]),

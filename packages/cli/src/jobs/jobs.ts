@@ -26,8 +26,12 @@ export async function list(asked: AskedProcesses): Promise<void> {
 	printRows(jobs, asked.json, () => {
 		if (jobs.length === 0) return 'No job waits here.';
 		const rows = jobs.map((job) => [
-			...[job.id, job.service, job.command, stateOf(job)],
-			...[String(job.attempts), firstLine(job.error)],
+			job.id,
+			job.service,
+			job.command,
+			stateOf(job),
+			String(job.attempts),
+			firstLine(job.error),
 		]);
 		return table([['ID', 'FROM', 'COMMAND', 'STATE', 'FAILURES', 'LAST ERROR'], ...rows]);
 	});

@@ -40,7 +40,9 @@ export async function measureProcesses(
 				(second[name] - first[name]) / (second.atMs - first.atMs);
 			return {
 				services: [...new Set(second.serves.map((name) => name.replace(/@.*/, '')))],
-				...{ cores: share('cpuMs'), busy: share('busyMs'), transactions: share('databaseMs') },
+				cores: share('cpuMs'),
+				busy: share('busyMs'),
+				transactions: share('databaseMs'),
 				memoryMiB: second.residentBytes / 2 ** 20,
 			};
 		});

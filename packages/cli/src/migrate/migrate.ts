@@ -69,7 +69,8 @@ function wasUsed(appDir: string): boolean {
 function textOf(migrations: readonly PendingMigration[], check: boolean): string {
 	if (migrations.length === 0) return 'All databases are up to date.';
 	const rows = migrations.map(({ database, name, isCompatible }) => [
-		...[database, name],
+		database,
+		name,
 		isCompatible ? '' : 'older versions do not start after it',
 	]);
 	return `${table(rows)}\n${quantity(migrations.length, 'migration')} ${check ? 'would run' : 'ran'}.`;

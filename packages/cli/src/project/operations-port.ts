@@ -66,7 +66,9 @@ export async function askOperations<Row>(
 		let response: Response;
 		try {
 			response = await fetch(`${url}${path}?${search}`, {
-				...{ method, headers, body },
+				method,
+				headers,
+				body,
 				signal: AbortSignal.timeout(ANSWER_MS),
 			});
 		} catch (error) {

@@ -64,7 +64,12 @@ export function groupOf(app: App, name: string, config: ProcessConfig): ProcessG
 	const [min, max] = typeof instances === 'number' ? [instances, instances] : instances;
 	const own = app.services.filter(({ contract }) => serve?.includes(contract.name) ?? true);
 	return {
-		...{ name, min, max, busy, waitingSeconds, cpus },
+		name,
+		min,
+		max,
+		busy,
+		waitingSeconds,
+		cpus,
 		services: own.map(({ contract }) => contract.name),
 		databases: own.filter(({ migrations }) => migrations).map(({ contract }) => contract.name),
 		// A service declares them when it starts, which needs its secrets.

@@ -76,7 +76,9 @@ export async function startApp(
 	const telemetry = await telemetryOf(settings, data);
 	const fleet = opened.use(
 		await runnerOf(settings, options.project)(app, {
-			...{ dataDir: data, logLevel, ...part.options },
+			dataDir: data,
+			logLevel,
+			...part.options,
 			...defined({ appDir, databases, broker, lockStore, policies, around, operations }),
 			...defined({ settings: settings.settings, telemetry: telemetry?.feature }),
 		}),

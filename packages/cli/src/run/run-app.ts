@@ -32,7 +32,10 @@ export async function runApp(request: RunRequest): Promise<void> {
 function jsonOf({ edge, fleet, data }: RunningApp, processId: number): string {
 	const { name: app, address } = fleet;
 	return JSON.stringify({
-		...{ app, ...(edge && { url: edge.url }), processId, data },
+		app,
+		...(edge && { url: edge.url }),
+		processId,
+		data,
 		...(address && { address: `${address.host}:${address.port}` }),
 	});
 }

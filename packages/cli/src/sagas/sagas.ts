@@ -31,8 +31,12 @@ export async function list(asked: AskedProcesses): Promise<void> {
 	printRows(sagas, asked.json, () => {
 		if (sagas.length === 0) return 'There are no sagas here.';
 		const rows = sagas.map(({ id, command, state, attempts, error, beganAtMs }) => [
-			...[id, command, state, `${duration(Date.now() - beganAtMs)} ago`],
-			...[String(attempts), firstLine(error)],
+			id,
+			command,
+			state,
+			`${duration(Date.now() - beganAtMs)} ago`,
+			String(attempts),
+			firstLine(error),
 		]);
 		return table([['ID', 'COMMAND', 'STATE', 'BEGAN', 'FAILURES', 'LAST ERROR'], ...rows]);
 	});
@@ -79,7 +83,9 @@ function description(saga: Saga): string {
 		failures: String(attempts),
 	});
 	const timeline = steps.map(({ name, state: stepState, atMs, result }) => [
-		...[new Date(atMs).toISOString(), name, stepState],
+		new Date(atMs).toISOString(),
+		name,
+		stepState,
 		result === undefined ? '' : shortened(JSON.stringify(result)),
 	]);
 	const parts = [about];

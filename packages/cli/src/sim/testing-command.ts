@@ -32,7 +32,8 @@ export function startWith(
 	// Without these variables the command prints no colours, and a nested test runner works.
 	const { FORCE_COLOR: _, NODE_TEST_CONTEXT: __, ...env } = { ...process.env, ...variables };
 	return spawn(process.execPath, ['--conditions=flotilla-src', launcher, ...args], {
-		...{ ...options, env },
+		...options,
+		env,
 	});
 }
 

@@ -59,7 +59,9 @@ export async function status({ data, json }: AskedProcesses): Promise<void> {
 	]);
 	const unanswered = [...new Set(silent)];
 	const rows = processes.map(({ app, processId, serves, startedAtMs }) => [
-		...[app, String(processId), duration(Date.now() - startedAtMs)],
+		app,
+		String(processId),
+		duration(Date.now() - startedAtMs),
 		serves.join(', ') || 'the edge',
 	]);
 	const problems = [...unanswered, ...processes.flatMap(brokenLinks), ...readers.flatMap(backlog)];

@@ -22,7 +22,8 @@ export async function admitFleet(app: App, settings: Settings, folder: string): 
 	}
 	const { network, disk } = nodeHost();
 	await checkOptions(app, {
-		...{ policies, settings: ofServices },
+		policies,
+		settings: ofServices,
 		fabric: { registry: staticRegistry({}) },
 	});
 	mkdirSync(folder, { recursive: true, mode: 0o700 });

@@ -19,7 +19,9 @@ endAfterParent();
 const cut = new NetworkCut();
 const project = projectOf(path, typed);
 await runProject({
-	...{ project, typed, arguments: [] },
+	project,
+	typed,
+	arguments: [],
 	start: async (app, settings) => {
 		const features = [...app.features, cut.feature, callDelay];
 		const running = await startInstances({ ...app, features }, settings, {

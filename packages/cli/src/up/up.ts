@@ -87,7 +87,8 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 	};
 	using scaling = new DisposableStack();
 	const processes = new Processes({
-		...{ plan, registry },
+		plan,
+		registry,
 		requestOf: (planned) => {
 			const { group } = planned;
 			const own = { serve: serveOf(group), cpus: `${group.cpus}`, data: dataOf(planned) };

@@ -20,7 +20,9 @@ export async function* follow(
 ): AsyncGenerator<readonly BrokerMessage[]> {
 	const stream = await streamOf(manager, subject);
 	const info = await manager.consumers.add(stream, {
-		...{ filter_subject: subject, ack_policy: 'none', inactive_threshold: nanos(ABANDONED_MS) },
+		filter_subject: subject,
+		ack_policy: 'none',
+		inactive_threshold: nanos(ABANDONED_MS),
 		...(await startOf(manager, stream, after)),
 	});
 	const consumer = manager.jetstream().consumers.getConsumerFromInfo(info);

@@ -111,10 +111,14 @@ class NatsClient implements BrokerClient {
 	async #open(): Promise<JetStreamManager> {
 		const { servers, streams = {}, authenticator, ...access } = this.#options;
 		const connection = await connect({
-			...{ ...access, servers: [servers].flat(), name: 'flotilla' },
+			...access,
+			servers: [servers].flat(),
+			name: 'flotilla',
 			...(authenticator && { authenticator: authenticator as Authenticator }),
 			// A feed must check its cursor against each new server, so a lost connection has to fail its requests.
-			...{ reconnect: false, timeout: PATIENCE_MS, pingInterval: PATIENCE_MS },
+			reconnect: false,
+			timeout: PATIENCE_MS,
+			pingInterval: PATIENCE_MS,
 		}).catch((cause: unknown) => {
 			const message = `NATS at ${servers} gave no connection: ${cause}`;
 			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message, { cause });

@@ -38,7 +38,9 @@ test('busy services of one process stay within its connections', { skip }, async
 			await admin.unsafe(`drop schema if exists "${name.replaceAll('-', '_')}" cascade`);
 	});
 	const fleet = await run(app('busy', services), {
-		...{ dataDir, operations: false, logLevel: 'error' },
+		dataDir,
+		operations: false,
+		logLevel: 'error',
 		databases: postgres({
 			url: server ?? '',
 			layout: 'schema',
@@ -67,8 +69,11 @@ test('a process that stalls in a transaction loses its locks while others still 
 	};
 	for (const name of ['stalled', 'waiting']) {
 		const connection = await PostgresConnection.open({
-			...{ url: server ?? '', name, physicalName: name },
-			...{ statementTimeoutMs: 30_000, texts: new StatementTexts() },
+			url: server ?? '',
+			name,
+			physicalName: name,
+			statementTimeoutMs: 30_000,
+			texts: new StatementTexts(),
 		});
 		opened.defer(() => connection.close());
 		await connection.execute(lock, { readOnly: false, losses: 0 });

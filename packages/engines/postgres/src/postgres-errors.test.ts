@@ -5,7 +5,9 @@ import { postgresError } from './postgres-errors.ts';
 test('a server that cannot prepare transactions is told its setting', () => {
 	// As PostgreSQL 15 answers with its default settings.
 	const answer = {
-		...{ severity: 'ERROR', code: '55000', message: 'prepared transactions are disabled' },
+		severity: 'ERROR',
+		code: '55000',
+		message: 'prepared transactions are disabled',
 		hint: 'Set max_prepared_transactions to a nonzero value.',
 	};
 	const { code, effect, message } = postgresError('orders', answer);

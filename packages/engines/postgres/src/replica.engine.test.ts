@@ -44,7 +44,8 @@ async function replicatedNotes(servers: TestServers, signal: AbortSignal) {
 	};
 	await pause();
 	const fleet = await run(app('notes', [notes]), {
-		...{ dataDir: join(servers.folder, 'fleet'), logLevel: 'error' },
+		dataDir: join(servers.folder, 'fleet'),
+		logLevel: 'error',
 		databases: postgres({ url: primary.url, replicaUrl: standby.url, layout: 'schema' }),
 	});
 	const call = (name: string, origin: object) =>

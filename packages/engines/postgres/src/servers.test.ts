@@ -39,8 +39,13 @@ test('the server that accepted the last connection is the first to be asked', as
 
 test('a URL that names no server for services is refused without its password', () => {
 	const wrong = [
-		...['', 'http://a', 'postgres://ann:s3cret@a:1,b:x/db', 'postgres://ann:s3cret/@a:1'],
-		...['postgres://ann:s3cret@a:99999', 'postgres://ann:s3cret%@a', 'postgres://a/%zz'],
+		'',
+		'http://a',
+		'postgres://ann:s3cret@a:1,b:x/db',
+		'postgres://ann:s3cret/@a:1',
+		'postgres://ann:s3cret@a:99999',
+		'postgres://ann:s3cret%@a',
+		'postgres://a/%zz',
 		'postgres://ann:s3cret@a,b/db?target_session_attrs=standby',
 	];
 	for (const url of wrong) {

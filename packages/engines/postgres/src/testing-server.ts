@@ -50,7 +50,8 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 		const port = await freePort();
 		const args = ['-D', data, '-h', '127.0.0.1', '-p', `${port}`, '-k', ''];
 		const [command, ...rest] = dyingWithUs([
-			...[program('postgres'), ...args],
+			program('postgres'),
+			...args,
 			...settings.flatMap((setting) => ['-c', setting]),
 		]);
 		const child = spawn(command as string, rest, {

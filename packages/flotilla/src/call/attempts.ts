@@ -83,7 +83,11 @@ export class Attempts {
 			// A participant that may have prepared its changes must not do it again.
 			(call.branch === undefined || error.effect === 'none') &&
 			mayRetry({
-				...{ code: error.code, tries, triesMax: limits.callAttempts, waitMs, isAnswered: false },
+				code: error.code,
+				tries,
+				triesMax: limits.callAttempts,
+				waitMs,
+				isAnswered: false,
 				remainingMs: call.cancellation.reason === undefined ? call.remainingMs : 0,
 				isNested: isNested(this.#operation, error),
 			}) &&

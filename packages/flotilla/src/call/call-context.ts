@@ -175,7 +175,10 @@ export class CallContext implements Context {
 		const { input } = this.sent;
 		this.#innerCommands ??= new InnerCommands(
 			{
-				...{ address: operation.address, idempotencyKey, input, takesGuests },
+				address: operation.address,
+				idempotencyKey,
+				input,
+				takesGuests,
 				saga: this.saga ?? sagaOf(idempotencyKey),
 			},
 			this.#host.crypto,

@@ -38,7 +38,10 @@ async function openCounter(
 	const server = await FabricServer.listen({
 		host: nodeHost(),
 		listen: { host: '127.0.0.1', port: 0 },
-		...{ instance: 'tested', serves: [], token: rawToken, tls: undefined },
+		instance: 'tested',
+		serves: [],
+		token: rawToken,
+		tls: undefined,
 		handlers: new Map([['call', (body, request) => calls.call(body, request)]]),
 		refused: ({ message }) => assert.fail(message),
 	});

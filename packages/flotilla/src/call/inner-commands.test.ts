@@ -6,7 +6,10 @@ import { InnerCommands } from './inner-commands.ts';
 
 const { crypto } = nodeHost();
 const order = {
-	...{ address: 'orders@1/place', idempotencyKey: 'k', input: 1, takesGuests: false },
+	address: 'orders@1/place',
+	idempotencyKey: 'k',
+	input: 1,
+	takesGuests: false,
 	saga: undefined,
 };
 const tried = (other: Partial<typeof order> = {}) =>

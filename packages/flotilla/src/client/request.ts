@@ -34,7 +34,8 @@ export function httpRequestOf(
 	const version = matchField && fields.get(matchField);
 	if (matchField !== undefined) fields.delete(matchField);
 	return {
-		...{ method, target: filled },
+		method,
+		target: filled,
 		...(version !== undefined && { ifMatch: `"${version}"` }),
 		...(fields.size > 0 && { body: JSON.stringify(Object.fromEntries(fields)) }),
 	};

@@ -84,7 +84,13 @@ const statusOfName: ReadonlyMap<string, number> = new Map([
 ]);
 
 const knownKeys = [
-	...['description', 'input', 'output', 'errors', 'http', 'auth', 'timeoutMs'],
+	'description',
+	'input',
+	'output',
+	'errors',
+	'http',
+	'auth',
+	'timeoutMs',
 	'deprecated',
 	'objective',
 ];

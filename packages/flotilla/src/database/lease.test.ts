@@ -32,7 +32,10 @@ async function compete(opened: AsyncDisposableStack, count: number): Promise<rea
 		const clock = new ManualClock(number * 1_000_000);
 		const told: string[] = [];
 		const lease = new Lease({
-			...{ database, clock, name: 'delivery', holder: `instance ${number}` },
+			database,
+			clock,
+			name: 'delivery',
+			holder: `instance ${number}`,
 			gained: () => told.push('gained'),
 			lost: () => told.push('lost'),
 		});

@@ -50,7 +50,10 @@ export class Membership {
 		if (this.#lease !== undefined) return this.#entered.promise;
 		const { database, clock, name } = this.#parts;
 		this.#lease = new Lease({
-			...{ database, clock, name: `${this.#prefix}${name}`, holder: description ?? name },
+			database,
+			clock,
+			name: `${this.#prefix}${name}`,
+			holder: description ?? name,
 			gained: () => this.#entered.resolve(),
 			lost: () => {},
 		});

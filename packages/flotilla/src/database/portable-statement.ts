@@ -35,9 +35,26 @@ export function refuseReservedVerb(sql: string): string {
 
 /** The verbs of both dialects, so that the result does not depend on the engine. */
 const reserved: ReadonlySet<string> = new Set([
-	...['begin', 'start', 'commit', 'end', 'rollback', 'abort', 'savepoint', 'release', 'prepare'],
-	...['attach', 'detach', 'pragma', 'vacuum'],
-	...['set', 'reset', 'discard', 'deallocate', 'listen', 'unlisten', 'copy'],
+	'begin',
+	'start',
+	'commit',
+	'end',
+	'rollback',
+	'abort',
+	'savepoint',
+	'release',
+	'prepare',
+	'attach',
+	'detach',
+	'pragma',
+	'vacuum',
+	'set',
+	'reset',
+	'discard',
+	'deallocate',
+	'listen',
+	'unlisten',
+	'copy',
 ]);
 
 function problemOf(value: SqlValue): string | undefined {

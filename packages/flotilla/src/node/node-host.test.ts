@@ -8,8 +8,16 @@ import { nodeHost } from './node-host.ts';
 test('a host has all its members and holds nothing open', async () => {
 	const host = nodeHost();
 	assert.deepEqual(Object.keys(host), [
-		...['clock', 'random', 'crypto', 'network', 'disk', 'databases', 'logs'],
-		...['end', 'environment', 'userFolder'],
+		'clock',
+		'random',
+		'crypto',
+		'network',
+		'disk',
+		'databases',
+		'logs',
+		'end',
+		'environment',
+		'userFolder',
 	]);
 	await host.logs.flush();
 });

@@ -40,9 +40,19 @@ export async function migrateApp(
 	opened.defer(() => folder.release());
 	// Features know their tables. Those of a fleet without services, which never starts, do nothing else.
 	const { migrations } = new RunningFleet({
-		...{ app, host, folder, telemetry: new Telemetry(host) },
-		...{ services: [], settings: new Map(), databases: new Map(), policies: {}, observers: [] },
-		...{ fabric: undefined, broker: undefined, registry: undefined, member: undefined },
+		app,
+		host,
+		folder,
+		telemetry: new Telemetry(host),
+		services: [],
+		settings: new Map(),
+		databases: new Map(),
+		policies: {},
+		observers: [],
+		fabric: undefined,
+		broker: undefined,
+		registry: undefined,
+		member: undefined,
 		lockStore: undefined,
 		otherDirectories: [],
 	});

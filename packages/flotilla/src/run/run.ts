@@ -138,7 +138,9 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		close = () => closeDatabases(databases, { folder, member });
 		const isMixed = !isEmbedded && app.elsewhere.length > 0;
 		const registry = await openRegistry(member ? undefined : fabric, isMixed, {
-			...{ databases: server, folder, host },
+			databases: server,
+			folder,
+			host,
 			serves: addressesServed(services),
 		});
 		close = async () => {
@@ -152,19 +154,17 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			observers: [...observersOf(options), () => poison?.feature ?? {}],
 			lockStore: options.lockStore,
 			otherDirectories: storage.otherDirectories,
-			...{
-				app: around ? { ...app, features: [() => ({ around }), ...app.features] } : app,
-				services: poison?.services ?? services,
-				settings,
-				fabric,
-				registry,
-				member,
-				policies,
-				host,
-				telemetry,
-				folder,
-				databases,
-			},
+			app: around ? { ...app, features: [() => ({ around }), ...app.features] } : app,
+			services: poison?.services ?? services,
+			settings,
+			fabric,
+			registry,
+			member,
+			policies,
+			host,
+			telemetry,
+			folder,
+			databases,
 		});
 		close = () => fleet.close();
 		const { operations = { host: '127.0.0.1', port: 0 } } = options;

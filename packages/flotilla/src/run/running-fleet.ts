@@ -93,13 +93,18 @@ export class RunningFleet implements Fleet {
 		this.#member = parts.member;
 		const registry = eitherRegistry(fabric?.registry, parts.registry ?? parts.member?.roster);
 		this.#peers = new Peers({
-			...{ host, telemetry, policies },
+			host,
+			telemetry,
+			policies,
 			fabric: registry && { ...fabric, registry },
 			instance: fabric?.instance ?? folder.instance,
 			serves: addressesServed(services),
 		});
 		this.#health = new HealthCheck({
-			...{ host, app, services, databases },
+			host,
+			app,
+			services,
+			databases,
 			peers: this.#peers,
 			folder: folder.path,
 		});

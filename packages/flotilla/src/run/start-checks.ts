@@ -66,7 +66,9 @@ async function checkSubscriber(
 	const key = await retryWhileAway({ clock, cancellation }, () => log.lastDelivered(event));
 	if (key === undefined || (await unit?.find({ scope, key, untilSwept: true }))) return;
 	telemetry.log('error', 'a subscriber lacks an event that it got before', {
-		...{ service, event, event_id: key },
+		service,
+		event,
+		event_id: key,
 		remedy:
 			'Unless an operator has dropped that event, this database is an older copy, and nothing repeats its lost events and jobs. Restore all services to one moment.',
 	});

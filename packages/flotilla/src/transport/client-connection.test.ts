@@ -26,7 +26,12 @@ function partsFor(
 ): ConnectParts & { readonly reasons: string[] } {
 	const reasons: string[] = [];
 	return {
-		...{ host: nodeHost(), instance: 'tested', serves: [], token: rawToken, to: listener, reasons },
+		host: nodeHost(),
+		instance: 'tested',
+		serves: [],
+		token: rawToken,
+		to: listener,
+		reasons,
 		ended: (_connection, reason) => reasons.push(reason?.code ?? 'none'),
 		closed: () => {},
 		...more,

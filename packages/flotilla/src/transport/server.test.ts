@@ -38,7 +38,10 @@ async function openServer(
 	const server = await FabricServer.listen({
 		host: nodeHost(),
 		listen: { host: '127.0.0.1', port: 0 },
-		...{ instance: 'tested', serves: ['orders', 'orders@1'], token: rawToken, tls: undefined },
+		instance: 'tested',
+		serves: ['orders', 'orders@1'],
+		token: rawToken,
+		tls: undefined,
 		handlers: new Map([['call', take]]),
 		refused: ({ code }) => refusals.push(code),
 		...parts,

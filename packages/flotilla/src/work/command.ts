@@ -200,8 +200,11 @@ export class CommandRunner {
 			}
 		}
 		const run: CommandRun = {
-			...{ key: recordKey, inputDigest, expiresAtMs },
-			...{ isAnsweredLater: false, recorded: undefined },
+			key: recordKey,
+			inputDigest,
+			expiresAtMs,
+			isAnsweredLater: false,
+			recorded: undefined,
 		};
 		if (call.onlyRecorded) return this.#answerRecorded(call, run);
 		const answer = this.#lead(handler, input, call, run);

@@ -35,12 +35,13 @@ async function openUnit(opened: AsyncDisposableStack, rerunShare = 0) {
 	});
 	const cancellation = new Cancellation();
 	const context: Context = {
-		...{
-			trace: TraceContext.root(host.random),
-			deadlineMs: Number.POSITIVE_INFINITY,
-			cancellation,
-		},
-		...{ priority: 'normal', principal: undefined, peer: undefined, inTransaction: false },
+		trace: TraceContext.root(host.random),
+		deadlineMs: Number.POSITIVE_INFINITY,
+		cancellation,
+		priority: 'normal',
+		principal: undefined,
+		peer: undefined,
+		inTransaction: false,
 	};
 	const texts = async () =>
 		(await unit.read(context, (t) => t.all(Notes)`select text from notes order by text`)).map(

@@ -26,7 +26,9 @@ async function serve(handlerOf: (url: string) => RequestListener) {
 }
 
 const resource = {
-	...{ scope: 'user operator', audience, accessTokenFormat: 'jwt' },
+	scope: 'user operator',
+	audience,
+	accessTokenFormat: 'jwt',
 	jwt: { sign: { alg: 'RS256' } },
 };
 
@@ -36,8 +38,11 @@ before(async () => {
 		new Provider(url, {
 			clients: [
 				{
-					...{ client_id: 'page', redirect_uris: [back], token_endpoint_auth_method: 'none' },
-					...{ grant_types: ['authorization_code'], response_types: ['code'] },
+					client_id: 'page',
+					redirect_uris: [back],
+					token_endpoint_auth_method: 'none',
+					grant_types: ['authorization_code'],
+					response_types: ['code'],
 				},
 			],
 			findAccount: (_: unknown, id: string) => ({
@@ -81,8 +86,11 @@ async function signIn(login: string): Promise<{ access_token: string; id_token: 
 	const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(verifier));
 	const start = new URL(`${provider.url}/auth`);
 	start.search = new URLSearchParams({
-		...{ client_id: 'page', response_type: 'code', redirect_uri: back, scope: 'openid user' },
-		...{ code_challenge_method: 'S256' },
+		client_id: 'page',
+		response_type: 'code',
+		redirect_uri: back,
+		scope: 'openid user',
+		code_challenge_method: 'S256',
 		code_challenge: Buffer.from(digest).toString('base64url'),
 	}).toString();
 	const form = await follow(start);
@@ -91,8 +99,11 @@ async function signIn(login: string): Promise<{ access_token: string; id_token: 
 	const answer = await fetch(`${provider.url}/token`, {
 		method: 'POST',
 		body: new URLSearchParams({
-			...{ grant_type: 'authorization_code', client_id: 'page', redirect_uri: back },
-			...{ code: end.searchParams.get('code') ?? '', code_verifier: verifier },
+			grant_type: 'authorization_code',
+			client_id: 'page',
+			redirect_uri: back,
+			code: end.searchParams.get('code') ?? '',
+			code_verifier: verifier,
 		}),
 	});
 	return (await answer.json()) as { access_token: string; id_token: string };

@@ -11,10 +11,23 @@ const separators = [..."!#$%&'*+.^_`|~"];
 const forgedNames = [
 	...separators.map((mark) => `x${mark}forwarded${mark}user`),
 	...separators.map((mark) => `x-forwarded${mark}tenant`),
-	...['x-forwarded-tenant', 'x-user', 'x-user-id', 'x-userid', 'x-authenticated-user'],
-	...['x-auth-user', 'x-tenant', 'x-tenant-id', 'x-http-method-override', 'x-method-override'],
-	...['x-ms-client-principal', 'x-goog-authenticated-user-email', 'x-amzn-oidc-identity'],
-	...['client-cert', 'client-ip', 'x-envoy-original-path', 'flotilla-peer'],
+	'x-forwarded-tenant',
+	'x-user',
+	'x-user-id',
+	'x-userid',
+	'x-authenticated-user',
+	'x-auth-user',
+	'x-tenant',
+	'x-tenant-id',
+	'x-http-method-override',
+	'x-method-override',
+	'x-ms-client-principal',
+	'x-goog-authenticated-user-email',
+	'x-amzn-oidc-identity',
+	'client-cert',
+	'client-ip',
+	'x-envoy-original-path',
+	'flotilla-peer',
 ];
 
 test('no spelling of a header that claims an identity passes, in any protocol, nor as a trailer', async () => {

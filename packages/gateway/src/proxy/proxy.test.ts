@@ -15,8 +15,18 @@ test('a request passes to the service and its response back, without what belong
 	await using erp = await Upstream.open(async (request, response) => {
 		const body = await text(request);
 		response.writeHead(201, [
-			...['Set-Cookie', 'a=1', 'Set-Cookie', 'b=2', 'Content-Type', 'text/plain'],
-			...['Connection', 'keep-alive, x-hop', 'X-Hop', '1', 'Access-Control-Allow-Origin', '*'],
+			'Set-Cookie',
+			'a=1',
+			'Set-Cookie',
+			'b=2',
+			'Content-Type',
+			'text/plain',
+			'Connection',
+			'keep-alive, x-hop',
+			'X-Hop',
+			'1',
+			'Access-Control-Allow-Origin',
+			'*',
 		]);
 		response.end(`${request.method} ${request.url} ${body}`);
 	});

@@ -63,7 +63,10 @@ export async function serveMesh(
 		await run(own, { dataDir, logLevel: logLevel === 'info' ? 'warn' : logLevel }),
 	);
 	const edge = await gateway(fleet, {
-		...{ listener, limits, docs: false, auth: certifiedClients(store.trust) },
+		listener,
+		limits,
+		docs: false,
+		auth: certifiedClients(store.trust),
 		tls: { current: () => store.tls.current, connectionMs: certificateMs, isMutual: false },
 		rates: [
 			{

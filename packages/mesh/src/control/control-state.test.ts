@@ -133,12 +133,15 @@ test('a certificate needs a trusted authority, one URI, and only names of the do
 test('a service has 1,000 instances, and silent ones stay only while it has no other', () => {
 	const roster = new Roster();
 	const process = (port: number) => ({
-		...{
-			name: `orders-${port}`,
-			services: ['orders'],
-			instance: { serves: ['orders@1'], host: '::1', port },
-		},
-		...{ revision: 1, trusts: [], authority: '', issuedAtMs: 0, expiresAtMs: 0, nack: null },
+		name: `orders-${port}`,
+		services: ['orders'],
+		instance: { serves: ['orders@1'], host: '::1', port },
+		revision: 1,
+		trusts: [],
+		authority: '',
+		issuedAtMs: 0,
+		expiresAtMs: 0,
+		nack: null,
 	});
 	for (let port = 1; port <= 1_000; port++) roster.heard(process(port), 0);
 	assert.throws(() => roster.heard(process(1_001), 0), { code: 'FLOTILLA_OVERLOADED' });

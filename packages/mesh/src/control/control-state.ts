@@ -109,8 +109,13 @@ export class ControlState {
 			return { ...shown, silentMs: Math.round(this.#roster.silentMs(process, this.#nowMs)) };
 		});
 		return {
-			...{ domain, revision: this.#revision, enforce, policyError: this.policyError },
-			...{ services: this.#services, allow, calls: this.#calls.list },
+			domain,
+			revision: this.#revision,
+			enforce,
+			policyError: this.policyError,
+			services: this.#services,
+			allow,
+			calls: this.#calls.list,
 			authorities: trusted(this.#authorities).map((one) => ({
 				id: authorityId(one.certificate),
 				expiresAtMs: new X509Certificate(one.certificate).validToDate.getTime(),
@@ -271,7 +276,9 @@ export class ControlState {
 		return signLeaf(this.#authorities.signing, {
 			uris: [`spiffe://${domain}/${name}`],
 			dnsNames: services.map((service) => `${service}.${domain}`),
-			...{ publicKey, nowMs: this.#wallMs, lifeMs: this.#parts.certificateMs },
+			publicKey,
+			nowMs: this.#wallMs,
+			lifeMs: this.#parts.certificateMs,
 		});
 	}
 

@@ -17,7 +17,9 @@ export function linkerd(
 	// Names of services have no dot, so these names cannot collide.
 	const named = (part: string) => ({ name: `${name}.${part}`, namespace });
 	const server = (port: keyof typeof ports, proxyProtocol: string): Resource => ({
-		...{ apiVersion: `${group}/v1beta3`, kind: 'Server', metadata: named(port) },
+		apiVersion: `${group}/v1beta3`,
+		kind: 'Server',
+		metadata: named(port),
 		spec: {
 			podSelector: podsOf(name),
 			port: ports[port],
@@ -27,7 +29,9 @@ export function linkerd(
 	});
 	const grpc = server('grpc', 'unknown');
 	const route = (part: string, path: object): Resource => ({
-		...{ apiVersion: `${group}/v1beta3`, kind: 'HTTPRoute', metadata: named(part) },
+		apiVersion: `${group}/v1beta3`,
+		kind: 'HTTPRoute',
+		metadata: named(part),
 		spec: { parentRefs: [referenceTo(grpc)], rules: [{ matches: [{ path }] }] },
 	});
 	const callersOf = (method: string): string[] =>

@@ -45,7 +45,11 @@ export function serveGrpc(
 	};
 	const connectionMs = settleMs(plane.self.expiresAtMs - plane.self.issuedAtMs) / 2;
 	return gateway(inner, {
-		...{ host, port, grpc, docs: false, auth: certifiedClients(plane) },
+		host,
+		port,
+		grpc,
+		docs: false,
+		auth: certifiedClients(plane),
 		// A caller is a whole process here, which may have half of the streams.
 		limits: {
 			streamsPerPrincipal: limitRanges.streams.standard,

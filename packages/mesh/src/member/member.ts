@@ -169,8 +169,15 @@ export class Member implements AsyncDisposable {
 		const sentAtMs = clock.monotonicMs();
 		try {
 			const answer = await client.report({
-				...{ revision, trusts: authorities.map(authorityId), authority, issuedAtMs, expiresAtMs },
-				...{ calls, instance: this.#instance, nack: this.#nack, meshTimeMs: plane.meshTimeMs },
+				revision,
+				trusts: authorities.map(authorityId),
+				authority,
+				issuedAtMs,
+				expiresAtMs,
+				calls,
+				instance: this.#instance,
+				nack: this.#nack,
+				meshTimeMs: plane.meshTimeMs,
 			});
 			if (answer.meshTimeMs !== null && clock.monotonicMs() - sentAtMs < patienceMs)
 				plane.meshTimeMs = answer.meshTimeMs;

@@ -91,7 +91,9 @@ export class Recording {
 		}
 		const { trace_id: traceId, span_id: spanId, service: _, ...others } = fields;
 		this.#lines.push({
-			...{ timeMs, level, message: boundedText(message) },
+			timeMs,
+			level,
+			message: boundedText(message),
 			service: boundedName(serviceOfRecord(fields) || this.#name),
 			...(typeof traceId === 'string' && typeof spanId === 'string' && { traceId, spanId }),
 			fields: boundedAttributes(Object.entries(others)),

@@ -106,10 +106,15 @@ function spanOf(given: Message<'Span'>, service: string): SpanRow {
 	const failed = status?.code === statusError;
 	const startMs = millisecondsOf(given.startTimeUnixNano);
 	return {
-		...{ trace, span, parent, startMs },
+		trace,
+		span,
+		parent,
+		startMs,
 		durationMs: Math.max(0, millisecondsOf(given.endTimeUnixNano) - startMs),
 		shape: {
-			...{ service, failed, attributes },
+			service,
+			failed,
+			attributes,
 			name: boundedName(given.name ?? ''),
 			kind: spanKinds[given.kind ?? 0] ?? 'internal',
 			peer: peer === undefined ? undefined : boundedName(peer),

@@ -132,7 +132,8 @@ function spanBytes(spans: Spans, index: number, shape: Uint8Array): Uint8Array {
 
 function lineBytes({ timeMs, level, message, fields, traceId, spanId }: Line): Uint8Array {
 	return encode('LogRecord', {
-		...{ traceId, spanId },
+		traceId,
+		spanId,
 		timeUnixNano: timeMs * 1e6,
 		severityNumber: severities[level],
 		severityText: level,

@@ -121,7 +121,9 @@ export async function metric(search: Search, input: Input<'metric'>): Promise<Ou
 	const rows = page.rows.map(({ steps, ...line }) => ({
 		...line,
 		points: [...steps.all].map(([timeMs, { sum, count }]) => ({
-			...{ timeMs, sum, count },
+			timeMs,
+			sum,
+			count,
 			value:
 				kind === 'counter'
 					? perSecond(sum, count * 1_000 || period.chartStepMs)

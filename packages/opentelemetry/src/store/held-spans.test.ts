@@ -8,7 +8,9 @@ test('the oldest spans go when the ring is full, and the others are still found'
 	const held = new HeldSpans();
 	const count = limits.heldSpans / 4;
 	const arrivals = times(6, (round) => ({
-		...{ shapes: batchOf([{ trace: 1 }]).spans.shapes, instance: 'one', atMs: 0 },
+		shapes: batchOf([{ trace: 1 }]).spans.shapes,
+		instance: 'one',
+		atMs: 0,
 		shapeOf: new Uint32Array(count),
 		ids: new Int32Array(count * 9).map((_, at) => round * count * 9 + at),
 		times: new Float64Array(count * 2),

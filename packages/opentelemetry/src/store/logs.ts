@@ -26,7 +26,11 @@ export function writeLines(
 		const { timeMs, level, service, traceId = null, message, fields } = line;
 		const id = tables.insert(
 			'insert into logs values (null, ?, ?, ?, ?, ?, ?)',
-			...[nowMs, plausible(timeMs, atMs) ?? atMs, severities[level], service, traceId],
+			nowMs,
+			plausible(timeMs, atMs) ?? atMs,
+			severities[level],
+			service,
+			traceId,
 			JSON.stringify({ ...line, timeMs: timeMs || atMs, instance }),
 		);
 		return [id, [message, ...Object.values(fields)].join('\n')];

@@ -37,7 +37,9 @@ export class Period {
 		const all = tables.all<ProcessRow>(
 			`select id, instance, run, firstMs, lastMs, services from processes
 			where lastMs >= ?1 and firstMs <= ?2 and (?3 is null or run = ?3) order by firstMs`,
-			...[startMs, endMs, run ?? null],
+			startMs,
+			endMs,
+			run ?? null,
 		);
 		// Rates leave out the time before the first process, and after the end of a run.
 		const firstMs = all[0]?.firstMs ?? endMs;

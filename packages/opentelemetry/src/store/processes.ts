@@ -42,7 +42,14 @@ export function seeProcess(tables: Tables, resource: Attributes, atMs: number): 
 	}
 	return tables.insert(
 		'insert into processes values (null, ?, ?, ?, ?, ?, ?, ?, ?)',
-		...[key, instance, run, app, atMs, atMs, JSON.stringify(services), JSON.stringify(attributes)],
+		key,
+		instance,
+		run,
+		app,
+		atMs,
+		atMs,
+		JSON.stringify(services),
+		JSON.stringify(attributes),
 	);
 }
 
@@ -54,7 +61,10 @@ export function processes(search: Search, input: Input<'processes'>): Output<'pr
 	const sql = 'select * from processes where lastMs >= ? and firstMs <= ? order by id desc';
 	const page = search.page<ProcessRow>(input, sql, input.fromMs ?? 0, input.toMs ?? endless);
 	const rows = page.rows.map(({ instance, run, firstMs, lastMs, services, attributes }) => ({
-		...{ instance, firstMs, lastMs, ...(run !== null && { run }) },
+		instance,
+		firstMs,
+		lastMs,
+		...(run !== null && { run }),
 		services: JSON.parse(services),
 		attributes: JSON.parse(attributes),
 	}));

@@ -74,7 +74,9 @@ export class SeriesWriter {
 						`insert into points values (?, ?, ?, ?, ?, ?, ?, ?, ?) on conflict do update set
 						count = count + excluded.count, failed = failed + excluded.failed, sum = sum + excluded.sum,
 						buckets = iif(excluded.buckets = '[]', buckets, add_buckets(buckets, excluded.buckets))`,
-						...[stepMs, atMs - (atMs % stepMs), ...values],
+						stepMs,
+						atMs - (atMs % stepMs),
+						...values,
 					);
 				}
 			}

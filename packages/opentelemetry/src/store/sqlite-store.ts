@@ -44,8 +44,19 @@ export class SqliteStore {
 	readonly #parts: StoreParts;
 	readonly #warnings = new Map<'broken' | 'memory' | 'webhook', string>();
 	readonly #answers: Answers = {
-		...{ map, traces, trace, logs, operations, history, metrics, metric },
-		...{ processes, runs, marks, objectives, alerts },
+		map,
+		traces,
+		trace,
+		logs,
+		operations,
+		history,
+		metrics,
+		metric,
+		processes,
+		runs,
+		marks,
+		objectives,
+		alerts,
 		status: async (search) => ({
 			nowMs: search.nowMs,
 			sizeBytes: search.tables.usedBytes,

@@ -31,11 +31,17 @@ export function batchOf(
 ): Batch {
 	const rows = sketches.map(
 		({ trace, id = 1, parent, startMs = nowMs, durationMs = 1, ...shape }): SpanRow => ({
-			...{ trace: traceIdOf(trace), span: spanIdOf(id), parent: parent ? spanIdOf(parent) : '' },
-			...{ startMs, durationMs },
+			trace: traceIdOf(trace),
+			span: spanIdOf(id),
+			parent: parent ? spanIdOf(parent) : '',
+			startMs,
+			durationMs,
 			shape: {
 				...({ name: 'place', kind: 'server', service: 'orders', peer: undefined } as const),
-				...{ failed: false, outcome: shape.failed ? 'broken' : 'ok', attributes: {}, ...shape },
+				failed: false,
+				outcome: shape.failed ? 'broken' : 'ok',
+				attributes: {},
+				...shape,
 			},
 		}),
 	);
@@ -84,7 +90,9 @@ export class TestStore implements Disposable {
 
 	constructor(parts: Partial<StoreParts> = {}) {
 		this.#parts = {
-			...{ path: this.path, sizeBytes: limits.storeBytes, searchMs: Number.POSITIVE_INFINITY },
+			path: this.path,
+			sizeBytes: limits.storeBytes,
+			searchMs: Number.POSITIVE_INFINITY,
 			nowMs: () => this.nowMs,
 			warn: (warning) => this.warnings.push(warning),
 			...parts,

@@ -83,10 +83,15 @@ function rewrite(
 	const summary = summaryOf(traceId, spans);
 	tables.run(
 		'insert or replace into traces values (?, ?, ?, ?, ?, ?, ?, ?, ?)',
-		...[before?.id ?? null, traceId, key],
+		before?.id ?? null,
+		traceId,
+		key,
 		Math.floor(plausible(summary.startMs, atMs) ?? before?.atMs ?? atMs),
-		...[Number(summary.failed), droppedSpans],
-		...[JSON.stringify(summary), JSON.stringify(digestOf(spans)), text],
+		Number(summary.failed),
+		droppedSpans,
+		JSON.stringify(summary),
+		JSON.stringify(digestOf(spans)),
+		text,
 	);
 	if (before !== undefined) tables.run('delete from late_spans where traceId = ?', traceId);
 	return text.length;

@@ -180,7 +180,12 @@ export function onlyReads(sql: string): boolean {
 const reading: ReadonlySet<string> = new Set(['', 'select', 'values', 'explain', 'pragma']);
 
 const structuring: ReadonlySet<string> = new Set([
-	...['begin', 'commit', 'end', 'rollback', 'savepoint', 'release'],
+	'begin',
+	'commit',
+	'end',
+	'rollback',
+	'savepoint',
+	'release',
 ]);
 
 /** Returns the first word in lower case, after whitespace, semicolons and comments. */

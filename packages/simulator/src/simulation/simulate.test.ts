@@ -167,7 +167,9 @@ test('two failures of the scenario have two names, and one has the same in every
 test('what an assertion says does not depend on the terminal', async () => {
 	const { failures } = await run(() => {
 		const error = new assert.AssertionError({
-			...{ actual: 'person-4', expected: { by: 'person-0' }, operator: 'strictEqual' },
+			actual: 'person-4',
+			expected: { by: 'person-0' },
+			operator: 'strictEqual',
 			message: '\u001b[31mseat A6\u001b[39m\n\u001b[32mactual\u001b[39m expected',
 		});
 		throw error;

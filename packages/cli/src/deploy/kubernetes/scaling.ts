@@ -27,13 +27,18 @@ export function scalingOf(placed: Placed): readonly object[] {
 	if (group.waitingSeconds === undefined) {
 		const cpu = { name: 'cpu', target: { type: 'Utilization', averageUtilization: percent } };
 		const spec = {
-			...{ scaleTargetRef, minReplicas: group.min, maxReplicas: group.max, behavior },
+			scaleTargetRef,
+			minReplicas: group.min,
+			maxReplicas: group.max,
+			behavior,
 			metrics: [{ type: 'Resource', resource: cpu }],
 		};
 		return [{ ...head('autoscaling/v2', 'HorizontalPodAutoscaler', placed), spec }];
 	}
 	const spec = {
-		...{ scaleTargetRef, minReplicaCount: group.min, maxReplicaCount: group.max },
+		scaleTargetRef,
+		minReplicaCount: group.min,
+		maxReplicaCount: group.max,
 		advanced: { horizontalPodAutoscalerConfig: { behavior } },
 		triggers: [
 			{ type: 'cpu', metricType: 'Utilization', metadata: { value: `${percent}` } },

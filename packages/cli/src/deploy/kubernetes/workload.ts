@@ -130,7 +130,9 @@ function processOf(placed: Placed): object {
 	const container = containerOf(release, group);
 	const probe = (path: string, periodSeconds: number, failureThreshold: number) => ({
 		httpGet: { path: `/health/${path}`, port: 'operations' },
-		...{ periodSeconds, timeoutSeconds: 5, failureThreshold },
+		periodSeconds,
+		timeoutSeconds: 5,
+		failureThreshold,
 	});
 	const variables = Object.entries({ ...variablesOf(release, group), ...addressesOf(placed) });
 	return {

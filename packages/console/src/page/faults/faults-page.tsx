@@ -94,7 +94,8 @@ function FaultButtons({ process, fault }: Target) {
 			{FAULTS.map(({ kind, label, effect }) => (
 				<Action
 					key={kind}
-					{...{ label, effect }}
+					label={label}
+					effect={effect}
 					isHarmful
 					question={`${label} ${process}${kind === 'kill' ? '' : ` for ${duration(forSeconds * 1_000)}`}?`}
 					command="beginFault"

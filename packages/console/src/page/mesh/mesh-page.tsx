@@ -131,7 +131,7 @@ function Matrix(mesh: Mesh) {
 						columns={[
 							['Caller', (name) => <ServiceName name={name} />],
 							...callees.map(
-								(to): Column<string> => [to, (from) => <Cell {...{ mesh, from, to }} />],
+								(to): Column<string> => [to, (from) => <Cell mesh={mesh} from={from} to={to} />],
 							),
 						]}
 					/>

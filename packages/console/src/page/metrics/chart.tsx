@@ -21,7 +21,10 @@ export function useTimeline(): Timeline {
 			? Math.min(toMs - 30_000, ...processes.rows.map((row) => row.firstMs))
 			: 0;
 	return {
-		...{ fromMs: Math.max(fromMs, firstMs), toMs, marks, formatTime: time },
+		fromMs: Math.max(fromMs, firstMs),
+		toMs,
+		marks,
+		formatTime: time,
 		onSelect: (from, to) => change({ fromMs: Math.round(from), toMs: Math.round(to) }),
 	};
 }

@@ -43,11 +43,11 @@ export function MetricsPage() {
 			<h2 class="chapter">Processes</h2>
 			<div class="charts">
 				{PROCESS_METRICS.map((metric) => (
-					<MetricChart key={metric.name} {...{ ...metric, timeline, processes }} />
+					<MetricChart key={metric.name} {...metric} timeline={timeline} processes={processes} />
 				))}
 			</div>
 			<h2 class="chapter">All metrics</h2>
-			<AnyMetric {...{ timeline, processes }} />
+			<AnyMetric timeline={timeline} processes={processes} />
 		</>
 	);
 }
@@ -158,7 +158,15 @@ function MetricChart({
 					.map((one, place) => ({ ...one, colour: one.colour || colourAt(place) }));
 				const part =
 					series.length < all.length ? `, highest ${series.length} of ${all.length}` : '';
-				return <Chart title={title + part} {...{ ...timeline, stepMs, format, series }} />;
+				return (
+					<Chart
+						title={title + part}
+						{...timeline}
+						stepMs={stepMs}
+						format={format}
+						series={series}
+					/>
+				);
 			}}
 		</Loaded>
 	);

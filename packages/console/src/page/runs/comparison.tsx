@@ -109,7 +109,9 @@ function RunCharts({ before, after }: Pair<Run>) {
 			{MEASURES.map(({ title, of, format }) => (
 				<Chart
 					key={title}
-					{...{ ...axes, title, format }}
+					{...axes}
+					title={title}
+					format={format}
 					series={runs.map(({ label, points }, place) => ({
 						label,
 						colour: colourAt(place === 0 ? 1 : 2),
@@ -129,7 +131,8 @@ function useRun(label: string, { id, firstMs, lastMs }: Run) {
 	const marks = useQuery('marks', { fromMs: firstMs }).value?.rows ?? [];
 	const zeroMs = firstMs - (firstMs % stepMs);
 	return {
-		...{ label, stepMs },
+		label,
+		stepMs,
 		points: points.map((point) => ({ ...point, timeMs: point.timeMs - zeroMs })),
 		faults: marks
 			.filter(({ kind, fromMs }) => kind === 'fault' && fromMs <= lastMs)

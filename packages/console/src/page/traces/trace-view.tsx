@@ -65,7 +65,9 @@ function WholeTrace({ trace }: { readonly trace: Trace }) {
 			<div class="trace">
 				<Card title="Waterfall" note={legend}>
 					<Waterfall
-						{...{ nodes, selected, toggleZoom }}
+						nodes={nodes}
+						selected={selected}
+						toggleZoom={toggleZoom}
 						view={zoom ?? whole}
 						zeroMs={whole[0]}
 						select={({ span }) => setSelectedId(span.spanId)}

@@ -69,7 +69,9 @@ export function Waterfall({ nodes, view, zeroMs, selected, select, toggleZoom }:
 				aria-activedescendant={
 					selectedAt >= first && selectedAt < end ? `row-${selectedAt}` : undefined
 				}
-				{...{ ref, onScroll, onKeyDown }}
+				ref={ref}
+				onScroll={onScroll}
+				onKeyDown={onKeyDown}
 			>
 				<div style={{ height: `${rows.length * ROW_PX}px`, paddingTop: `${first * ROW_PX}px` }}>
 					{rows.slice(first, end).map(({ node, log }, place) => (
@@ -87,7 +89,11 @@ export function Waterfall({ nodes, view, zeroMs, selected, select, toggleZoom }:
 								if ((target as Element).closest('.icon-chevron')) toggle(node);
 							}}
 						>
-							{log ? <LogCells {...{ node, log, view }} /> : <SpanCells {...{ node, view }} />}
+							{log ? (
+								<LogCells node={node} log={log} view={view} />
+							) : (
+								<SpanCells node={node} view={view} />
+							)}
 						</div>
 					))}
 				</div>

@@ -29,7 +29,7 @@ export function Lanes({ stretches }: { readonly stretches: readonly Stretch[] })
 					<ServiceName name={service} />
 					<div>
 						{[...Map.groupBy(own, ({ label }) => label)].map(([label, tries]) => (
-							<Line key={label} {...{ label, tries, view }} />
+							<Line key={label} label={label} tries={tries} view={view} />
 						))}
 					</div>
 				</div>

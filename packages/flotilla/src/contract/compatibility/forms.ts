@@ -16,8 +16,18 @@ export interface LocatedSchema {
 
 /** Keywords that say something to readers, and nothing about values. */
 export const ANNOTATIONS: ReadonlySet<string> = new Set([
-	...['title', 'description', 'examples', 'default', 'deprecated', 'readOnly', 'writeOnly'],
-	...['$comment', '$id', '$schema', '$defs', 'id'],
+	'title',
+	'description',
+	'examples',
+	'default',
+	'deprecated',
+	'readOnly',
+	'writeOnly',
+	'$comment',
+	'$id',
+	'$schema',
+	'$defs',
+	'id',
 ]);
 
 const OF_OBJECTS = ['properties', 'additionalProperties', 'patternProperties', 'required'];

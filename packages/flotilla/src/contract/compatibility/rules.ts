@@ -32,14 +32,28 @@ const BOUNDS = [
 
 /** Keywords that the comparison of whole schemas looks at. */
 const STRUCTURE = [
-	...['type', 'const', 'enum', 'properties', 'required', 'additionalProperties', 'propertyNames'],
-	...['items', 'prefixItems', 'allOf'],
+	'type',
+	'const',
+	'enum',
+	'properties',
+	'required',
+	'additionalProperties',
+	'propertyNames',
+	'items',
+	'prefixItems',
+	'allOf',
 ];
 const TEXT_FORM = ['format', 'pattern', 'contentEncoding'];
 const SIZES = [...BOUNDS.flatMap(([, ...keywords]) => keywords)] as readonly string[];
 const KNOWN: ReadonlySet<string> = new Set([
-	...[...ANNOTATIONS, ...STRUCTURE, ...TEXT_FORM, ...SIZES],
-	...['exclusiveMinimum', 'exclusiveMaximum', 'multipleOf', 'uniqueItems'],
+	...ANNOTATIONS,
+	...STRUCTURE,
+	...TEXT_FORM,
+	...SIZES,
+	'exclusiveMinimum',
+	'exclusiveMaximum',
+	'multipleOf',
+	'uniqueItems',
 ]);
 
 /** Compares the rules of two forms of the same type, apart from those for the parts of a value. */

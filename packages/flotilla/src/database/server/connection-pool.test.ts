@@ -64,9 +64,16 @@ class World {
 				onLost = listener;
 			},
 			close: async () => lose(),
-			...{ execute: unused, lock: unused, script: unused, commit: unused },
-			...{ rollBack: unused, listen: unused, notify: unused },
-			...{ prepare: unused, decide: unused, prepared: unused },
+			execute: unused,
+			lock: unused,
+			script: unused,
+			commit: unused,
+			rollBack: unused,
+			listen: unused,
+			notify: unused,
+			prepare: unused,
+			decide: unused,
+			prepared: unused,
 		};
 		const opening = this.opening.shift();
 		if (opening === undefined) return;

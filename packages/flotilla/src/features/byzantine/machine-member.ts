@@ -70,7 +70,9 @@ export class MachineMember {
 		const { host, network, keyring, member, log, contract } = parts;
 		const members = [...network.members.keys()];
 		const party = (self: string) => ({
-			...{ self, formats: pbft, clock: host.clock },
+			self,
+			formats: pbft,
+			clock: host.clock,
 			send: (to: string, message: Uint8Array) => this.#send({ from: self, to, message }),
 			failed: (error: unknown) => host.end(`its member of ${contract.name} failed`, error),
 		});
@@ -89,7 +91,9 @@ export class MachineMember {
 			},
 		});
 		this.#member = new CoreDriver({
-			...{ ...party(member), log, core: coreOf(parts) },
+			...party(member),
+			log,
+			core: coreOf(parts),
 			drained: ({ view }) => {
 				if (view !== this.#view)
 					network.log('warn', 'the primary changes', { group: contract.name, view });
@@ -146,7 +150,10 @@ function coreOf(parts: MemberParts) {
 		host.onHandlerError?.(operation, error);
 	};
 	return pbft.create({
-		...{ self: member, members, clients: members.map(clientOf), signing: keyring },
+		self: member,
+		members,
+		clients: members.map(clientOf),
+		signing: keyring,
 		machine: new Executor({ ...parts, crypto: host.crypto, threw }),
 		records: records.map((record) => pbft.records.decode(record)),
 		nowMs: host.clock.monotonicMs(),

@@ -5,7 +5,8 @@ import type { MachineSettings } from './definition.ts';
 /** Makes keys and addresses for a, b, c and d. Returns the settings of each. */
 export async function parties(): Promise<(member: string) => MachineSettings> {
 	const all = Object.entries(await freeAddresses([...'abcd'])).map(([name, address]) => ({
-		...{ name, address },
+		name,
+		address,
 		...new NodeCryptography().generateKeyPair().privateKey,
 	}));
 	const members = Object.fromEntries(

@@ -18,12 +18,16 @@ export function toCloudEvent(app: string, event: LogEvent): PublishedEvent {
 	const { traceparent, tracestate } = JSON.parse(event.context) as Origin;
 	const type = cloudEventType(event.event);
 	const attributes = JSON.stringify({
-		...{ specversion: '1.0', id, source: `/${app}/${serviceName(event.event)}`, type },
+		specversion: '1.0',
+		id,
+		source: `/${app}/${serviceName(event.event)}`,
+		type,
 		time: new Date(event.emittedAtMs).toISOString(),
 		datacontenttype: 'application/json',
 		// The specification forbids empty ones.
 		...(key !== '' && { subject: key, partitionkey: key }),
-		...{ traceparent, tracestate },
+		traceparent,
+		tracestate,
 		flotillaschema: event.schemaVersion,
 	});
 	return { id, type, key, json: `${attributes.slice(0, -1)},"data":${event.data}}` };

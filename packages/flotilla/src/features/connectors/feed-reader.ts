@@ -31,7 +31,10 @@ export class FeedReader {
 		this.#outage = new Outage(database.name, parts.telemetry);
 		if (!database.shared) return;
 		this.#lease = new Lease({
-			...{ database, clock, name: 'feed', holder: uuidV7(clock, random) },
+			database,
+			clock,
+			name: 'feed',
+			holder: uuidV7(clock, random),
 			gained: () => this.#resume(),
 			lost: () => this.#outage.ended(),
 		});

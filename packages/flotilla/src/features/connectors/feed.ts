@@ -61,7 +61,10 @@ export function feed<C extends Contract>(contract: C, options: FeedOptions<C>): 
 	);
 	const service: FeedService = {
 		'~flotilla': 'service',
-		...{ contract, needs: {}, migrations: [feedMigration], settings: undefined },
+		contract,
+		needs: {},
+		migrations: [feedMigration],
+		settings: undefined,
 		feed: { topic, types, decode },
 		implement: () => ({}),
 	};

@@ -61,7 +61,9 @@ for (const older of ['emitter', 'relay']) {
 		let endpoints: readonly Endpoint[] = [];
 		const start = async (name: string, services: Parameters<typeof app>[1]) => {
 			const fleet = await run(app('shop', services), {
-				...{ dataDir: join(folder.path, name), serve: [name], logLevel: 'error' },
+				dataDir: join(folder.path, name),
+				serve: [name],
+				logLevel: 'error',
 				broker: { open: () => client as BrokerClient },
 				fabric: {
 					listen: { host: '127.0.0.1', port: 0 },

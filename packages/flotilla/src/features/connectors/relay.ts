@@ -39,7 +39,10 @@ export function relay<const N extends Needs>(name: string, options: RelayOptions
 	return {
 		'~flotilla': 'service',
 		contract: contract(name, { version: 1 }),
-		...{ needs: from, migrations: undefined, settings: undefined, relays: { topic, events } },
+		needs: from,
+		migrations: undefined,
+		settings: undefined,
+		relays: { topic, events },
 		implement: ({ publish }: Required<AnyImplementation>) => ({ publish }),
 	};
 }

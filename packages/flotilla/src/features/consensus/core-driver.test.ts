@@ -17,7 +17,10 @@ test('an entry that arrives during a sync is acknowledged after the next one', a
 	const events: string[] = [];
 	const done = Promise.withResolvers<void>();
 	const driver = new CoreDriver({
-		...{ self: 'b', formats: raft, clock: place.host.clock, log },
+		self: 'b',
+		formats: raft,
+		clock: place.host.clock,
+		log,
 		core: raft.create({ self: 'b', founders: [...'abc'], records: [], nowMs: 0, random: () => 0 }),
 		send: (_, bytes) => {
 			const message = raft.messages.decode(bytes);

@@ -64,7 +64,13 @@ export class MemberLinks {
 		const { host, member: instance, token, tls, mesh } = this.#parts;
 		const forget = (): void => void this.#links.delete(address);
 		const opened = ClientConnection.connect({
-			...{ host, instance, token, tls, mesh, serves: [], to: parseAddress(address) },
+			host,
+			instance,
+			token,
+			tls,
+			mesh,
+			serves: [],
+			to: parseAddress(address),
 			isToReplica: true,
 			ended: forget,
 			closed: () => {},

@@ -12,7 +12,10 @@ import { freeAddresses } from './testing-group.ts';
 async function open(opened: AsyncDisposableStack) {
 	const members = await freeAddresses([...'abc']);
 	const network = await MemberNetwork.open({
-		...{ host: nodeHost(), token: rawToken, member: 'a', members },
+		host: nodeHost(),
+		token: rawToken,
+		member: 'a',
+		members,
 		telemetry: { log: () => {} },
 	});
 	opened.defer(() => network.close());

@@ -40,7 +40,13 @@ export class MemberNetwork {
 		const own = parseAddress(network.addressOf(member));
 		try {
 			network.#server = await FabricServer.listen({
-				...{ host, token, tls, mesh, instance: member, serves: [], handlers: network.#handlers },
+				host,
+				token,
+				tls,
+				mesh,
+				instance: member,
+				serves: [],
+				handlers: network.#handlers,
 				listen: { host: listenHost ?? own.host, port: own.port },
 				// A party of a machine has the token and may lie. Each of its connections can hold a frame.
 				connectionsKept: limits.memberConnections,

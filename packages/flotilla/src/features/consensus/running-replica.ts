@@ -57,7 +57,9 @@ export class RunningReplica implements Replica {
 		this.#applier = new Applier({ ...parts, position, failed, advanced: () => this.#advanced() });
 		this.#snapshots = new Snapshots({ ...parts, applier: this.#applier, step, failed });
 		this.#port = new GroupPort({
-			...{ network, identity, step },
+			network,
+			identity,
+			step,
 			inspect: () => core.inspect(),
 			status: () => this.status,
 			nextId: () => this.#nextId(),
@@ -66,7 +68,9 @@ export class RunningReplica implements Replica {
 			},
 		});
 		this.#driver = new CoreDriver({
-			...{ ...parts, clock, self: identity.id },
+			...parts,
+			clock,
+			self: identity.id,
 			send: (to, message) => this.#port.send(to, message),
 			drained: (effects) => this.#drained(effects),
 			failed: (error) => {

@@ -54,7 +54,9 @@ async function boards() {
 		});
 		const [registry, listen] = [{ instancesOf: () => addresses }, { host: '127.0.0.1', port: 0 }];
 		const fleet = await run(app('tested', [board]), {
-			...{ dataDir: join(path, instance), logLevel: 'error', operations: false },
+			dataDir: join(path, instance),
+			logLevel: 'error',
+			operations: false,
 			fabric: { registry, listen, instance, token: rawToken },
 		});
 		addresses = [...addresses, fleet.address as Endpoint];

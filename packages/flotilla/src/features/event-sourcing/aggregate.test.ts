@@ -175,12 +175,13 @@ test('the history tells actor, time, cause, correlation and changes, in pages', 
 	assert.deepEqual([first.length, none], [100, undefined]);
 	assert.deepEqual(last?.changes, [{ path: '/balance', before: 100, after: 101 }]);
 	assert.partialDeepStrictEqual(named, {
-		...{ version: 102, name: 'named', data: { name: 'Ada' }, atMs: clock.wallMs() },
-		...{
-			actor: { subject: 'ada' },
-			cause: { address: 'bank@1/write' },
-			changes: [{ path: '/name', after: 'Ada' }],
-		},
+		version: 102,
+		name: 'named',
+		data: { name: 'Ada' },
+		atMs: clock.wallMs(),
+		actor: { subject: 'ada' },
+		cause: { address: 'bank@1/write' },
+		changes: [{ path: '/name', after: 'Ada' }],
 	});
 	assert.deepEqual([last?.cause, last?.correlation], [first[0]?.cause, first[0]?.correlation]);
 	assert.notEqual(last?.cause?.id, named?.cause?.id);

@@ -103,8 +103,14 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 				const { trace, principal: actor, cause } = readOrigin(event.context);
 				const state = replay.state();
 				entries.push({
-					...{ version: event.version, id: event.id, ...read, atMs: event.emittedAtMs },
-					...{ actor, cause, correlation: trace?.traceId, changes: stateChanges(before, state) },
+					version: event.version,
+					id: event.id,
+					...read,
+					atMs: event.emittedAtMs,
+					actor,
+					cause,
+					correlation: trace?.traceId,
+					changes: stateChanges(before, state),
 				});
 				before = state;
 			});

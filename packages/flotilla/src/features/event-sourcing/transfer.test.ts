@@ -44,23 +44,19 @@ test('an import refuses an event that would stay unusable for ever, even with a 
 	assert.ok(event);
 	const deep = '['.repeat(limits.frameDepth) + ']'.repeat(limits.frameDepth);
 	for (const change of [
-		...[
-			{ secret: 'k'.repeat(43) },
-			{ personal: '' },
-			{ context: '' },
-			{ context: 'null' },
-			{ context: '{"traceparent":1}' },
-			{ data: '{' },
-			{ context: event.context.replace('{', `{"more":${deep},`) },
-		],
-		...[
-			{ event: 'shop@1/signed' },
-			{ event: 'signed' },
-			{ id: '' },
-			{ stream: 'card/' },
-			{ emittedAtMs: 9e15 },
-			{ orderingKey: 'k'.repeat(256) },
-		],
+		{ secret: 'k'.repeat(43) },
+		{ personal: '' },
+		{ context: '' },
+		{ context: 'null' },
+		{ context: '{"traceparent":1}' },
+		{ data: '{' },
+		{ context: event.context.replace('{', `{"more":${deep},`) },
+		{ event: 'shop@1/signed' },
+		{ event: 'signed' },
+		{ id: '' },
+		{ stream: 'card/' },
+		{ emittedAtMs: 9e15 },
+		{ orderingKey: 'k'.repeat(256) },
 	]) {
 		const hash: string = eventHash(nodeHost().crypto, '', { ...event, ...change });
 		await assert.rejects(

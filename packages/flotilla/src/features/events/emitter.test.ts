@@ -42,7 +42,10 @@ test('an event that commits between the two phases of another one is not lost', 
 	const seen: string[] = [];
 	const deliver = async ({ orderingKey }: { orderingKey: string }) => void seen.push(orderingKey);
 	const dispatcher = new LogDispatcher({
-		...{ database, host, telemetry, instance: 'test' },
+		database,
+		host,
+		telemetry,
+		instance: 'test',
 		subscriberOf: (service) => ({ service, deliver }),
 	});
 	emitter.dispatcher = dispatcher;
@@ -77,8 +80,12 @@ test('an event that commits between the two phases of another one is not lost', 
 
 function contextOf({ random }: ReturnType<typeof nodeHost>): Context {
 	return {
-		...{ trace: TraceContext.root(random), deadlineMs: Number.POSITIVE_INFINITY },
-		...{ cancellation: new Cancellation(), priority: 'normal', principal: undefined },
-		...{ peer: undefined, inTransaction: false },
+		trace: TraceContext.root(random),
+		deadlineMs: Number.POSITIVE_INFINITY,
+		cancellation: new Cancellation(),
+		priority: 'normal',
+		principal: undefined,
+		peer: undefined,
+		inTransaction: false,
 	};
 }

@@ -11,8 +11,11 @@ const bytesOf = (text: string) => new TextEncoder().encode(text);
 test('an event arrives as it was sent, and its data are not read on the way', () => {
 	const event = fc.record(
 		{
-			...{ subscriber: fc.string(), id: fc.string(), event: fc.string() },
-			...{ orderingKey: fc.string(), emittedAtMs: whole },
+			subscriber: fc.string(),
+			id: fc.string(),
+			event: fc.string(),
+			orderingKey: fc.string(),
+			emittedAtMs: whole,
 			schemaVersion: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
 			data: json.map((value) => JSON.stringify(value)),
 			context: fc.dictionary(fc.string(), json).map((value) => JSON.stringify(value)),
@@ -27,7 +30,9 @@ test('an event arrives as it was sent, and its data are not read on the way', ()
 test('a subscription arrives as it was sent', () => {
 	const subscription = fc.record(
 		{
-			...{ subscriber: fc.string(), version: whole, emitter: fc.string() },
+			subscriber: fc.string(),
+			version: whole,
+			emitter: fc.string(),
 			events: fc.array(fc.string()),
 		},
 		plain,

@@ -115,8 +115,13 @@ test('an instance forges neither the events nor the subscriptions of a service t
 		}),
 	);
 	const event = {
-		...{ subscriber: 'mail', id: 'e1', event: 'orders@1/placed', orderingKey: 'o1' },
-		...{ emittedAtMs: 0, context: {}, data: { id: 'forged' } },
+		subscriber: 'mail',
+		id: 'e1',
+		event: 'orders@1/placed',
+		orderingKey: 'o1',
+		emittedAtMs: 0,
+		context: {},
+		data: { id: 'forged' },
 	};
 	const subscription = { subscriber: 'mail', version: 1, emitter: 'orders@1', events: [] };
 	const address = fleet.address as { port: number };

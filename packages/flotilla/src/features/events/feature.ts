@@ -81,7 +81,8 @@ export class Messaging implements Feature {
 				this.#emitters.set(contract.name, new Emitter({ contract, unit, host, hasAggregates }));
 		}
 		this.#announcements = new Announcements({
-			...{ host, telemetry },
+			host,
+			telemetry,
 			tell: async (subscription) => {
 				const to = { service: subscription.emitter };
 				await peers.ask(to, 'subscribe', encodeSubscribe(subscription));
@@ -244,7 +245,9 @@ export class Messaging implements Feature {
 		const { app, host, telemetry, peers } = this.#parts;
 		const relays = app.services.filter((one) => one.relays).map(({ contract }) => contract.name);
 		return new LogDispatcher({
-			...{ database: this.#databaseOf(service), host, telemetry },
+			database: this.#databaseOf(service),
+			host,
+			telemetry,
 			keptMs: this.#parts.services.find(({ contract }) => contract.name === service)?.keepEventsMs,
 			subscriberOf: (name) =>
 				relays.includes(name)

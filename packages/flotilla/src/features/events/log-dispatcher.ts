@@ -52,12 +52,18 @@ export class LogDispatcher {
 		this.#parts = parts;
 		this.#clock = host.clock;
 		this.#retention = new Retention({
-			...{ database, clock: host.clock, telemetry, keptMs: parts.keptMs },
+			database,
+			clock: host.clock,
+			telemetry,
+			keptMs: parts.keptMs,
 			dropped: (reader) => void this.#closeQueue(reader),
 		});
 		if (!database.shared) return;
 		this.#lease = new Lease({
-			...{ database, clock: host.clock, name: 'delivery', holder: instance },
+			database,
+			clock: host.clock,
+			name: 'delivery',
+			holder: instance,
 			gained: () => this.#open(),
 			lost: () => this.#stop(),
 		});

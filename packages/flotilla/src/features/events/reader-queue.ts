@@ -226,8 +226,10 @@ export class ReaderQueue {
 		const count = Math.min(most, limits.eventsReadAhead - this.#held);
 		if (count <= 0) return;
 		const range = {
-			...{ reader: subscriber.service, events: this.events },
-			...{ after: this.#progress.read, count },
+			reader: subscriber.service,
+			events: this.events,
+			after: this.#progress.read,
+			count,
 		};
 		const { events, position } = await singleStatement(database, 'snapshot', (session) =>
 			readEvents(session, range),

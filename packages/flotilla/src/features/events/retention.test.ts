@@ -37,7 +37,9 @@ test('a reader that no longer runs is dropped, and one that runs survives a jump
 	};
 	const dropped: string[] = [];
 	const retention = new Retention({
-		...{ database, clock, telemetry: new Telemetry({ clock, logs }) },
+		database,
+		clock,
+		telemetry: new Telemetry({ clock, logs }),
 		dropped: (reader) => dropped.push(reader),
 	});
 	retention.start();

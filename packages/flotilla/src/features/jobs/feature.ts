@@ -37,7 +37,9 @@ export class Jobs implements Feature {
 	readonly migrations: readonly Migration[] = jobsMigrations;
 	readonly operations: Readonly<Record<string, OperationsHandler>> = jobOperations(() =>
 		[...this.#queues].map(([service, { database, dispatcher }]) => ({
-			...{ service, database, clock: this.#parts.host.clock },
+			service,
+			database,
+			clock: this.#parts.host.clock,
 			wake: () => {
 				dispatcher.wake();
 				database.notify(jobsMessage);
@@ -105,7 +107,11 @@ export class Jobs implements Feature {
 		const schedules = new Map<string, Schedule>();
 		const count = new JobCount({ database, clock: host.clock, telemetry });
 		const dispatcher = new JobDispatcher({
-			...{ database, count, schedules, host, telemetry },
+			database,
+			count,
+			schedules,
+			host,
+			telemetry,
 			instance: `${peers.instance}/${uuidV7(host.clock, host.random)}`,
 			paceOf: (operation) => commands.get(operation) ?? { concurrent: 1, perSecond: undefined },
 			call: (job) => this.#call(contract.name, job),
@@ -120,7 +126,9 @@ export class Jobs implements Feature {
 		const { trace, principal } = readOrigin(job.context);
 		const { idempotencyKey, priority, schemaVersion } = job;
 		const options = {
-			...{ idempotencyKey, principal, trace },
+			idempotencyKey,
+			principal,
+			trace,
 			schemaVersion,
 			remote: { peer: sender, depth: 0, priority, isJob: true },
 		};

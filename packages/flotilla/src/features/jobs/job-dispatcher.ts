@@ -58,7 +58,10 @@ export class JobDispatcher {
 		this.#queue = new JobQueue(paceOf);
 		if (!database.shared) return;
 		this.#lease = new Lease({
-			...{ database, clock: host.clock, name: 'jobs', holder: instance },
+			database,
+			clock: host.clock,
+			name: 'jobs',
+			holder: instance,
 			gained: () => this.#open(),
 			lost: () => this.#stop(),
 		});
@@ -165,7 +168,8 @@ export class JobDispatcher {
 		this.#offsetMs = offsetMs;
 		if (Math.abs(jumpMs) <= limits.clockJumpMs) return;
 		telemetry.log('error', 'the clock of jobs has jumped', {
-			...{ service: database.name, days: Math.round(jumpMs / 86_400_000) },
+			service: database.name,
+			days: Math.round(jumpMs / 86_400_000),
 			remedy:
 				'Delayed jobs and sleeping sagas go on early or late by that much. Correct a wrong clock, and check their times with `flotilla jobs list`.',
 		});

@@ -9,9 +9,18 @@ const unlimited: JobLimits = { concurrent: 32, perSecond: undefined };
 
 function job(entry: number, given: Partial<Job> = {}): Job {
 	return {
-		...{ entry, id: `job-${entry}`, service: 'mailer', operation: 'mailer@1/send' },
-		...{ orderingKey: undefined, input: '', context: '', idempotencyKey: `${entry}` },
-		...{ priority: 'background', dueMs: 0, attempts: 0, sentAtMs: 0 },
+		entry,
+		id: `job-${entry}`,
+		service: 'mailer',
+		operation: 'mailer@1/send',
+		orderingKey: undefined,
+		input: '',
+		context: '',
+		idempotencyKey: `${entry}`,
+		priority: 'background',
+		dueMs: 0,
+		attempts: 0,
+		sentAtMs: 0,
 		schemaVersion: 1,
 		...given,
 	};

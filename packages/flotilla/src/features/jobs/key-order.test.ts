@@ -34,8 +34,15 @@ class Store {
 		const jobs = Array.from({ length: count }, (): SentJob => {
 			const id = `${++this.#sent}`;
 			return {
-				...{ id, service: 'mailer', operation: 'mailer@1/send', orderingKey: undefined },
-				...{ input: '', context: '{}', priority: 'background', due: 'now', sentAtMs: 0 },
+				id,
+				service: 'mailer',
+				operation: 'mailer@1/send',
+				orderingKey: undefined,
+				input: '',
+				context: '{}',
+				priority: 'background',
+				due: 'now',
+				sentAtMs: 0,
 				schemaVersion: 1,
 				...given,
 			};

@@ -7,13 +7,18 @@ import { timesOf } from './timing.ts';
 const sweep = { id: 'every/sweep', next: timesOf({ everyMs: 10_000 }) };
 const due = { dueMs: 20_000, idempotencyKey: 'every/sweep 20000' };
 const failed = (pauseMs: number): Decision => ({
-	...{ state: 'waiting', pauseMs, attempts: 1, error: 'Error: no disk' },
+	state: 'waiting',
+	pauseMs,
+	attempts: 1,
+	error: 'Error: no disk',
 });
 
 test('a schedule runs next at its next time, and the times in between are left out', () => {
 	const next = { attempts: 0, error: '' };
 	assert.deepEqual(nextRun(sweep, due, { state: 'ended' }, 21_000), {
-		...{ ...next, dueMs: 30_000, idempotencyKey: 'flotilla:job:every/sweep 30000' },
+		...next,
+		dueMs: 30_000,
+		idempotencyKey: 'flotilla:job:every/sweep 30000',
 	});
 	assert.equal(nextRun(sweep, due, { state: 'ended' }, 95_000).dueMs, 100_000);
 	// The clock was set back during the run.

@@ -22,37 +22,51 @@ for (const [what, cron, zone, after, expected] of [
 	['an ordinary night', '0 3 * * *', 'Europe/Berlin', '2026-01-10T12:00Z', ['2026-01-11T02:00']],
 	[
 		'a time that is skipped comes at the next minute that exists',
-		...['30 2 * * *', 'Europe/Berlin', '2026-03-28T00:00Z'],
+		'30 2 * * *',
+		'Europe/Berlin',
+		'2026-03-28T00:00Z',
 		['2026-03-28T01:30', '2026-03-29T01:00', '2026-03-30T00:30'],
 	],
 	[
 		'several skipped times come once',
-		...['*/20 2 * * *', 'Europe/Berlin', '2026-03-28T02:00Z'],
+		'*/20 2 * * *',
+		'Europe/Berlin',
+		'2026-03-28T02:00Z',
 		['2026-03-29T01:00', '2026-03-30T00:00', '2026-03-30T00:20'],
 	],
 	[
 		'a time that comes twice counts once',
-		...['30 2 * * *', 'Europe/Berlin', '2026-10-24T12:00Z'],
+		'30 2 * * *',
+		'Europe/Berlin',
+		'2026-10-24T12:00Z',
 		['2026-10-25T00:30', '2026-10-26T01:30'],
 	],
 	[
 		'what runs by the hour runs in every hour that there is',
-		...['15 * * * *', 'Europe/Berlin', '2026-10-24T23:30Z'],
+		'15 * * * *',
+		'Europe/Berlin',
+		'2026-10-24T23:30Z',
 		['2026-10-25T00:15', '2026-10-25T01:15', '2026-10-25T02:15'],
 	],
 	[
 		'and makes up for none that there is not',
-		...['15 * * * *', 'Europe/Berlin', '2026-03-29T00:00Z'],
+		'15 * * * *',
+		'Europe/Berlin',
+		'2026-03-29T00:00Z',
 		['2026-03-29T00:15', '2026-03-29T01:15'],
 	],
 	[
 		'a clock that is turned by half an hour',
-		...['15 2 * * *', 'Australia/Lord_Howe', '2026-10-03T00:00Z'],
+		'15 2 * * *',
+		'Australia/Lord_Howe',
+		'2026-10-03T00:00Z',
 		['2026-10-03T15:30', '2026-10-04T15:15'],
 	],
 	[
 		'a midnight that does not exist',
-		...['0 0 * * *', 'America/Santiago', '2026-09-05T12:00Z'],
+		'0 0 * * *',
+		'America/Santiago',
+		'2026-09-05T12:00Z',
 		['2026-09-06T04:00', '2026-09-07T03:00'],
 	],
 	['a leap day', '0 12 29 2 *', 'UTC', '2096-03-01T00:00Z', ['2104-02-29T12:00']],
@@ -81,7 +95,9 @@ test('a timing that never comes, or in no zone, is refused', () => {
 function byLooking(text: string, zone: string, fromMs: number, untilMs: number): readonly number[] {
 	const cron = parseCron(text);
 	const format = new Intl.DateTimeFormat('sv-SE', {
-		...{ timeZone: zone, dateStyle: 'short', timeStyle: 'short' },
+		timeZone: zone,
+		dateStyle: 'short',
+		timeStyle: 'short',
 	});
 	const wallMsAt = (atMs: number): number =>
 		Date.parse(`${format.format(atMs).replace(' ', 'T')}Z`);

@@ -72,7 +72,8 @@ test('a poison event stops its view just before it, visibly, until the handler i
 	assert.equal(await shown(notes), 'a1 b1 c1');
 	notes.clock.advance(3_000);
 	assert.partialDeepStrictEqual(await progress(notes), {
-		...{ lagPositions: 601, lagSeconds: 3 },
+		lagPositions: 601,
+		lagSeconds: 3,
 		error: 'notes@1/written at position 4: Error: d is poison',
 	});
 	const swallowing = notes.call(({ read }) =>

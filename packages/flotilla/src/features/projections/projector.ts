@@ -33,7 +33,9 @@ export class Projector {
 		this.#work = new Watcher(host.clock);
 		if (!store.database.shared) return;
 		this.#lease = new Lease({
-			...{ database: store.database, clock: host.clock, holder },
+			database: store.database,
+			clock: host.clock,
+			holder,
 			name: `view ${projection.name}@${projection.version}`,
 			gained: () => this.reload(),
 			lost: () => this.reload(),

@@ -70,7 +70,10 @@ export class Group {
 		{ protocol, snapshotAfterEntries: entries }: Replicated,
 	): Promise<void> {
 		this.#replica = await startReplica(this.network, {
-			...{ group: 'databases', folder, protocol, state: this.stores },
+			group: 'databases',
+			folder,
+			protocol,
+			state: this.stores,
 			changed: () => this.#leaderChanged(),
 			// A short log in memory too, or members that lag would hardly ever need a snapshot.
 			...(entries && {

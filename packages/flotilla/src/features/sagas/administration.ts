@@ -41,7 +41,9 @@ async function findSaga(session: SqlSession, id: string): Promise<readonly objec
 		steps: steps.rows.map((step) => {
 			const { step: name, state, value } = toEntry(step);
 			return {
-				...{ name, state, atMs: Number(step.at_ms) },
+				name,
+				state,
+				atMs: Number(step.at_ms),
 				result: value === '' ? undefined : JSON.parse(value),
 			};
 		}),

@@ -19,7 +19,10 @@ async function attempt(
 	};
 	const journal = new Journal(entries);
 	const s = new Attempt({
-		...{ journal, isUndoing, clock, write },
+		journal,
+		isUndoing,
+		clock,
+		write,
 		look: async () => ({ nowMs: clock.wallMs(), signals: [], signalled: 0 }),
 		dropped: () => {},
 		within: (_, work) => work(),

@@ -41,7 +41,9 @@ export class SagasFeature implements Feature {
 	readonly migrations: readonly Migration[] = sagasMigrations;
 	readonly operations: Readonly<Record<string, OperationsHandler>> = sagaOperations(() =>
 		[...this.#sagas].map(([service, { unit, keeper }]) => ({
-			...{ service, database: unit.database, clock: this.#parts.host.clock },
+			service,
+			database: unit.database,
+			clock: this.#parts.host.clock,
 			wake: () => {
 				keeper.wake();
 				unit.database.notify(sagasMessage);
@@ -124,7 +126,13 @@ export class SagasFeature implements Feature {
 			? new Membership({ database, clock: host.clock, group: 'sagas', name: owner })
 			: undefined;
 		const runner = new SagaRunner({
-			...{ unit, owner, owners, host, log, count, commands },
+			unit,
+			owner,
+			owners,
+			host,
+			log,
+			count,
+			commands,
 			released: wake,
 			spans: telemetry.spans,
 		});

@@ -82,7 +82,10 @@ class World {
 		};
 		const journal = new Journal([...this.#entries.values()]);
 		const s = new Attempt({
-			...{ journal, clock, write, isUndoing: false },
+			journal,
+			clock,
+			write,
+			isUndoing: false,
 			look: async () => {
 				const signals = [...this.#signals.values()];
 				const outside = { nowMs: clock.wallMs(), signals, signalled: this.#signalled };

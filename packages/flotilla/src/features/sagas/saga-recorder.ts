@@ -96,7 +96,10 @@ export class SagaRecorder {
 					state: isBlocked ? 'blocked' : isUndoing ? 'undoing' : 'running',
 					// The answer to the COMMIT of a decision may have been lost. Nothing has followed from it yet.
 					...(!isUndoing && { outcome: '' }),
-					...{ pauseMs: isBlocked ? 0 : decision.pauseMs, attempts, bugs, error },
+					pauseMs: isBlocked ? 0 : decision.pauseMs,
+					attempts,
+					bugs,
+					error,
 				});
 			}
 		}

@@ -51,7 +51,9 @@ export class SagaRunner {
 		this.#parts = parts;
 		const { unit, host, log } = parts;
 		this.#recorder = new SagaRecorder({
-			...{ database: unit.database, clock: host.clock, log },
+			database: unit.database,
+			clock: host.clock,
+			log,
 			answered: (key) => this.#commands?.laterAnswers.recorded(key),
 		});
 	}
@@ -185,7 +187,10 @@ export class SagaRunner {
 	#attempt(saga: OwnedSaga, journal: Journal, calls: SagaCalls): Promise<Ending> {
 		const { unit, host } = this.#parts;
 		const attempt = new Attempt({
-			...{ journal, clock: host.clock, within: calls.within, hadNoEffect: calls.hadNoEffect },
+			journal,
+			clock: host.clock,
+			within: calls.within,
+			hadNoEffect: calls.hadNoEffect,
 			isUndoing: saga.refusal !== undefined,
 			look: () => this.#recorder.look(saga),
 			dropped: ({ name }, problem) => {

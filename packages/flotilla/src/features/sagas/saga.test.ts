@@ -11,7 +11,9 @@ const declined = new DeclaredError('trips@1/book', 'declined', 7);
 const away = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'The seats are away.');
 
 const entry = (step: string, state: Entry['state'], number: number): Entry => ({
-	...{ step, state, number },
+	step,
+	state,
+	number,
 	value: '',
 	isUndoable: true,
 });

@@ -37,8 +37,10 @@ export async function readOutside(session: SqlSession, id: string, now: Sql): Pr
 		nowMs: Number(row?.now),
 		signalled: Number(row?.signals),
 		signals: rows.map(({ name, number, value, at_ms }) => ({
-			...{ name: String(name), number: Number(number) },
-			...{ value: String(value), atMs: Number(at_ms) },
+			name: String(name),
+			number: Number(number),
+			value: String(value),
+			atMs: Number(at_ms),
 		})),
 	};
 }

@@ -85,8 +85,13 @@ test('in every order of steps, crashes and losses, all databases agree, and none
 	}
 	assert.ok(seen.size > 100, `${seen.size} worlds`);
 	assert.deepEqual([...ends].sort(), [
-		...['abort,abort', 'abort,refused', 'commit,commit', 'commit,refused'],
-		...['refused,abort', 'refused,commit', 'refused,refused'],
+		'abort,abort',
+		'abort,refused',
+		'commit,commit',
+		'commit,refused',
+		'refused,abort',
+		'refused,commit',
+		'refused,refused',
 	]);
 });
 

@@ -31,8 +31,13 @@ async function openInstances(
 	const host = hostWith(time);
 	const listen = async (instance: string, port: number): Promise<FabricServer> => {
 		const server = await FabricServer.listen({
-			...{ host, listen: { host: '127.0.0.1', port }, instance, serves: ['orders@1'] },
-			...{ token, tls: undefined, refused: () => {} },
+			host,
+			listen: { host: '127.0.0.1', port },
+			instance,
+			serves: ['orders@1'],
+			token,
+			tls: undefined,
+			refused: () => {},
 			// Its requests stay in progress.
 			handlers: new Map([['wait', () => {}]]),
 		});
@@ -58,8 +63,15 @@ async function openInstances(
 		},
 	};
 	const instances = new Instances({
-		...{ host, telemetry: new Telemetry(host), token, tls: undefined },
-		...{ instance: 'caller', serves: [], registry, zone: 'here', policies: {} },
+		host,
+		telemetry: new Telemetry(host),
+		token,
+		tls: undefined,
+		instance: 'caller',
+		serves: [],
+		registry,
+		zone: 'here',
+		policies: {},
 	});
 	opened.defer(() => instances.close());
 	const service = instances.service('orders@1');
@@ -80,7 +92,14 @@ async function openInstances(
 		addresses = known;
 	};
 	return {
-		...{ instances, service, servers, again, connected, forgetLast, rememberLast, time },
+		instances,
+		service,
+		servers,
+		again,
+		connected,
+		forgetLast,
+		rememberLast,
+		time,
 		changed: () => changed(),
 	};
 }
@@ -275,8 +294,14 @@ test('a call to a major version that runs nowhere tells which one does, and wher
 	const host = hostWith({ nowMs: 0 });
 	for (const name of ['orders', 'orders@1']) {
 		const instances = new Instances({
-			...{ host, telemetry: new Telemetry(host), token, tls: undefined, zone: undefined },
-			...{ instance: 'caller', serves: [], policies: {} },
+			host,
+			telemetry: new Telemetry(host),
+			token,
+			tls: undefined,
+			zone: undefined,
+			instance: 'caller',
+			serves: [],
+			policies: {},
 			registry: staticRegistry({ [name]: addresses }),
 		});
 		opened.defer(() => instances.close());

@@ -92,7 +92,13 @@ export class Links {
 		};
 		try {
 			const connection = await ClientConnection.connect({
-				...{ host, token, tls, mesh, instance, serves, ended },
+				host,
+				token,
+				tls,
+				mesh,
+				instance,
+				serves,
+				ended,
 				to: endpoint,
 				closed: (one) => this.#connections.delete(one),
 			});

@@ -91,7 +91,16 @@ export class Peers {
 		if (fabric === undefined) return;
 		const { registry, token, tls, mesh, zone } = fabric;
 		this.instances = new Instances({
-			...{ host, telemetry, registry, token, tls, mesh, instance, serves, zone, policies },
+			host,
+			telemetry,
+			registry,
+			token,
+			tls,
+			mesh,
+			instance,
+			serves,
+			zone,
+			policies,
 		});
 	}
 
@@ -142,7 +151,13 @@ export class Peers {
 		if (fabric?.listen === undefined) return;
 		const { listen, token, tls, mesh } = fabric;
 		this.#server = await FabricServer.listen({
-			...{ host, listen, token, tls, mesh, instance, handlers: this.#handlers },
+			host,
+			listen,
+			token,
+			tls,
+			mesh,
+			instance,
+			handlers: this.#handlers,
 			// Names without a version too, because events go to any version of a subscriber.
 			serves: serves.flatMap((service) => [service, serviceName(service)]),
 			refused: ({ message }, remote) =>

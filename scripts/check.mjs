@@ -6,9 +6,12 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const bin = fileURLToPath(new URL('../node_modules/.bin', import.meta.url));
 
+/** These need the packages of benchmarks/package-lock.json, so a plain `tsc -b` leaves them out. */
+const PEERS = 'benchmarks/tsconfig.moleculer.json benchmarks/tsconfig.nestjs.json';
+
 const PARTS = {
 	'format and lint': 'biome ci --colors=off --error-on-warnings',
-	types: 'tsc -b --pretty false',
+	types: `tsc -b . ${PEERS} --pretty false`,
 	tidy: 'node scripts/tidy.ts',
 	'unused code': 'knip --no-progress --no-config-hints',
 };

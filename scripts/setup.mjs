@@ -1,24 +1,26 @@
-// Every npm script starts here: brings node_modules in line with package-lock.json and, with --pages,
-// the bundles of the browser pages in line with their sources. Then runs the command, if there is one.
+// Every npm script starts here: brings node_modules in line with package-lock.json, then runs the
+// command, if there is one.
 //
-//   node scripts/setup.mjs [--pages] [COMMAND ARGS...]
+//   node scripts/setup.mjs [--pages] [--benchmarks] [COMMAND ARGS...]
+//
+//   --pages        also bundles the browser pages whose sources have changed
+//   --benchmarks   also installs benchmarks/package-lock.json (NestJS, Moleculer)
 //
 // Runs on Node 20, without dependencies, and prints nothing when nothing is to do.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { runCommand } from './run-command.mjs';
 
 const OLDEST_NODE = 24;
 const POLL_MS = 200;
+const FLAGS = ['--pages', '--benchmarks'];
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const modules = join(root, 'node_modules');
-const lockfile = join(root, 'package-lock.json');
-const stamp = join(modules, '.flotilla-setup');
 const runtime = join(modules, '.bin', process.platform === 'win32' ? 'node.cmd' : 'node');
 // Outside of node_modules, which `npm ci` empties.
 const lock = join(root, '.flotilla', 'setup.lock');
@@ -26,7 +28,7 @@ const lock = join(root, '.flotilla', 'setup.lock');
 const read = (path) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
 
 /** Names the platform too: a container and its host may share a checkout. */
-const wantedStamp = () =>
+const wantedStamp = (lockfile) =>
 	createHash('sha256')
 		.update(`${process.platform}-${process.arch}`)
 		.update(readFileSync(lockfile))
@@ -38,14 +40,16 @@ function runtimeRuns() {
 	return existsSync(runtime) && spawnSync(runtime, ['--version'], { shell }).status === 0;
 }
 
-/** Tells whether somebody ran npm by hand: npm writes this file last. */
-function isInstalled() {
-	const written = statSync(join(modules, '.package-lock.json'), { throwIfNoEntry: false });
-	return written !== undefined && written.mtimeMs >= statSync(lockfile).mtimeMs && runtimeRuns();
+/** Detects an install by hand: npm writes this file last. */
+function isInstalled(lockfile) {
+	const marker = join(lockfile, '../node_modules/.package-lock.json');
+	const written = statSync(marker, { throwIfNoEntry: false });
+	return written !== undefined && written.mtimeMs >= statSync(lockfile).mtimeMs;
 }
 
-function install() {
-	console.error('flotilla setup: installing the packages of package-lock.json (npm ci) ...');
+function install(lockfile) {
+	const name = relative(root, lockfile);
+	console.error(`flotilla setup: installing the packages of ${name} (npm ci) ...`);
 	// npm stays on the Node that started it: the one in node_modules is being replaced.
 	const { npm_execpath: cli = '', npm_node_execpath: node } = process.env;
 	const fromNpm = node && basename(cli).startsWith('npm') && existsSync(cli);
@@ -53,13 +57,12 @@ function install() {
 	const args = [...prefix, 'ci', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
 	const shell = !fromNpm && process.platform === 'win32';
 	const stdio = ['ignore', 'inherit', 'inherit'];
-	const { status, error } = spawnSync(command, args, { cwd: root, stdio, shell });
+	const { status, error } = spawnSync(command, args, { cwd: dirname(lockfile), stdio, shell });
 	if (status === 0) return;
-	rmSync(stamp, { force: true });
 	throw new Error(
 		`npm ci failed${error ? `: ${error.message}` : ` with exit code ${status}; its message is above`}.\n` +
 			'  - No network? The packages come from the npm registry or the npm cache.\n' +
-			'  - "Missing ... from lock file"? Run npm install and commit package-lock.json.',
+			`  - "Missing ... from lock file"? Run npm install beside ${name} and commit that file.`,
 	);
 }
 
@@ -100,7 +103,10 @@ async function takeLock() {
 	process.once('exit', releaseLock);
 }
 
-const releaseLock = () => rmSync(lock, { force: true });
+function releaseLock() {
+	process.off('exit', releaseLock);
+	rmSync(lock, { force: true });
+}
 
 function isAlive(pid) {
 	try {
@@ -110,20 +116,32 @@ function isAlive(pid) {
 	}
 }
 
-async function main([first, ...rest]) {
-	if (read(stamp) !== wantedStamp()) {
-		await takeLock();
-		if (read(stamp) !== wantedStamp()) {
-			if (!isInstalled()) install();
-			settleRuntime();
-			mkdirSync(modules, { recursive: true });
-			writeFileSync(stamp, wantedStamp());
-		}
-		releaseLock();
+/** Installs the packages of the lockfile in `directory`, unless they are up to date. */
+async function synchronize(directory) {
+	const lockfile = join(directory, 'package-lock.json');
+	const stamp = join(directory, 'node_modules/.flotilla-setup');
+	const isCurrent = () => read(stamp) === wantedStamp(lockfile);
+	if (isCurrent()) return;
+	await takeLock();
+	if (!isCurrent()) {
+		const isRoot = directory === root;
+		rmSync(stamp, { force: true });
+		if (!isInstalled(lockfile) || (isRoot && !runtimeRuns())) install(lockfile);
+		if (isRoot) settleRuntime();
+		mkdirSync(dirname(stamp), { recursive: true });
+		writeFileSync(stamp, wantedStamp(lockfile));
 	}
-	const command = first === '--pages' ? rest : [first, ...rest].filter(Boolean);
+	releaseLock();
+}
+
+async function main(args) {
+	const start = args.findIndex((arg) => !FLAGS.includes(arg));
+	const flags = start === -1 ? args : args.slice(0, start);
+	const command = args.slice(flags.length);
+	await synchronize(root);
+	if (flags.includes('--benchmarks')) await synchronize(join(root, 'benchmarks'));
 	const pages = join(root, 'scripts/pages.mjs');
-	const built = first === '--pages' ? await runCommand(['node', pages]) : 0;
+	const built = flags.includes('--pages') ? await runCommand(['node', pages]) : 0;
 	return built === 0 && command.length > 0 ? await runCommand(command) : built;
 }
 

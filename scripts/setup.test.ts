@@ -93,6 +93,24 @@ test('installs once, then is silent until the lock file changes', async () => {
 	assert.equal(checkout.installs.length, 2);
 });
 
+test('the packages of the benchmarks are installed only on demand, and once', async () => {
+	using checkout = new Checkout();
+	const benchmarks = join(checkout.folder, 'benchmarks');
+	mkdirSync(benchmarks);
+	writeFileSync(join(benchmarks, 'package-lock.json'), '{}');
+	await checkout.setup();
+	assert.equal(existsSync(join(benchmarks, 'npm.log')), false);
+	assert.match((await checkout.setup({}, '--benchmarks')).output, /benchmarks.package-lock\.json/);
+	assert.equal(existsSync(join(benchmarks, 'npm.log')), true);
+	assert.deepEqual(await checkout.setup({}, '--benchmarks'), { code: 0, output: '' });
+	assert.equal(checkout.installs.length, 1);
+});
+
+test('the lockfile of the repository has no framework that the benchmarks compare with', () => {
+	const lockfile = readFileSync(new URL('../package-lock.json', import.meta.url), 'utf8');
+	assert.doesNotMatch(lockfile, /node_modules\/(?:@nestjs|moleculer)/);
+});
+
 test('the command runs on the installed Node, after the pages, and its exit code counts', async () => {
 	using checkout = new Checkout();
 	const pages = join(checkout.folder, 'scripts/pages.mjs');

@@ -1,4 +1,5 @@
 import type { Bench, Ratio } from './harness/bench.ts';
+import type { Subject } from './harness/subject.ts';
 import { callers } from './harness/table.ts';
 
 const concurrencies = [1, 64];
@@ -11,6 +12,10 @@ const against = (id: string, words: string, atLeast?: number): Ratio[] =>
 		concurrency,
 		atLeast,
 	}));
+
+/** Imports by URL, so that this file compiles without the peer's packages. */
+const startPeer = async (path: string): Promise<Subject> =>
+	(await import(import.meta.resolve(path))).start();
 
 /** A call to a service in the same process: the cost of the platform itself. */
 export const bench: Bench = {
@@ -46,13 +51,13 @@ export const bench: Bench = {
 			id: 'moleculer-default',
 			subject: 'Moleculer',
 			variant: 'default, logger off',
-			start: async () => (await import('./local-call/moleculer-default.ts')).start(),
+			start: () => startPeer('./local-call/moleculer-default.ts'),
 		},
 		{
 			id: 'moleculer-everything',
 			subject: 'Moleculer',
 			variant: 'parameter validation, timeout, retry, breaker, bulkhead, tracing, metrics',
-			start: async () => (await import('./local-call/moleculer-everything.ts')).start(),
+			start: () => startPeer('./local-call/moleculer-everything.ts'),
 		},
 	],
 	own: ['flotilla'],

@@ -27,7 +27,7 @@ export function checkDependencies({ locked }: Repository): Finding[] {
 		.filter(([path, { link }]) => path.includes('node_modules/') && !link)
 		.flatMap(([path, entry]) =>
 			complaintsAbout(path, entry).map((complaint) => ({
-				path: 'package-lock.json',
+				path: `${path.startsWith('benchmarks/') ? 'benchmarks/' : ''}package-lock.json`,
 				line: 1,
 				problem: `${path} ${complaint}`,
 				remedy: 'choose another package, or decide in scripts/tidy/dependencies.ts and say why',

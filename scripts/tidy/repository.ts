@@ -48,7 +48,7 @@ export interface Repository {
 	readonly pages: readonly SourceFile[];
 	readonly root: Manifest;
 	readonly workspaces: readonly Workspace[];
-	/** By their place in `node_modules`. */
+	/** By their path, such as `node_modules/zod` or `benchmarks/node_modules/rxjs`. */
 	readonly locked: Readonly<Record<string, LockedPackage>>;
 }
 
@@ -71,6 +71,10 @@ export function readRepository(folder: string): Repository {
 	const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
 	const readAll = (kind: RegExp): SourceFile[] =>
 		paths.filter((path) => kind.test(path)).map((path) => ({ path, text: read(path) }));
+	const lockedIn = (prefix: string): [string, LockedPackage][] =>
+		Object.entries<LockedPackage>(JSON.parse(read(`${prefix}package-lock.json`)).packages).map(
+			([path, entry]) => [prefix + path, entry],
+		);
 	return {
 		paths,
 		sources: readAll(SOURCE),
@@ -80,6 +84,6 @@ export function readRepository(folder: string): Repository {
 			folder: path.slice(0, -'/package.json'.length),
 			manifest: JSON.parse(text),
 		})),
-		locked: JSON.parse(read('package-lock.json')).packages,
+		locked: Object.fromEntries(['', 'benchmarks/'].flatMap(lockedIn)),
 	};
 }

@@ -5,7 +5,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 
 /** Returns the compiled file of a module with decorators, which Node does not support. */
 export function compiledNestjs(path: string): string {
-	return new URL(`../../../.flotilla/nestjs/peers/${path}`, import.meta.url).href;
+	return new URL(`../../.flotilla/nestjs/peers/${path}`, import.meta.url).href;
 }
 
 /**

@@ -26,7 +26,7 @@ export const bench: Bench = {
 	about: [
 		'A producer sends a message, and a consumer in the same process handles it. The operation ends when the message is on the disk and has been handled. Up to 64 messages are handled at once. A message whose handler fails comes again, and one may be handled twice after a crash.',
 		[
-			'- **Flotilla** sends a job from a command. The job commits together with all other changes of the command, its idempotency key and its answer. Tracing, metrics and validation are on.',
+			'- **Flotilla** enqueues a job from a command. The job commits together with all other changes of the command, its idempotency key and its answer. Tracing, metrics and validation are on.',
 			'- **BullMQ** adds a job to Redis with `appendfsync always`: Redis writes to the disk before it answers. The job is not part of any transaction of the producer, so a crash between the two loses one of them. Redis runs as a process of its own, which counts.',
 		].join('\n'),
 	],

@@ -124,7 +124,7 @@ const front = service(
 		commands: {
 			addLater: ({ key, values, delayMs }) =>
 				tx((t) => {
-					for (const value of values) t.send.callee.add({ key, value }, { key, delayMs });
+					for (const value of values) t.enqueue.callee.add({ key, value }, { key, delayMs });
 				}),
 			addAll: ({ key, values }, { commandId, errors }) =>
 				saga(async (s) => {

@@ -36,8 +36,8 @@ const trips = service(
 			plan: (trip) =>
 				tx((t) => {
 					t.emit.planned(trip);
-					t.send.hotels.greet(trip);
-					t.send.trips.book(trip);
+					t.enqueue.hotels.greet(trip);
+					t.enqueue.trips.book(trip);
 				}),
 			book: (trip) =>
 				saga(async (s) => {

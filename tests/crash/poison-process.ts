@@ -16,7 +16,7 @@ const sender = service(Sender, { needs: { victim: Victim }, migrations: [] }, ({
 	commands: {
 		send: ({ kind }) =>
 			tx((t) => {
-				if (kind !== 'event') t.send.victim.swallow({ kind });
+				if (kind !== 'event') t.enqueue.victim.swallow({ kind });
 				if (kind !== 'job') t.emit.sent({ kind });
 			}),
 	},

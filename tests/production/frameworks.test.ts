@@ -79,7 +79,7 @@ test('a quiet stream holds neither the probe of a circuit breaker nor a place in
 	});
 	const caller = await replay.start(app('news', [news]), 'caller', {
 		serve: [],
-		policies: { news: { concurrent: 20 } },
+		policies: { news: { concurrency: 20 } },
 		fabric: { registry: staticRegistry({ news: [address] }), token },
 	});
 	const client = caller.client(News);

@@ -13,7 +13,7 @@ function books(version: number, close: () => unknown, cron = '*/5 * * * *') {
 	return app('books', [
 		service(Books, { migrations: [] }, () => ({
 			commands: { close: async () => void (await close()) },
-			every: { close: { cron, zone: 'UTC' } },
+			schedules: { close: { cron, timeZone: 'UTC' } },
 		})),
 	]);
 }

@@ -16,7 +16,7 @@ export async function open({ handle, ...scratch }: QueueOptions): Promise<Queue>
 	}));
 	const needs = { consumer: Consumer };
 	const producer = service(Producer, { needs, migrations: [] }, ({ tx }) => ({
-		commands: { send: (message) => tx((t) => t.send.consumer.handle(message)) },
+		commands: { send: (message) => tx((t) => t.enqueue.consumer.handle(message)) },
 	}));
 	const fleet = await runWithScratch(app('queue', [consumer, producer]), scratch);
 	const client = fleet.client(Producer);

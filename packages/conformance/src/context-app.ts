@@ -143,8 +143,8 @@ function observer(): Service {
 					return await tx(async (t) => {
 						t.emit.written({ tenant });
 						t.emit.announced({ tenant });
-						t.send.observer.work({ tenant });
-						t.send.observer.work({ tenant: `beside ${tenant}` }, { tenant: `beside ${tenant}` });
+						t.enqueue.observer.work({ tenant });
+						t.enqueue.observer.work({ tenant: `beside ${tenant}` }, { tenant: `beside ${tenant}` });
 						const token = await t.token();
 						expect('tx', `/${tenant}`, tenant);
 						return { token };

@@ -34,7 +34,7 @@ const front = service(Front, { needs: { back: Back }, migrations: [] }, ({ call,
 			if (bug === 'callee') await call.back.look({ bug }).catch(() => {});
 			await tx((t) => {
 				t.emit.ran({ bug });
-				t.send.back.work({ bug });
+				t.enqueue.back.work({ bug });
 			});
 		},
 		book: ({ bug }, { errors }) =>
@@ -87,7 +87,7 @@ const back = service(
 			},
 			queries: { look: ({ bug }) => crashIf(bug, 'callee') },
 			on: { front: { ran: ({ bug }) => crashIf(bug, 'subscriber') } },
-			every: { tick: { everyMs: 5_000 } },
+			schedules: { tick: { everyMs: 5_000 } },
 			elect: {
 				watcher: async ({ signal }) => {
 					while (!signal.aborted) {

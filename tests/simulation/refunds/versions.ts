@@ -39,7 +39,7 @@ const newOrders = service(NewOrders, { needs: { bank: NewBank }, migrations: [] 
 			tx((t) => {
 				t.emit.placed(order);
 				t.emit.refunded(order);
-				t.send.bank.repay(order);
+				t.enqueue.bank.repay(order);
 				t.emit.closed(order);
 			}),
 	},

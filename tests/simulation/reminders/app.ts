@@ -45,7 +45,7 @@ const appointments = service(
 			book: ({ id, patient, remindAfterMs }) =>
 				tx(async (t) => {
 					await t.run`insert into appointments (id) values (${id})`;
-					t.send.mailer.remind({ id, patient }, { delayMs: remindAfterMs, key: patient });
+					t.enqueue.mailer.remind({ id, patient }, { delayMs: remindAfterMs, key: patient });
 				}),
 			open: () =>
 				tx(async (t) => {
@@ -54,7 +54,7 @@ const appointments = service(
 						values (abs(random() % 1000000000000), cast(unixepoch('now', 'subsec') * 1000 / ${openEveryMs} as integer))`;
 				}),
 		},
-		every: { open: { everyMs: openEveryMs } },
+		schedules: { open: { everyMs: openEveryMs } },
 	}),
 );
 

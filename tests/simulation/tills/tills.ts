@@ -39,7 +39,7 @@ export function tillsIn(unit: 'euros' | 'cents'): App {
 					tx(async (t) => {
 						const sale = { id, amount: (euros * 100) / centsPerUnit };
 						await Till.change(t, 'main', () => [{ sold: sale }]);
-						t.send.books.enter(sale, { delayMs: 3_000 });
+						t.enqueue.books.enter(sale, { delayMs: 3_000 });
 					}),
 			},
 			queries: { total: () => read(async (t) => (await Till.at(t, 'main')).state) },

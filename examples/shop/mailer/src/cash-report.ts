@@ -30,7 +30,7 @@ export async function reportCash({
 		const last = await t.first(ReportRow)`select * from cash_reports order by number desc limit 1`;
 		const number = (last?.number ?? 0) + 1;
 		await t.run`insert into cash_reports (number, cash_minor) values (${number}, ${cashMinor})`;
-		t.send.mailer.sendCashReport({
+		t.enqueue.mailer.sendCashReport({
 			number,
 			cashMinor,
 			changeMinor: cashMinor - (last?.cashMinor ?? 0),

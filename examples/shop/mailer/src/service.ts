@@ -9,7 +9,7 @@ export interface MailerOptions {
 
 /**
  * Sends a receipt for each confirmed order. A subscriber is in a transaction and cannot call anybody, so it
- * sends a job; its command may work outside, and is called until the mail server has the mail.
+ * enqueues a job; its command may work outside, and is called until the mail server has the mail.
  */
 export function mailer({ mailUrl }: MailerOptions): Service {
 	const needs = { mailer: Mailer, orders: Orders, payments: Payments, users: Users };
@@ -55,10 +55,10 @@ export function mailer({ mailUrl }: MailerOptions): Service {
 			},
 		},
 
-		every: { reportCash: { cron: '0 6 * * *', zone: 'UTC' } },
+		schedules: { reportCash: { cron: '0 6 * * *', timeZone: 'UTC' } },
 
 		on: {
-			orders: { confirmed: ({ orderId }, { t }) => t.send.mailer.receipt({ orderId }) },
+			orders: { confirmed: ({ orderId }, { t }) => t.enqueue.mailer.receipt({ orderId }) },
 		},
 	}));
 }

@@ -23,7 +23,7 @@ export function orders(options: OrdersOptions): Service {
 		queries: queries(environment),
 		commands: commands(environment, options),
 		on: choreography,
-		every: { importOld: { everyMs: 60_000 } },
+		schedules: { importOld: { everyMs: 60_000 } },
 	}));
 }
 
@@ -90,7 +90,7 @@ function commands(
 				// The aggregate has emitted `opened` for the views. `placed` is for other services.
 				t.emit.placed({ ...placed, hasSaga });
 				// A job begins the saga, so the customer gets an answer while payments is away.
-				if (hasSaga) t.send.orders.checkOut(placed, { priority: 'normal' });
+				if (hasSaga) t.enqueue.orders.checkOut(placed, { priority: 'normal' });
 				return order;
 			});
 		},
@@ -112,7 +112,7 @@ function commands(
 			tx(async (t) => {
 				const old = await takeOldOrders(t);
 				for (const { userId, ...order } of old) await open(t, userId, order);
-				if (old.length > 0) t.send.orders.importOld();
+				if (old.length > 0) t.enqueue.orders.importOld();
 			}),
 	};
 }

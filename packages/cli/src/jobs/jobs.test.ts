@@ -17,7 +17,7 @@ const Orders = contract('orders', {
 });
 const orders = service(Orders, { needs: { mail: Mail }, migrations: [] }, ({ tx }) => ({
 	commands: {
-		place: ({ to, delayMs }) => tx((t) => t.send.mail.send({ to }, { delayMs, key: to })),
+		place: ({ to, delayMs }) => tx((t) => t.enqueue.mail.send({ to }, { delayMs, key: to })),
 	},
 }));
 
@@ -35,7 +35,7 @@ function mailTo(sent: string[], known: ReadonlySet<string>) {
 				sent.push('sweep');
 			},
 		},
-		every: { sweep: { cron: '0 0 1 1 *', zone: 'UTC' } },
+		schedules: { sweep: { cron: '0 0 1 1 *', timeZone: 'UTC' } },
 	}));
 }
 

@@ -164,7 +164,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	policies: {
 		description: 'bounds for the calls to other processes, by name of the called service',
-		...inFile('{ SERVICE: { concurrent, attemptMs } }', isTable),
+		...inFile('{ SERVICE: { concurrency, attemptMs } }', isTable),
 	},
 	around: {
 		description: 'a function around each call that is served',

@@ -185,11 +185,11 @@ test('a configuration that is wrong is told with its file, all of it at once', a
 		'app.ts': GREETER,
 		'flotilla.config.ts': `export default { port: 0, policies: ${text} };`,
 	});
-	await inFolder(policies('{ greter: { concurrent: 9 } }'), async (folder) => {
+	await inFolder(policies('{ greter: { concurrency: 9 } }'), async (folder) => {
 		refused(await flotilla(folder, 'run'), /'policies' names 'greter', .* 'greeter'\?/);
 	});
-	await inFolder(policies('{ greeter: { concurrent: 0 } }'), async (folder) => {
-		refused(await flotilla(folder, 'run'), /'policies\.greeter\.concurrent' is 0/);
+	await inFolder(policies('{ greeter: { concurrency: 0 } }'), async (folder) => {
+		refused(await flotilla(folder, 'run'), /'policies\.greeter\.concurrency' is 0/);
 	});
 	await inFolder({ 'flotilla.config.ts': '\nexport default {\n\tport: ,\n};' }, async (folder) => {
 		refused(await flotilla(folder, 'run'), /cannot be read: .* \(line 3\)\./);

@@ -116,7 +116,7 @@ test('a second fleet in the same folder is refused, and the first one goes on', 
 });
 
 test('a configuration that no process would accept is refused once', async () => {
-	const config = 'export default { port: 0, policies: { whom: { concurrent: 2 } } };';
+	const config = 'export default { port: 0, policies: { whom: { concurrency: 2 } } };';
 	const files = { 'app.ts': PROCESSES, 'flotilla.config.ts': config };
 	await inFolder(files, async (folder) => {
 		const refused = await flotilla(folder, 'up');

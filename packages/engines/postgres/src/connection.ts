@@ -93,7 +93,7 @@ interface Driver {
 	readonly options: { socket?: () => Promise<never> };
 }
 
-interface SendOptions {
+interface EnqueueOptions {
 	/** Whether the server keeps a prepared statement. */
 	readonly prepare?: boolean;
 	/** Whether the text may contain several statements, without parameters. */
@@ -331,7 +331,7 @@ export class PostgresConnection implements ServerConnection {
 	async #send(
 		text: string,
 		values: readonly unknown[] = [],
-		options: SendOptions = {},
+		options: EnqueueOptions = {},
 	): Promise<DriverAnswer> {
 		const { name, statementTimeoutMs } = this.#options;
 		if (this.#isLost) {

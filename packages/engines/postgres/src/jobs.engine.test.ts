@@ -45,7 +45,7 @@ test('jobs end while others with their key are sent and put behind them, and non
 		},
 	}));
 	const orders = service(Orders, { needs: { mail: Mail }, migrations: [] }, ({ tx }) => ({
-		commands: { place: (letter) => tx((t) => t.send.mail.deliver(letter, { key: letter.to })) },
+		commands: { place: (letter) => tx((t) => t.enqueue.mail.deliver(letter, { key: letter.to })) },
 	}));
 	const databases = postgres({ url: server ?? '', prefix });
 	const fleet = await run(app('shop', [orders, mail]), { dataDir, databases, logLevel: 'error' });

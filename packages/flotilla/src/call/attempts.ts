@@ -222,7 +222,7 @@ function isNested({ address }: Operation, { details }: FlotillaError): boolean {
 }
 
 function overloaded({ address }: Operation, { policy }: CalledService): FlotillaError {
-	const message = `${address} was not called: this process has ${policy.concurrent} calls to its service in progress already.`;
+	const message = `${address} was not called: this process has ${policy.concurrency} calls to its service in progress already.`;
 	return new FlotillaError('FLOTILLA_OVERLOADED', message, { details: { operation: address } });
 }
 

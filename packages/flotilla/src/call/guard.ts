@@ -1,7 +1,7 @@
 /** The bounds of the requests to a server outside of the fleet. */
 export interface GuardOptions {
 	/** The most requests in progress; further ones fail with `FLOTILLA_OVERLOADED`. 100 when absent. */
-	readonly concurrent?: number;
+	readonly concurrency?: number;
 	/** The time after which an unanswered attempt fails, in milliseconds; 10_000 when absent. */
 	readonly attemptMs?: number;
 	/**

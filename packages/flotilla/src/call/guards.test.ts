@@ -72,7 +72,7 @@ test('an attempt that is silent for too long is aborted, and may have taken effe
 });
 
 test('requests beyond the bound are refused, those of every call under one name together', async () => {
-	const { guard, sms } = open({ concurrent: 2 });
+	const { guard, sms } = open({ concurrency: 2 });
 	const answer = Promise.withResolvers<void>();
 	const first = [sms.run(() => answer.promise), guard('sms').run(() => answer.promise)];
 	await assert.rejects(
@@ -157,7 +157,7 @@ test('callers with hasty deadlines do not open the circuit breaker for others', 
 test('bounds that make no sense are refused', () => {
 	const { guard } = open();
 	for (const options of [
-		{ concurrent: 0 },
+		{ concurrency: 0 },
 		{ attemptMs: 0.5 },
 		{ attemptMs: 2 ** 31 },
 		{ retries: -1 },

@@ -71,15 +71,15 @@ class OutsideGuard implements Guard {
 	#failure: unknown;
 
 	constructor(name: string, options: GuardOptions, parts: GuardParts) {
-		const { concurrent = 100, attemptMs = 10_000, retries = 0 } = options;
-		checkWhole(name, 'concurrent', concurrent, 1);
+		const { concurrency = 100, attemptMs = 10_000, retries = 0 } = options;
+		checkWhole(name, 'concurrency', concurrency, 1);
 		checkWhole(name, 'attemptMs', attemptMs, 1);
 		checkWhole(name, 'retries', retries, 0);
 		this.#name = name;
 		this.#details = { operation: name };
 		this.#parts = parts;
-		this.#options = { concurrent, attemptMs, retries };
-		this.#bulkhead = new Bulkhead(concurrent);
+		this.#options = { concurrency, attemptMs, retries };
+		this.#bulkhead = new Bulkhead(concurrency);
 	}
 
 	get isPaused(): boolean {
@@ -89,7 +89,7 @@ class OutsideGuard implements Guard {
 	async run<T>(work: (signal: AbortSignal) => Promise<T> | T): Promise<T> {
 		const context = currentContext();
 		if (!this.#bulkhead.enter(context?.priority ?? 'normal')) {
-			const message = `'${this.#name}' was not called: ${this.#options.concurrent} requests to it are in progress already.`;
+			const message = `'${this.#name}' was not called: ${this.#options.concurrency} requests to it are in progress already.`;
 			throw new FlotillaError('FLOTILLA_OVERLOADED', message, { details: this.#details });
 		}
 		try {

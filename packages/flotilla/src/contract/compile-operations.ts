@@ -42,7 +42,7 @@ export interface Operation {
 	/** Whether the answers of the command are not recorded. */
 	readonly idempotent: boolean;
 	/** How many jobs of the command run at once. */
-	readonly concurrent: number;
+	readonly concurrency: number;
 	/** How many jobs of the command start in a second; `undefined` for no limit. */
 	readonly perSecond: number | undefined;
 }
@@ -94,7 +94,7 @@ const knownKeys = [
 	'deprecated',
 	'objective',
 ];
-const commandKeys = ['idempotent', 'concurrent', 'perSecond', 'from'];
+const commandKeys = ['idempotent', 'concurrency', 'perSecond', 'from'];
 
 /** Validates and compiles every operation of a contract. */
 export function compileOperations(
@@ -135,8 +135,8 @@ function compileOperation(
 	const { timeoutMs = streaming ? Number.POSITIVE_INFINITY : 10_000 } = given;
 	if (!streaming || timeoutMs !== Infinity)
 		checkRange(address, 'timeoutMs', timeoutMs, 1, 3_600_000, false);
-	const { concurrent = jobsUnderWayOfCommandMax, perSecond } = given;
-	checkRange(address, 'concurrent', concurrent, 1, jobsUnderWayMax);
+	const { concurrency = jobsUnderWayOfCommandMax, perSecond } = given;
+	checkRange(address, 'concurrency', concurrency, 1, jobsUnderWayMax);
 	if (perSecond !== undefined) checkRange(address, 'perSecond', perSecond, 0.001, 1_000, false);
 	if (given.auth !== undefined && !/^[\x21\x23-\x5b\x5d-\x7e]{1,255}$/.test(given.auth)) {
 		refuse(address, `auth is '${given.auth}', but must be 'public' or a scope (RFC 6749, 3.3)`);
@@ -165,7 +165,7 @@ function compileOperation(
 		timeoutMs,
 		deprecated: given.deprecated && checkedDeprecation(address, given.deprecated),
 		idempotent: given.idempotent ?? false,
-		concurrent,
+		concurrency,
 		perSecond,
 	};
 }

@@ -134,7 +134,7 @@ export interface CommandDefinition extends OperationDefinition {
 	 * How many jobs of this command a sending service runs at once, 1 to 64; 32 by default. A job stops counting at its
 	 * timeout, even if its handler still runs, and when its saga has begun.
 	 */
-	readonly concurrent?: number;
+	readonly concurrency?: number;
 	/**
 	 * How many jobs of this command a sending service starts in a second, 0.001 to 1_000; no limit when absent. For
 	 * a server outside that allows no more.

@@ -54,7 +54,7 @@ test('services that call each other refuse calls when both are full, and do not 
 	const start = await opening(opened);
 	const known: Record<string, readonly Endpoint[]> = { ping: [], pong: [] };
 	const registry = { instancesOf: (name: string) => known[name.split('@')[0] ?? ''] ?? [] };
-	const policies = { ping: { concurrent: 2 }, pong: { concurrent: 2 } };
+	const policies = { ping: { concurrency: 2 }, pong: { concurrency: 2 } };
 	const fabric = { registry, listen, token };
 	const ping = await start('ping', { serve: ['ping'], fabric, policies });
 	const pong = await start('pong', { serve: ['pong'], fabric, policies });
@@ -105,15 +105,15 @@ test('policies for unknown services and with impossible numbers are refused at t
 		code: 'FLOTILLA_CONFIGURATION',
 		message: /'policies' names 'pingg', .* Did you mean 'ping'\?/,
 	});
-	await assert.rejects(start('a', { policies: { ping: { concurrent: 0 } } }), {
-		message: /'policies.ping.concurrent' is 0, but must be a whole number from 1 to/,
+	await assert.rejects(start('a', { policies: { ping: { concurrency: 0 } } }), {
+		message: /'policies.ping.concurrency' is 0, but must be a whole number from 1 to/,
 	});
 	await assert.rejects(start('a', { policies: { ping: { attemptMs: 1e12 } } }), {
 		message: /'policies.ping.attemptMs' is 1000000000000, but must be a whole number from 1 to/,
 	});
-	const misspelt = { ping: { concurent: 5 } as object };
+	const misspelt = { ping: { concurency: 5 } as object };
 	await assert.rejects(start('a', { policies: misspelt }), {
-		message: /'policies.ping' has no 'concurent'. Did you mean 'concurrent'\?/,
+		message: /'policies.ping' has no 'concurency'. Did you mean 'concurrency'\?/,
 	});
 	await assert.rejects(start('a', { serve: ['pong', 'pig'] }), {
 		message: /Did you mean 'ping'\?/,

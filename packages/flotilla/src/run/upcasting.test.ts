@@ -101,7 +101,7 @@ function release(from: readonly Upcaster[], note: (line: string) => void) {
 	const tills = service(Tills, { needs: { books: Books }, migrations: [] }, ({ tx }) => ({
 		commands: {
 			sell: (sale) => tx((t) => t.emit.sold(sale)),
-			post: ({ delayMs, ...sale }) => tx((t) => t.send.books.enter(sale, { delayMs })),
+			post: ({ delayMs, ...sale }) => tx((t) => t.enqueue.books.enter(sale, { delayMs })),
 		},
 	}));
 	const view = projection('sales', {

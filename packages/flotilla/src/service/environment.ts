@@ -84,7 +84,7 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 
 	/**
 	 * Guards the requests to a server outside of the fleet by a bulkhead, a circuit breaker, a time limit and retries:
-	 * `guard('sms', { concurrent: 50, retries: 2 }).run((signal) => fetch(url, { signal }))`.
+	 * `guard('sms', { concurrency: 50, retries: 2 }).run((signal) => fetch(url, { signal }))`.
 	 *
 	 * @param name Requests under one name share their bounds in this process, which are those of the first call.
 	 */
@@ -195,7 +195,7 @@ export type Implementation<C, N extends Needs> =
 					 * Runs commands of this service at certain times, by their names: those without an input. A due
 					 * command runs in one of all instances. If none was there at the time, it runs once afterwards.
 					 */
-					readonly every?: Timings<NonNullable<D['commands']>>;
+					readonly schedules?: Timings<NonNullable<D['commands']>>;
 					/**
 					 * Functions that run in one of all instances, until their `signal` aborts; then another instance runs them.
 					 * One that returns stays the leader. One that throws resigns, and stands again a second later.
@@ -227,7 +227,7 @@ export type Timing =
 			 */
 			readonly cron: string;
 			/** The time zone, such as `Europe/Berlin` or `UTC`. */
-			readonly zone: string;
+			readonly timeZone: string;
 	  }
 	/** The interval in milliseconds, 1_000 or more: at its multiples since 1970. */
 	| { readonly everyMs: number };

@@ -79,7 +79,7 @@ for (const [name, [work, cure]] of Object.entries(mistakes)) {
 test('a member of a service that nothing would read is refused', async (t) => {
 	await assert.rejects(
 		open(t, () => {}, { cron: { book: { everyMs: 1_000 } } }),
-		/'rooms' returns the unknown member 'cron'; known are queries, commands, on, every/,
+		/'rooms' returns the unknown member 'cron'; known are queries, commands, on, schedules/,
 	);
 });
 

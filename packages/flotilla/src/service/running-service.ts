@@ -118,7 +118,7 @@ function invokerOf(peer: string, calls: CallPipeline): Invoker {
 	};
 }
 
-const MEMBERS = ['queries', 'commands', 'on', 'every', 'elect', 'start', 'stop'];
+const MEMBERS = ['queries', 'commands', 'on', 'schedules', 'elect', 'start', 'stop'];
 
 /** Finds missing handlers in plain JavaScript, where the compiler does not. */
 function checkComplete(service: Service, implementation: AnyImplementation): void {

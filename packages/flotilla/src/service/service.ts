@@ -43,7 +43,7 @@ export interface AnyImplementation {
 	readonly queries?: Readonly<Record<string, AnyHandler>>;
 	readonly commands?: Readonly<Record<string, AnyHandler>>;
 	readonly on?: Readonly<Record<string, Readonly<Record<string, AnySubscriber>> | undefined>>;
-	readonly every?: Readonly<Record<string, Timing | undefined>>;
+	readonly schedules?: Readonly<Record<string, Timing | undefined>>;
 	readonly elect?: Readonly<Record<string, (leadership: never) => unknown>>;
 	/** Takes the events of a relay as they are stored. */
 	readonly publish?: (event: never) => Promise<void>;

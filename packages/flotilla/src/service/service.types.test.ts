@@ -157,11 +157,11 @@ test('wrong implementations do not compile', () => {
 						t.emit.cancelled(wire);
 						// @ts-expect-error wrong data of an event
 						t.emit.placed({ id: 'a' });
-						t.send.payments.charge({ id: 'a' }, { delayMs: 1, key: 'a', priority: 'normal' });
+						t.enqueue.payments.charge({ id: 'a' }, { delayMs: 1, key: 'a', priority: 'normal' });
 						// @ts-expect-error wrong input of a job
-						t.send.payments.charge({ name: 'a' });
+						t.enqueue.payments.charge({ name: 'a' });
 						// @ts-expect-error a job of a service that is not needed
-						t.send.orders.place({ id: 'a' });
+						t.enqueue.orders.place({ id: 'a' });
 						return wire;
 					});
 				},
@@ -186,14 +186,14 @@ test('wrong implementations do not compile', () => {
 				charge: () =>
 					tx((t) => {
 						// @ts-expect-error a query is no job
-						t.send.orders.get({ id: 'a' });
+						t.enqueue.orders.get({ id: 'a' });
 					}),
 			},
 		})),
 		service(Payments, { migrations: [] }, () => ({
 			commands: { charge },
 			// @ts-expect-error a command with an input cannot run at certain times
-			every: { charge: { everyMs: 10_000 } },
+			schedules: { charge: { everyMs: 10_000 } },
 		})),
 		service(Payments, { needs: { orders: Orders }, migrations: [] }, () => ({
 			commands: { charge },

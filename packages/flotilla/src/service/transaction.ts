@@ -17,10 +17,10 @@ export interface Transaction<C, N extends Needs = Readonly<Record<never, never>>
 	 */
 	token(): string;
 	/**
-	 * Sends a job: a command of a needed service that is called after the commit, now or later, until it has
-	 * answered. The call has the principal of this transaction, and one idempotency key for all tries.
+	 * Enqueues a job: a command of a needed service that is called after the commit, now or later, and retried until
+	 * it returns. The call has the principal of this transaction, and one idempotency key for all attempts.
 	 */
-	readonly send: { readonly [Name in keyof N]: Senders<N[Name]> };
+	readonly enqueue: { readonly [Name in keyof N]: Enqueuers<N[Name]> };
 	/**
 	 * Tells a saga of this service what it waits for, now or later. Signals of one name queue up. One for a saga
 	 * that has ended, or never was, does nothing.
@@ -61,24 +61,24 @@ export type Emitters<Events> = {
 		: never;
 };
 
-export type Senders<C> =
+export type Enqueuers<C> =
 	C extends Contract<string, infer D>
 		? {
 				readonly [Name in keyof NonNullable<D['commands']>]: (
-					...args: CallArguments<NonNullable<D['commands']>[Name], SendOptions>
+					...args: CallArguments<NonNullable<D['commands']>[Name], EnqueueOptions>
 				) => void;
 			}
 		: never;
 
 /** When and in which order a job runs. */
-export interface SendOptions {
+export interface EnqueueOptions {
 	/** The time until the job is due, in milliseconds: 0 to 10 years. At once when absent. */
 	readonly delayMs?: number;
 	/** The time when the job is due, instead of `delayMs`. One in the past means at once. */
 	readonly at?: Date;
 	/**
 	 * The ordering key, at most 255 characters. Due jobs with the same key for the same service run one after
-	 * another, in the order in which they were sent.
+	 * another, in the order in which they were enqueued.
 	 */
 	readonly key?: string;
 	/** `background` when absent: it runs after the due jobs of normal priority. */

@@ -13,7 +13,7 @@ import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
 import type { Call } from '../../service/environment.ts';
 import { service } from '../../service/service.ts';
-import type { SendOptions } from '../../service/transaction.ts';
+import type { EnqueueOptions } from '../../service/transaction.ts';
 
 const Letter = z.object({ to: z.string() });
 const Mailer = contract('mailer', {
@@ -36,7 +36,7 @@ type Deliver = (
 interface World extends AsyncDisposable {
 	readonly clock: ManualClock;
 	/** Places an order, which sends letters. */
-	place(to: readonly string[], options?: SendOptions): Promise<void>;
+	place(to: readonly string[], options?: EnqueueOptions): Promise<void>;
 	/** Turns the clock until something is true. Fails after a day. */
 	until(isTrue: () => boolean, stepMs?: number): Promise<void>;
 	/** Closes the app, and starts it again after a while. */
@@ -54,12 +54,12 @@ async function openWorld(deliver: Deliver): Promise<World> {
 	clock.advance(600_000 - (clock.wallMs() % 600_000));
 	const startMs = clock.wallMs();
 	const collected: number[] = [];
-	let options: SendOptions | undefined;
+	let options: EnqueueOptions | undefined;
 	const orders = service(Orders, { needs: { mailer: Mailer }, migrations: [] }, ({ tx }) => ({
 		commands: {
 			place: ({ to }) =>
 				tx((t) => {
-					for (const one of to) t.send.mailer.deliver({ to: one }, options);
+					for (const one of to) t.enqueue.mailer.deliver({ to: one }, options);
 					if (to.includes('nobody')) throw new Error('the order is withdrawn');
 				}),
 		},
@@ -74,7 +74,7 @@ async function openWorld(deliver: Deliver): Promise<World> {
 				collected.push(Math.floor((clock.wallMs() - startMs) / 600_000));
 			},
 		},
-		every: { collect: { everyMs: 600_000 } },
+		schedules: { collect: { everyMs: 600_000 } },
 	}));
 	const logs = { write: () => {}, flush: async () => {} };
 	const start = (): Promise<Fleet> =>
@@ -194,16 +194,16 @@ test('a command runs at its times; those at which the app was closed are made up
 
 test('a schedule that cannot be kept is refused at the start', async () => {
 	const folder = await mkdtemp(join(tmpdir(), 'jobs-'));
-	const refuses = async (every: object, reason: RegExp, migrations?: []): Promise<void> => {
+	const refuses = async (schedules: object, reason: RegExp, migrations?: []): Promise<void> => {
 		const wrong = service(Mailer, { ...(migrations && { migrations }) }, () => ({
 			commands: { deliver: () => {}, collect: () => {} },
-			every,
+			schedules,
 		}));
 		const starting = run(app('tested', [wrong]), { dataDir: join(folder, 'data') });
 		await assert.rejects(starting, { code: 'FLOTILLA_SERVICE_INVALID', message: reason });
 	};
 	try {
-		await refuses({ collect: { cron: '0 3 * *', zone: 'UTC' } }, /'collect'.*4 fields/, []);
+		await refuses({ collect: { cron: '0 3 * *', timeZone: 'UTC' } }, /'collect'.*4 fields/, []);
 		await refuses({ deliver: { everyMs: 10_000 } }, /without an input/, []);
 		await refuses({ nothing: { everyMs: 10_000 } }, /no such command/, []);
 	} finally {
@@ -211,13 +211,13 @@ test('a schedule that cannot be kept is refused at the start', async () => {
 	}
 });
 
-test('a service can send jobs to itself', async () => {
+test('a service can enqueue jobs to itself', async () => {
 	const folder = await mkdtemp(join(tmpdir(), 'jobs-'));
 	const delivered = Promise.withResolvers<string>();
 	const mailer = service(Mailer, { needs: { self: Mailer }, migrations: [] }, ({ tx }) => ({
 		commands: {
 			deliver: ({ to }) => delivered.resolve(to),
-			collect: () => tx((t) => t.send.self.deliver({ to: 'bob' })),
+			collect: () => tx((t) => t.enqueue.self.deliver({ to: 'bob' })),
 		},
 	}));
 	try {

@@ -11,6 +11,7 @@ import type { Feature, FeatureParts, OperationsHandler } from '../../service/fea
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { jobOperations } from './administration.ts';
+import { Enqueuer, jobsMessage } from './enqueuer.ts';
 import type { Job, Outcome } from './job.ts';
 import { JobCount } from './job-count.ts';
 import { JobDispatcher } from './job-dispatcher.ts';
@@ -18,7 +19,6 @@ import { hasJobs } from './job-store.ts';
 import { jobsMigrations } from './migration.ts';
 import { isScheduled, type Schedule } from './schedule.ts';
 import { schedulesOf } from './schedules-of.ts';
-import { jobsMessage, Sender } from './sender.ts';
 import { findUnreadable } from './stored-jobs.ts';
 
 /** The jobs of one service. */
@@ -27,12 +27,12 @@ interface Queue {
 	readonly commands: ReadonlyMap<string, Operation>;
 	readonly schedules: Map<string, Schedule>;
 	/** Whether the service needs others that have commands. */
-	readonly canSend: boolean;
+	readonly canEnqueue: boolean;
 	readonly database: Database;
 	readonly dispatcher: JobDispatcher;
 }
 
-/** The jobs feature: `t.send` and `every`. */
+/** The jobs feature: `t.enqueue` and `schedules`. */
 export class Jobs implements Feature {
 	readonly migrations: readonly Migration[] = jobsMigrations;
 	readonly operations: Readonly<Record<string, OperationsHandler>> = jobOperations(() =>
@@ -66,8 +66,8 @@ export class Jobs implements Feature {
 
 	async start(): Promise<void> {
 		for (const [service, queue] of this.#queues) await this.#checkJobs(service, queue);
-		for (const { schedules, canSend, database, dispatcher } of this.#queues.values()) {
-			const isNeeded = canSend || schedules.size > 0 || (await database.snapshot(hasJobs));
+		for (const { schedules, canEnqueue, database, dispatcher } of this.#queues.values()) {
+			const isNeeded = canEnqueue || schedules.size > 0 || (await database.snapshot(hasJobs));
 			if (isNeeded) dispatcher.start();
 		}
 	}
@@ -102,7 +102,7 @@ export class Jobs implements Feature {
 					.filter(({ kind }) => kind === 'command')
 					.map((command) => [command.address, command]),
 			);
-		const canSend = commandsOf(Object.values(needs)).size > 0;
+		const canEnqueue = commandsOf(Object.values(needs)).size > 0;
 		const commands = commandsOf([contract, ...Object.values(needs)]);
 		const schedules = new Map<string, Schedule>();
 		const count = new JobCount({ database, clock: host.clock, telemetry });
@@ -113,12 +113,12 @@ export class Jobs implements Feature {
 			host,
 			telemetry,
 			instance: `${peers.instance}/${uuidV7(host.clock, host.random)}`,
-			paceOf: (operation) => commands.get(operation) ?? { concurrent: 1, perSecond: undefined },
+			paceOf: (operation) => commands.get(operation) ?? { concurrency: 1, perSecond: undefined },
 			call: (job) => this.#call(contract.name, job),
 		});
 		const wake = (): void => dispatcher.wake();
-		if (canSend) unit.join(new Sender({ service, database, count, host, wake }));
-		return { commands, schedules, canSend, database, dispatcher };
+		if (canEnqueue) unit.join(new Enqueuer({ service, database, count, host, wake }));
+		return { commands, schedules, canEnqueue, database, dispatcher };
 	}
 
 	/** Calls the command of a job, for the principal of its sender. */

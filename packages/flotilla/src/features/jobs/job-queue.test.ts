@@ -5,7 +5,7 @@ import { limits } from '../../limits.ts';
 import type { Job } from './job.ts';
 import { type JobLimits, JobQueue } from './job-queue.ts';
 
-const unlimited: JobLimits = { concurrent: 32, perSecond: undefined };
+const unlimited: JobLimits = { concurrency: 32, perSecond: undefined };
 
 function job(entry: number, given: Partial<Job> = {}): Job {
 	return {
@@ -58,7 +58,7 @@ test('a command with a limit for each second starts so many in every second', ()
 	const pausesMs = fc.array(fc.nat(400), { minLength: 20, maxLength: 60 });
 	fc.assert(
 		fc.property(rates, pausesMs, (perSecond, pauses) => {
-			const queue = new JobQueue(() => ({ concurrent: 64, perSecond }));
+			const queue = new JobQueue(() => ({ concurrency: 64, perSecond }));
 			const startedAtMs: number[] = [];
 			let nowMs = 0;
 			let entry = 0;
@@ -85,7 +85,7 @@ test('a command with a limit for each second starts so many in every second', ()
 
 test('whatever comes and ends, the limits hold, and no job is lost or runs twice', () => {
 	const paces: Readonly<Record<string, JobLimits>> = {
-		slow: { concurrent: 2, perSecond: undefined },
+		slow: { concurrency: 2, perSecond: undefined },
 		fast: unlimited,
 	};
 	const jobs = fc.array(
@@ -128,7 +128,7 @@ test('whatever comes and ends, the limits hold, and no job is lost or runs twice
 });
 
 test('a slow command with many jobs leaves room for the others', () => {
-	const queue = new JobQueue(() => ({ concurrent: 4, perSecond: undefined }));
+	const queue = new JobQueue(() => ({ concurrency: 4, perSecond: undefined }));
 	queue.accept(Array.from({ length: 100 }, (_, entry) => job(entry, { operation: 'slow' })));
 	assert.deepEqual(queue.reading().without, ['slow']);
 	queue.accept([job(100, { operation: 'fast' })]);

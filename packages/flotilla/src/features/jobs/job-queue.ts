@@ -5,7 +5,7 @@ import type { Job } from './job.ts';
 /** The limits of a command for its jobs. */
 export interface JobLimits {
 	/** The number of jobs that run at once. */
-	readonly concurrent: number;
+	readonly concurrency: number;
 	/** The number of jobs that start in a second; `undefined` for no limit. */
 	readonly perSecond: number | undefined;
 }
@@ -57,7 +57,7 @@ export class JobQueue {
 	/** Whether reading the database again may let more jobs run. */
 	get isLow(): boolean {
 		return [...this.#lanes.values()].some(
-			({ hasMore, waiting, pace }) => hasMore && waiting.length <= pace.concurrent / 2,
+			({ hasMore, waiting, pace }) => hasMore && waiting.length <= pace.concurrency / 2,
 		);
 	}
 
@@ -87,7 +87,7 @@ export class JobQueue {
 		let waitMs = Number.POSITIVE_INFINITY;
 		if (this.#running >= limits.jobsUnderWay) return waitMs;
 		const ready = [...this.#lanes.values()]
-			.filter(({ running, pace }) => running < pace.concurrent)
+			.filter(({ running, pace }) => running < pace.concurrency)
 			.flatMap((lane) => {
 				const job = lane.waiting.find((one) => !this.#runningKeys.has(keyOf(one) ?? ''));
 				return job === undefined ? [] : [{ lane, job }];
@@ -142,7 +142,7 @@ export class JobQueue {
 }
 
 function isFull({ waiting, pace }: Lane): boolean {
-	return waiting.length >= pace.concurrent;
+	return waiting.length >= pace.concurrency;
 }
 
 function inOrder(left: Job, right: Job): number {

@@ -3,7 +3,7 @@ import { issue } from '../../database/issue.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import { limits } from '../../limits.ts';
-import type { Decision, Job, SentJob } from './job.ts';
+import type { Decision, Job, NewJob } from './job.ts';
 import { admitNext, firstState, leaderOfJob } from './key-order.ts';
 
 /** Rows per insert statement, to save round trips. */
@@ -12,7 +12,7 @@ const rowsAtOnce = 100;
 const priorities = ['normal', 'background'] as const;
 
 /** Inserts jobs in the transaction that sends them. @param now The present, as a piece of SQL. */
-export function insertJobs(session: SqlSession, jobs: readonly SentJob[], now: Sql): void {
+export function insertJobs(session: SqlSession, jobs: readonly NewJob[], now: Sql): void {
 	for (let first = 0; first < jobs.length; first += rowsAtOnce) {
 		const rows = jobs.slice(first, first + rowsAtOnce).map((job) => rowOf(job, now));
 		issue(
@@ -25,7 +25,7 @@ export function insertJobs(session: SqlSession, jobs: readonly SentJob[], now: S
 	}
 }
 
-function rowOf(job: SentJob, now: Sql): Sql {
+function rowOf(job: NewJob, now: Sql): Sql {
 	const { id, service, operation, orderingKey, input, context, due, sentAtMs } = job;
 	const priority = priorities.indexOf(job.priority);
 	return sql`(${id}, ${service}, ${operation}, ${orderingKey}, ${input}, ${context},
@@ -34,7 +34,7 @@ function rowOf(job: SentJob, now: Sql): Sql {
 }
 
 /** 0 for a job that is due at once: then it is due even if a clock is set back. */
-function dueMsOf(due: SentJob['due'], now: Sql): Sql {
+function dueMsOf(due: NewJob['due'], now: Sql): Sql {
 	if (due === 'now') return sql`0`;
 	return 'atMs' in due ? sql`${due.atMs}` : sql`${now} + ${due.afterMs}`;
 }

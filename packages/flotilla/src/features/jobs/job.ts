@@ -3,7 +3,7 @@ import type { Priority } from '../../context/context.ts';
 import { limits } from '../../limits.ts';
 
 /** A command that is called later, as its sender committed it. */
-export interface SentJob {
+export interface NewJob {
 	readonly id: string;
 	/** The called service. */
 	readonly service: string;
@@ -24,7 +24,7 @@ export interface SentJob {
 }
 
 /** A job that waits for its call, or for the next one. */
-export interface Job extends Omit<SentJob, 'due'> {
+export interface Job extends Omit<NewJob, 'due'> {
 	/** Its place in the order of sending. */
 	readonly entry: number;
 	/** The idempotency key of all its calls. */

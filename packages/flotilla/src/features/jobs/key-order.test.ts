@@ -8,7 +8,7 @@ import type { SqlSession } from '../../host/database.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { NodeSqliteConnection } from '../../node/sqlite-connection.ts';
 import { jobOperations } from './administration.ts';
-import type { Decision, Job, SentJob } from './job.ts';
+import type { Decision, Job, NewJob } from './job.ts';
 import { type DueJobs, insertJobs, readDueJobs, recordDecision } from './job-store.ts';
 import { admitDelayed, putBehind } from './key-order.ts';
 import { jobsMigrations } from './migration.ts';
@@ -30,8 +30,8 @@ class Store {
 		this.#database = new SqliteDatabase({ name: 'jobs', clock: nodeHost().clock, writer });
 	}
 
-	async send(count: number, given: Partial<SentJob> = {}): Promise<void> {
-		const jobs = Array.from({ length: count }, (): SentJob => {
+	async enqueue(count: number, given: Partial<NewJob> = {}): Promise<void> {
+		const jobs = Array.from({ length: count }, (): NewJob => {
 			const id = `${++this.#sent}`;
 			return {
 				id,
@@ -101,15 +101,15 @@ const decisions: readonly Decision[] = [
 
 test('a reading looks at few rows, however many jobs wait behind others or were refused', async () => {
 	const store = new Store();
-	await store.send(100, { orderingKey: 'refused' });
+	await store.enqueue(100, { orderingKey: 'refused' });
 	for (let count = 0; count < 100; count++) {
 		await store.end((await store.due())[0] as Job, decisions[3] as Decision);
 	}
-	await store.send(1, { orderingKey: 'refused' });
-	await store.send(3_000, { orderingKey: 'long' });
-	await store.send(500, { orderingKey: 'later', due: { afterMs: 1_000 } });
-	await store.send(1, { orderingKey: 'later' });
-	await store.send(1);
+	await store.enqueue(1, { orderingKey: 'refused' });
+	await store.enqueue(3_000, { orderingKey: 'long' });
+	await store.enqueue(500, { orderingKey: 'later', due: { afterMs: 1_000 } });
+	await store.enqueue(1, { orderingKey: 'later' });
+	await store.enqueue(1);
 	assert.deepEqual(ids(await store.due()), ['101', '102', '3602', '3603']);
 	await store.count();
 	await store.read();
@@ -138,14 +138,14 @@ function runnable(jobs: readonly Described[], nowMs: number): readonly string[] 
 }
 
 type Action =
-	| { readonly send: string; readonly afterMs: number }
+	| { readonly enqueue: string; readonly afterMs: number }
 	| { readonly end: number; readonly decision: Decision }
 	| { readonly operate: 'again' | 'drop'; readonly on: number }
 	| { readonly passMs: number };
 
 const actions: fc.Arbitrary<Action[]> = fc.array(
 	fc.oneof(
-		fc.record({ send: fc.constantFrom('a', 'b'), afterMs: fc.constantFrom(0, 0, 50, 200) }),
+		fc.record({ enqueue: fc.constantFrom('a', 'b'), afterMs: fc.constantFrom(0, 0, 50, 200) }),
 		fc.record({ end: fc.nat(20), decision: fc.constantFrom(...decisions) }),
 		fc.record({ operate: fc.constantFrom('again' as const, 'drop' as const), on: fc.nat(20) }),
 		fc.record({ passMs: fc.constantFrom(10, 100) }),
@@ -162,9 +162,9 @@ test('whatever happens to them, the jobs of a key run in order, and none is forg
 			const due = await store.due();
 			for (const job of jobs) job.hasTurn ||= job.dueMs <= store.nowMs;
 			assert.deepEqual(ids(due).toSorted(), runnable(jobs, store.nowMs).toSorted());
-			if ('send' in step) {
-				const { send: key, afterMs } = step;
-				await store.send(1, { orderingKey: key, due: afterMs === 0 ? 'now' : { afterMs } });
+			if ('enqueue' in step) {
+				const { enqueue: key, afterMs } = step;
+				await store.enqueue(1, { orderingKey: key, due: afterMs === 0 ? 'now' : { afterMs } });
 				const dueMs = store.nowMs + afterMs;
 				jobs.push({ id: `${++sent}`, key, state: 'open', dueMs, hasTurn: false });
 				continue;

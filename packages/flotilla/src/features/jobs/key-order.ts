@@ -1,7 +1,7 @@
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { limits } from '../../limits.ts';
-import type { Job, SentJob } from './job.ts';
+import type { Job, NewJob } from './job.ts';
 
 // Jobs with one key for one service run in the order of sending, from the time on at which they are due:
 //
@@ -12,7 +12,7 @@ import type { Job, SentJob } from './job.ts';
 // at other jobs nor lock them: the dispatcher finds a job that has to wait for another one when it reads it.
 
 /** The first state of a job. */
-export function firstState({ orderingKey, due }: SentJob): 'delayed' | 'waiting' {
+export function firstState({ orderingKey, due }: NewJob): 'delayed' | 'waiting' {
 	return orderingKey !== undefined && due !== 'now' ? 'delayed' : 'waiting';
 }
 

@@ -26,6 +26,7 @@ export interface Run {
 	readonly error: string;
 }
 
+/** Stored in job ids and idempotency keys, so it must not change. */
 const prefix = 'every/';
 
 /** The idempotency key of the run that is due at a time. */

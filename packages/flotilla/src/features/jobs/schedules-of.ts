@@ -10,9 +10,9 @@ import { timesOf } from './timing.ts';
  */
 export function schedulesOf(
 	{ contract, migrations }: Service,
-	{ every = {} }: AnyImplementation,
+	{ schedules = {} }: AnyImplementation,
 ): readonly Schedule[] {
-	return Object.entries(every).flatMap(([name, timing]) => {
+	return Object.entries(schedules).flatMap(([name, timing]) => {
 		if (timing === undefined) return [];
 		const command = contract.operations.get(name);
 		if (command?.kind !== 'command' || command.input !== undefined) {

@@ -19,7 +19,7 @@ function shopWith(command: string, input: z.ZodObject) {
 	}));
 	const orders = service(Orders, { needs: { mailer: Mailer }, migrations: [] }, ({ tx }) => ({
 		commands: {
-			place: () => tx((t) => t.send.mailer[command]?.({ to: 'ada' }, { delayMs: 86_400_000 })),
+			place: () => tx((t) => t.enqueue.mailer[command]?.({ to: 'ada' }, { delayMs: 86_400_000 })),
 		},
 	}));
 	return app('tested', [orders, mailer]);

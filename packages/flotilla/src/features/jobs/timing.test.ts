@@ -7,8 +7,8 @@ import { timesOf } from './timing.ts';
 const minuteMs = 60_000;
 
 /** The first times after a moment, as ISO texts without seconds. */
-function times(cron: string, zone: string, after: string, count: number): readonly string[] {
-	const next = timesOf({ cron, zone });
+function times(cron: string, timeZone: string, after: string, count: number): readonly string[] {
+	const next = timesOf({ cron, timeZone });
 	const found: number[] = [];
 	for (let atMs = Date.parse(after); found.length < count; ) {
 		atMs = next(atMs);
@@ -18,7 +18,7 @@ function times(cron: string, zone: string, after: string, count: number): readon
 }
 
 // In Berlin, 2026-03-29 has no 02:00 to 02:59, and 2026-10-25 has them twice.
-for (const [what, cron, zone, after, expected] of [
+for (const [what, cron, timeZone, after, expected] of [
 	['an ordinary night', '0 3 * * *', 'Europe/Berlin', '2026-01-10T12:00Z', ['2026-01-11T02:00']],
 	[
 		'a time that is skipped comes at the next minute that exists',
@@ -73,7 +73,7 @@ for (const [what, cron, zone, after, expected] of [
 	['a month ahead', '0 0 1 * *', 'Asia/Kathmandu', '2026-01-02T00:00Z', ['2026-01-31T18:15']],
 ] as const) {
 	test(`cron: ${what}`, () => {
-		assert.deepEqual(times(cron, zone, after, expected.length), expected);
+		assert.deepEqual(times(cron, timeZone, after, expected.length), expected);
 	});
 }
 
@@ -83,19 +83,24 @@ test('an interval is due at its multiples, whenever somebody asks', () => {
 });
 
 test('a timing that never comes, or in no zone, is refused', () => {
-	assert.throws(() => timesOf({ cron: '0 0 31 2 *', zone: 'UTC' }), /never comes/);
+	assert.throws(() => timesOf({ cron: '0 0 31 2 *', timeZone: 'UTC' }), /never comes/);
 	assert.throws(
-		() => timesOf({ cron: '0 0 * * *', zone: 'Berlin' }),
+		() => timesOf({ cron: '0 0 * * *', timeZone: 'Berlin' }),
 		/'Berlin' is not a time zone/,
 	);
 	assert.throws(() => timesOf({ everyMs: 10 }), /from 1000/);
 });
 
 /** All times of a cron expression between two moments, by looking at a wall clock every minute. */
-function byLooking(text: string, zone: string, fromMs: number, untilMs: number): readonly number[] {
+function byLooking(
+	text: string,
+	timeZone: string,
+	fromMs: number,
+	untilMs: number,
+): readonly number[] {
 	const cron = parseCron(text);
 	const format = new Intl.DateTimeFormat('sv-SE', {
-		timeZone: zone,
+		timeZone,
 		dateStyle: 'short',
 		timeStyle: 'short',
 	});
@@ -141,7 +146,7 @@ test('the times are those that a watcher of the wall clock would find', () => {
 			['Antarctica/Troll', '2026-03-29T01:00Z'],
 			['Antarctica/Troll', '2026-10-25T01:00Z'],
 			['Asia/Kathmandu', '2026-01-01T00:00Z'],
-		].map(([zone = '', turn = '']) => ({ zone, turnMs: Date.parse(turn) })),
+		].map(([timeZone = '', turn = '']) => ({ timeZone, turnMs: Date.parse(turn) })),
 	);
 	const minutes = fc.constantFrom('0', '30', '*/20', '7,15,45', '*');
 	const hours = fc.constantFrom('*', '0', '1', '2', '3', '*/2', '0-3', '23');
@@ -154,14 +159,18 @@ test('the times are those that a watcher of the wall clock would find', () => {
 			days,
 			fc.nat(2_000),
 			(turn, minute, hour, day, beforeMin) => {
-				const { zone, turnMs } = turn;
+				const { timeZone, turnMs } = turn;
 				const cron = `${minute} ${hour} ${day}`;
-				const next = timesOf({ cron, zone });
+				const next = timesOf({ cron, timeZone });
 				const fromMs = turnMs - beforeMin * minuteMs;
 				const untilMs = turnMs + 1_600 * minuteMs;
 				const found: number[] = [];
 				for (let atMs = next(fromMs); atMs <= untilMs; atMs = next(atMs)) found.push(atMs);
-				assert.deepEqual(found, byLooking(cron, zone, fromMs, untilMs), `${cron} in ${zone}`);
+				assert.deepEqual(
+					found,
+					byLooking(cron, timeZone, fromMs, untilMs),
+					`${cron} in ${timeZone}`,
+				);
 			},
 		),
 		{ numRuns: 100 },

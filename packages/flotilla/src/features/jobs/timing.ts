@@ -25,7 +25,7 @@ export function timesOf(timing: Timing): NextTime {
 		return (afterMs) => (Math.floor(afterMs / everyMs) + 1) * everyMs;
 	}
 	const cron = parseCron(timing.cron);
-	const next = timesOfDay(cron, offsetsOf(timing.zone));
+	const next = timesOfDay(cron, offsetsOf(timing.timeZone));
 	if (next(Date.UTC(2000, 0)) === undefined)
 		throw new TypeError(`the day of '${timing.cron}' never comes`);
 	return (afterMs) => next(afterMs) as number;
@@ -34,11 +34,11 @@ export function timesOf(timing: Timing): NextTime {
 /** The difference of a zone to UTC at a moment, in milliseconds: positive in the east. */
 type OffsetAt = (atMs: number) => number;
 
-function offsetsOf(zone: string): OffsetAt {
+function offsetsOf(timeZone: string): OffsetAt {
 	let format: Intl.DateTimeFormat;
 	try {
 		format = new Intl.DateTimeFormat('en-US', {
-			timeZone: zone,
+			timeZone,
 			calendar: 'gregory',
 			numberingSystem: 'latn',
 			hourCycle: 'h23',
@@ -49,7 +49,7 @@ function offsetsOf(zone: string): OffsetAt {
 			minute: 'numeric',
 		});
 	} catch (cause) {
-		throw new TypeError(`'${zone}' is not a time zone, such as 'Europe/Berlin'`, { cause });
+		throw new TypeError(`'${timeZone}' is not a time zone, such as 'Europe/Berlin'`, { cause });
 	}
 	return (atMs) => {
 		const parts = new Map(

@@ -123,7 +123,7 @@ async function openWorld(
 				if (before) await before(environment);
 				return environment.saga((s) => book(s, trip, { ...environment, of: call }));
 			},
-			bookLater: (trip) => environment.tx((t) => t.send.trips.book(trip)),
+			bookLater: (trip) => environment.tx((t) => t.enqueue.trips.book(trip)),
 			tell: ({ id, names, data }) =>
 				environment.tx((t) => {
 					for (const name of names) t.signal(id, name, data);

@@ -60,7 +60,7 @@ export class CalledService {
 
 	constructor(name: string, policy: Policy, parts: CalledServiceParts) {
 		this.policy = policy;
-		this.bulkhead = new Bulkhead(policy.concurrent);
+		this.bulkhead = new Bulkhead(policy.concurrency);
 		this.#name = name;
 		this.#parts = parts;
 	}

@@ -5,7 +5,7 @@ import { limits } from '../../limits.ts';
 /** The bounds of the calls to one service in other processes. */
 export interface Policy {
 	/** The most calls in progress; further ones fail with `FLOTILLA_OVERLOADED`. 1,000 when absent. */
-	readonly concurrent: number;
+	readonly concurrency: number;
 	/**
 	 * The time after which an unanswered call is also sent to another instance, under the same idempotency
 	 * key. The first answer counts. When absent, 1 s for queries, and never for commands: the handlers of
@@ -14,12 +14,12 @@ export interface Policy {
 	readonly attemptMs?: number;
 }
 
-const BOUNDS: readonly string[] = ['concurrent', 'attemptMs'] satisfies (keyof Policy)[];
+const BOUNDS: readonly string[] = ['concurrency', 'attemptMs'] satisfies (keyof Policy)[];
 
 /** Eleven days. No timer waits much longer. */
 export const BOUND_MAX = 1_000_000_000;
 
-export const usualPolicy: Policy = { concurrent: limits.callsToService };
+export const usualPolicy: Policy = { concurrency: limits.callsToService };
 
 /**
  * Checks the policies of a program before it starts.

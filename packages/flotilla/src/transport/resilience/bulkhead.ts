@@ -7,22 +7,22 @@ import type { Priority } from '../../context/context.ts';
  * @see Nygard, "Release It!", second edition, 2018, "Bulkheads".
  */
 export class Bulkhead {
-	readonly #concurrent: number;
+	readonly #concurrency: number;
 	#underWay = 0;
 
-	/** @param concurrent The most calls at once. Background calls may use half of it. */
-	constructor(concurrent: number) {
-		this.#concurrent = concurrent;
+	/** @param concurrency The most calls at once. Background calls may use half of it. */
+	constructor(concurrency: number) {
+		this.#concurrency = concurrency;
 	}
 
 	/** The share of the bound that is in use, 0 to 1. */
 	get utilization(): number {
-		return this.#underWay / this.#concurrent;
+		return this.#underWay / this.#concurrency;
 	}
 
 	/** Whether a call may begin. If so, call `leave` when it has ended. */
 	enter(priority: Priority): boolean {
-		const most = priority === 'background' ? this.#concurrent / 2 : this.#concurrent;
+		const most = priority === 'background' ? this.#concurrency / 2 : this.#concurrency;
 		if (this.#underWay >= most) return false;
 		this.#underWay++;
 		return true;

@@ -1,13 +1,13 @@
 import { isTenant, tenantLengthMax } from '../../context/principal.ts';
 import { limits } from '../../limits.ts';
-import type { SendOptions } from '../../service/transaction.ts';
+import type { EnqueueOptions } from '../../service/transaction.ts';
 
 type Check = (value: unknown, nowMs: number) => boolean;
 
 const isDue = (waitMs: unknown): boolean => Number(waitMs) <= limits.jobDelayMs;
 
 /** The valid values of each option, in words and as a check: the compiler does not see callers in plain JavaScript. */
-const rules: Readonly<Record<keyof SendOptions, readonly [string, Check]>> = {
+const rules: Readonly<Record<keyof EnqueueOptions, readonly [string, Check]>> = {
 	delayMs: [
 		'a number of milliseconds from 0 to 10 years',
 		(value) => typeof value === 'number' && value >= 0 && isDue(value),
@@ -27,11 +27,11 @@ const rules: Readonly<Record<keyof SendOptions, readonly [string, Check]>> = {
 };
 
 /** Finds a problem with the options of a job; `undefined` when there is none. */
-export function problemOfOptions(options: SendOptions, nowMs: number): string | undefined {
+export function problemOfOptions(options: EnqueueOptions, nowMs: number): string | undefined {
 	if (typeof options !== 'object' || options === null) return 'its options are not an object';
 	for (const [name, value] of Object.entries(options)) {
 		if (!Object.hasOwn(rules, name)) return `it has no option \`${name}\``;
-		const [wanted, isValid] = rules[name as keyof SendOptions];
+		const [wanted, isValid] = rules[name as keyof EnqueueOptions];
 		if (value === undefined || isValid(value, nowMs)) continue;
 		const shown = typeof value === 'string' ? `'${value.slice(0, 40)}'` : String(value);
 		return `\`${name}\` is ${shown}, but must be ${wanted}`;

@@ -9,12 +9,12 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { RandomSource } from '../../host/random.ts';
 import { limits } from '../../limits.ts';
-import type { SendOptions } from '../../service/transaction.ts';
-import type { SentJob } from './job.ts';
-import { problemOfOptions } from './send-options.ts';
+import type { EnqueueOptions } from '../../service/transaction.ts';
+import { problemOfOptions } from './enqueue-options.ts';
+import type { NewJob } from './job.ts';
 
-export interface SendingParts {
-	/** The name of the sending service. */
+export interface JobBatchParts {
+	/** The name of the enqueuing service. */
 	readonly sender: string;
 	/** The contracts of the needed services, by their names in `needs`. */
 	readonly needs: Readonly<Record<string, Contract>>;
@@ -25,19 +25,19 @@ export interface SendingParts {
 	readonly isFull: () => boolean;
 }
 
-type Send = (input?: unknown, options?: SendOptions) => void;
+type Enqueue = (input?: unknown, options?: EnqueueOptions) => void;
 
 /** The jobs of one run of a transaction. */
-export class Sending {
-	/** The functions of `t.send`, which validate a job and collect it. */
-	readonly send: Readonly<Record<string, Readonly<Record<string, Send>>>>;
-	readonly #parts: SendingParts;
-	readonly #jobs: SentJob[] = [];
+export class JobBatch {
+	/** The functions of `t.enqueue`, which validate a job and collect it. */
+	readonly enqueue: Readonly<Record<string, Readonly<Record<string, Enqueue>>>>;
+	readonly #parts: JobBatchParts;
+	readonly #jobs: NewJob[] = [];
 	#closed = false;
 
-	constructor(parts: SendingParts) {
+	constructor(parts: JobBatchParts) {
 		this.#parts = parts;
-		this.send = Object.fromEntries(
+		this.enqueue = Object.fromEntries(
 			Object.entries(parts.needs).map(([need, { operations }]) => [
 				need,
 				this.#commands(operations),
@@ -46,12 +46,12 @@ export class Sending {
 	}
 
 	/** Refuses further jobs, and returns the collected ones in order. */
-	close(): readonly SentJob[] {
+	close(): readonly NewJob[] {
 		this.#closed = true;
 		return this.#jobs;
 	}
 
-	#commands(operations: ReadonlyMap<string, Operation>): Readonly<Record<string, Send>> {
+	#commands(operations: ReadonlyMap<string, Operation>): Readonly<Record<string, Enqueue>> {
 		const commands = [...operations.values()].filter(({ kind }) => kind === 'command');
 		return Object.fromEntries(
 			commands.map((command) => [
@@ -61,9 +61,9 @@ export class Sending {
 		);
 	}
 
-	#add(command: Operation, input: unknown, options: SendOptions = {}): void {
+	#add(command: Operation, input: unknown, options: EnqueueOptions = {}): void {
 		if (this.#closed) {
-			const message = `The job ${command.address} was sent after its transaction had ended, and is lost.`;
+			const message = `The job ${command.address} was enqueued after its transaction had ended, and is lost.`;
 			throw new FlotillaError('FLOTILLA_TX_CLOSED', message);
 		}
 		if (this.#parts.isFull()) {
@@ -81,9 +81,9 @@ export class Sending {
 function jobOf(
 	command: Operation,
 	input: unknown,
-	options: SendOptions,
-	{ sender, context, clock, random }: SendingParts,
-): SentJob {
+	options: EnqueueOptions,
+	{ sender, context, clock, random }: JobBatchParts,
+): NewJob {
 	const nowMs = clock.wallMs();
 	const problem = problemOfOptions(options, nowMs);
 	if (problem !== undefined) throw refusal('FLOTILLA_INPUT_INVALID', command, problem);
@@ -109,7 +109,7 @@ function jobOf(
 	};
 }
 
-function dueOf({ delayMs = 0, at }: SendOptions): SentJob['due'] {
+function dueOf({ delayMs = 0, at }: EnqueueOptions): NewJob['due'] {
 	// Whether a time has passed is for the clock of the database to say.
 	if (at !== undefined) return { atMs: Math.max(1, at.getTime()) };
 	return delayMs === 0 ? 'now' : { afterMs: Math.ceil(delayMs) };
@@ -120,6 +120,6 @@ function refusal(
 	{ address }: Operation,
 	reason: string,
 ): FlotillaError {
-	const message = `The job ${address} was not sent: ${reason}.`;
+	const message = `The job ${address} was not enqueued: ${reason}.`;
 	return new FlotillaError(code, message, { effect: 'none' });
 }

@@ -4,12 +4,12 @@ import type { Database, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Service } from '../../service/service.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
-import type { SentJob } from './job.ts';
+import type { NewJob } from './job.ts';
+import { JobBatch } from './job-batch.ts';
 import type { JobCount } from './job-count.ts';
 import { insertJobs } from './job-store.ts';
-import { Sending } from './sending.ts';
 
-export interface SenderParts {
+export interface EnqueuerParts {
 	readonly service: Service;
 	readonly database: Database;
 	readonly count: JobCount;
@@ -21,11 +21,11 @@ export interface SenderParts {
 /** Tells the other processes of a database about due jobs. */
 export const jobsMessage = 'jobs';
 
-/** Adds `t.send` to the transactions of one service, and announces the jobs after the commit. */
-export class Sender implements TransactionPart {
-	readonly #parts: SenderParts;
+/** Adds `t.enqueue` to the transactions of one service, and announces the jobs after the commit. */
+export class Enqueuer implements TransactionPart {
+	readonly #parts: EnqueuerParts;
 
-	constructor(parts: SenderParts) {
+	constructor(parts: EnqueuerParts) {
 		this.#parts = parts;
 		parts.database.onNotify((message) => {
 			// An empty message means that any other one may have been lost.
@@ -38,12 +38,12 @@ export class Sender implements TransactionPart {
 		const { clock, random } = host;
 		const isFull = (): boolean => count.isFull;
 		const { needs, contract } = service;
-		const sending = new Sending({ sender: contract.name, needs, context, clock, random, isFull });
-		let jobs: readonly SentJob[] = [];
+		const batch = new JobBatch({ sender: contract.name, needs, context, clock, random, isFull });
+		let jobs: readonly NewJob[] = [];
 		return {
-			members: { send: sending.send },
+			members: { enqueue: batch.enqueue },
 			write: (session: SqlSession) => {
-				jobs = sending.close();
+				jobs = batch.close();
 				insertJobs(session, jobs, sharedNow(database, clock));
 			},
 			committed: () => {

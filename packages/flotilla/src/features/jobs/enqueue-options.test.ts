@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { problemOfOptions } from './send-options.ts';
+import { problemOfOptions } from './enqueue-options.ts';
 
 const problemOf = (options: unknown) => problemOfOptions(options as never, 1_000_000);
 

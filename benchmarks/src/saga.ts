@@ -91,7 +91,7 @@ export const bench: Bench = {
 	name: 'saga',
 	url: import.meta.url,
 	about: [
-		'A saga takes a seat, a car and a room, one after another, and answers with the sum of their prices. Each of the three steps can be undone. Every saga has an idempotency key.',
+		'A saga takes a seat, a car and a room, one after another, and answers with the sum of their prices. Each of the three steps can be compensated. Every saga has an idempotency key.',
 		[
 			'- **Local steps** do their work in the process of the saga, and store nothing themselves. This measures the journal. After a crash, each system may run such a step twice.',
 			'- **Steps that call services**: the seats, cars and rooms belong to services, each of which stores a row for the trip before it answers.',

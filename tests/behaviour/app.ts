@@ -131,7 +131,7 @@ const front = service(
 					const entries: number[] = [];
 					for (const value of values) {
 						const added = await s.step('add', () => call.callee.try.add({ key, value }), {
-							undo: ({ ok }) => ok && call.callee.add({ key, value: 100 + value }),
+							compensate: ({ ok }) => ok && call.callee.add({ key, value: 100 + value }),
 						});
 						if (!added.ok) throw errors.refused(added.error.data);
 						entries.push(added.value.entries);

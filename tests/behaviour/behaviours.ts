@@ -204,7 +204,7 @@ export const behaviours: readonly Behaviour[] = [
 		},
 	},
 	{
-		name: 'a saga answers when it is told to, and undoes its steps when one is refused',
+		name: 'a saga answers when it is told to, and compensates its steps when one is refused',
 		run: async (world) => {
 			const front = world.client(Front);
 			const add = (key: string, values: number[]) =>
@@ -213,10 +213,10 @@ export const behaviours: readonly Behaviour[] = [
 			await eventually(world, () => front.endAll({ key: 'saga', word: 'done' }));
 			const answer = { ok: true, value: { entries: [1, 2], word: 'done' } };
 			assert.deepEqual([await first, await second], [answer, answer]);
-			const refused = await add('undone', [1, 2, -1]);
+			const refused = await add('compensated', [1, 2, -1]);
 			assert.deepEqual(!refused.ok && refused.error.data, { value: -1 });
 			const { entries } = world.client(Callee);
-			assert.deepEqual((await entries({ key: 'undone' })).values, [1, 2, 102, 101]);
+			assert.deepEqual((await entries({ key: 'compensated' })).values, [1, 2, 102, 101]);
 			assert.deepEqual((await entries({ key: 'saga' })).values, [1, 2]);
 		},
 	},

@@ -87,7 +87,7 @@ async function walk(
 	await visit.sees('The shop accepts at most');
 	await page
 		.getByRole('listitem')
-		.filter({ hasText: /Reserve the products\s*undone/ })
+		.filter({ hasText: /Reserve the products\s*compensated/ })
 		.waitFor();
 	await look('order-declined');
 	await visit.putIntoBasket('COF-008', 2);

@@ -155,13 +155,13 @@ test('an operator signs in and decides about failed work; markup stays text', {
 	await card('Steps by service')
 		.getByText(/charge \d+× failed/)
 		.waitFor();
-	await confirm(page.getByRole('main'), 'Undo');
-	await card('Steps by service').getByText('reserve undo compensation').waitFor();
+	await confirm(page.getByRole('main'), 'Compensate');
+	await card('Steps by service').getByText('reserve compensate compensation').waitFor();
 	await check(tab, 'saga');
 	await visit(page, 'Audit log');
 	await check(tab, 'audit');
 	assert.deepEqual(await page.locator('td b').allTextContents(), [
-		'undo',
+		'compensate',
 		'drop',
 		'again',
 		'drop',

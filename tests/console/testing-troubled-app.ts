@@ -42,7 +42,7 @@ const trips = service(
 			book: (trip) =>
 				saga(async (s) => {
 					await s.step('reserve', () => call.hotels.reserve(trip), {
-						undo: () => call.hotels.release(trip),
+						compensate: () => call.hotels.release(trip),
 					});
 					await s.step('charge', () => call.hotels.charge(trip));
 				}),

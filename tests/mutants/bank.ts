@@ -22,7 +22,7 @@ const replacement = 'machines are replaced while visitors browse';
 const reminders = 'every appointment has one reminder';
 const laterReminders = 'no reminder comes early';
 const trips = 'a trip is booked as a whole or not at all';
-const guidedTrips = 'a trip has a guide, or is undone';
+const guidedTrips = 'a trip has a guide, or is compensated';
 const pausedTrips = 'an instance that stood still has lost its trips';
 const wallets = 'money in two databases agrees';
 const views = 'every view equals a replay of its logs';
@@ -293,7 +293,7 @@ export const bank: readonly Mutant[] = [
 		simulations: [guidedTrips],
 	},
 	{
-		name: 'undo before it was journaled',
+		name: 'compensation before it was journaled',
 		story: 'The decision follows from the journal, so it need not be in it.',
 		file: 'packages/flotilla/src/features/sagas/saga-recorder.ts',
 		changes: [
@@ -315,20 +315,20 @@ export const bank: readonly Mutant[] = [
 		simulations: [pausedTrips],
 	},
 	{
-		name: 'undo in forward order',
-		story: 'The steps are undone as the journal lists them.',
+		name: 'compensation in forward order',
+		story: 'The steps are compensated as the journal lists them.',
 		file: 'packages/flotilla/src/features/sagas/journal.ts',
 		changes: [['.toReversed()', '']],
 		simulations: [trips],
 	},
 	{
-		name: 'blind undo of an unknown step',
-		story: 'A step that fails has had no effect, so the steps before it are undone.',
+		name: 'blind compensation of an unknown step',
+		story: 'A step that fails has had no effect, so the steps before it are compensated.',
 		file: 'packages/flotilla/src/features/sagas/saga.ts',
 		changes: [
 			[
 				'			return afterFailure(before, ending.error);',
-				"			return { next: 'undo', refusal: { code: 'declined', data: { left: 0 } } };",
+				"			return { next: 'compensate', refusal: { code: 'declined', data: { left: 0 } } };",
 			],
 		],
 		simulations: [trips],
@@ -503,7 +503,7 @@ export const bank: readonly Mutant[] = [
 		simulations: [fleet],
 	},
 	{
-		name: 'undo forgets the pieces',
+		name: 'compensation forgets the pieces',
 		story: 'A rejected order deletes its reservations and forgets the count of reserved pieces.',
 		file: 'examples/shop/products/src/stock.ts',
 		changes: [

@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.ts';
 /** Bugs that were written without knowledge of the bank and the tests. */
 export const blindBugs: readonly Mutant[] = [
 	{
-		name: 'a cancelled checkout is not undone',
+		name: 'a cancelled checkout is not compensated',
 		story: 'The event of a cancellation releases everything, so the saga need not.',
 		file: 'examples/shop/orders/src/checkout-saga.ts',
 		changes: [["if (status !== 'confirmed') throw", "if (status === 'rejected') throw"]],

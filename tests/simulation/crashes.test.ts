@@ -39,7 +39,7 @@ const handlers = {
 	leader: 'back as leader of watcher',
 	saga: 'front@1/book',
 	step: "front@1/book in step 'hold'",
-	compensation: "front@1/book in step 'hold undo'",
+	compensation: "front@1/book in step 'hold compensate'",
 };
 
 for (const [bug, handler] of Object.entries(handlers)) {

@@ -23,7 +23,7 @@ export const trips: Simulation = simulation(
 					client.try.book({ id, traveller, amount }, { idempotencyKey: id }),
 				);
 				if (answer.ok) booked.set(id, amount);
-				world.sometimes('a trip is undone', !answer.ok);
+				world.sometimes('a trip is compensated', !answer.ok);
 				// A purse has enough for three trips.
 				assert.equal(answer.ok, count < 3, id);
 			}
@@ -33,7 +33,7 @@ export const trips: Simulation = simulation(
 
 /** The same with trips that wait. A clock that jumps by an hour would make that too long or too short. */
 export const guidedTrips: Simulation = simulation(
-	'a trip has a guide, or is undone',
+	'a trip has a guide, or is compensated',
 	app,
 	{ instances: 3, faults: selectFaults('all').filter((name) => name !== 'clock.jump') },
 	async (world) => {
@@ -134,7 +134,7 @@ export const crashingTrips: Simulation = simulation(
 		if (ok) booked.set(trip.id, amount);
 		assert.equal(ok, amount === 300);
 		await Promise.all(crashes);
-		// The beginning, three calls and the end; and the record, or the decision and two undos.
+		// The beginning, three calls and the end; and the record, or the decision and two compensations.
 		assert.equal(crashes.length, ok ? 6 : 8);
 	},
 );

@@ -99,7 +99,7 @@ export class Customers {
 		assert.equal(cancelled.status, 'cancelled');
 		await eventually(async () => {
 			assert.equal(await this.#cashMinor(), cashMinor, 'what is cancelled is paid back');
-			assert.equal(await this.#reservedPieces(), pieces, 'what is undone is released');
+			assert.equal(await this.#reservedPieces(), pieces, 'what is compensated is released');
 		});
 	}
 

@@ -60,10 +60,10 @@ export async function open({ callsServices, work, ...scratch }: TripsOptions): P
 					for (const name of steps) {
 						const { price } = callsServices
 							? await s.step(name, () => call[name].take({ trip, amount }), {
-									undo: () => call[name].release({ trip }),
+									compensate: () => call[name].release({ trip }),
 								})
 							: await s.step(name, () => ({ price: work.take(amount) }), {
-									undo: () => work.release(),
+									compensate: () => work.release(),
 								});
 						sum += price;
 					}

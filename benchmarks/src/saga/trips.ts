@@ -5,7 +5,7 @@ import type { Scratch } from '../load/scratch.ts';
 /** The steps of the saga, in their order. In the second variant, each is a service. */
 export const steps = ['seat', 'car', 'room'] as const;
 
-/** A trip to book. The saga takes all three steps; if the trip is refused, it then undoes them. */
+/** A trip to book. The saga takes all three steps; if the trip is refused, it then compensates them. */
 export interface Trip {
 	readonly amount: number;
 	readonly isRefused: boolean;
@@ -61,7 +61,7 @@ export async function tripsSubject(
 			assert.equal(await trips.book('repeated', trip), 24);
 			assert.equal(taken - before, 3, 'a repeated saga runs once');
 			assert.equal(await trips.book('refused', { ...trip, isRefused: true }), undefined);
-			assert.equal(released, 3, 'a refused saga undoes its steps');
+			assert.equal(released, 3, 'a refused saga compensates its steps');
 		},
 		close: () => trips.close(),
 	};

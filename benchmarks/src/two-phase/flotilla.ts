@@ -61,7 +61,7 @@ const exchange = service(Exchange, { needs, migrations: [] }, ({ atomic, call, s
 			bySaga: ({ account }) =>
 				saga(async (s) => {
 					await s.step('take', () => euros.change({ account, amount: -1 }), {
-						undo: () => euros.change({ account, amount: 1 }),
+						compensate: () => euros.change({ account, amount: 1 }),
 					});
 					await s.step('give', () => dollars.change({ account, amount: 1 }));
 					return { account };

@@ -159,8 +159,8 @@ function observer(): Service {
 						expect('saga', undefined, tenant);
 						const here = (place: string) => () => expect(place, '/saga', tenant);
 						return inScope('saga', async () => {
-							await s.step('book', here('saga step'), { undo: here('saga compensation') });
-							await s.tx('note', here('saga tx'), { undo: here('saga compensation') });
+							await s.step('book', here('saga step'), { compensate: here('saga compensation') });
+							await s.tx('note', here('saga tx'), { compensate: here('saga compensation') });
 							await s.sleep(1);
 							await s.step('pay', here('saga step after a sleep'));
 							throw errors.cancelled({ tenant });

@@ -153,9 +153,9 @@ export const Console = belowApi(
 				id: name,
 				action: z.enum(['again', 'drop']),
 			}),
-			decideSaga: change('decide-saga', 'Lets a saga go on now, or undoes it.', {
+			decideSaga: change('decide-saga', 'Lets a saga go on now, or compensates it.', {
 				id: name,
-				action: z.enum(['again', 'undo']),
+				action: z.enum(['again', 'compensate']),
 			}),
 			beginFault: change('begin-fault', 'Breaks a process for a while.', {
 				kind: FaultKind,

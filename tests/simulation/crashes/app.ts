@@ -40,7 +40,7 @@ const front = service(Front, { needs: { back: Back }, migrations: [] }, ({ call,
 		book: ({ bug }, { errors }) =>
 			saga(async (s) => {
 				await s.step('hold', () => crashIf(bug, 'step'), {
-					undo: () => crashIf(bug, 'compensation'),
+					compensate: () => crashIf(bug, 'compensation'),
 				});
 				crashIf(bug, 'saga');
 				throw errors.full({ bug });

@@ -111,7 +111,7 @@ const trips = service(
 				saga(async (s) => {
 					const hold = (leg: 'out' | 'back') =>
 						s.step(`hold ${leg}`, () => call.seats.hold({ trip: id, leg }), {
-							undo: ({ seat }) => call.seats.release({ seat }),
+							compensate: ({ seat }) => call.seats.release({ seat }),
 						});
 					const out = await hold('out');
 					const back = await hold('back');
@@ -129,10 +129,10 @@ const trips = service(
 					const payment = { trip: id, traveller, amount };
 					await Promise.all([
 						s.step('hold', () => call.seats.hold({ trip: id, leg: 'out' }), {
-							undo: ({ seat }) => call.seats.release({ seat }),
+							compensate: ({ seat }) => call.seats.release({ seat }),
 						}),
 						s.step('charge', () => call.purses.charge(payment), {
-							undo: () => call.purses.refund(payment),
+							compensate: () => call.purses.refund(payment),
 						}),
 					]);
 					await s.tx(

@@ -41,13 +41,13 @@ export const orderScenarios: Readonly<Record<string, (shop: TestShop) => Promise
 		assert.equal(await shop.cashMinor(), 0);
 	},
 
-	'the timeline of a declined order shows the refusal and the undone steps': async (shop) => {
+	'the timeline of a declined order shows the refusal and the compensated steps': async (shop) => {
 		const ada = shop.customer('ada');
 		const { id } = await ada.order('COF-011', 1);
 		await eventually(async () => assert.ok((await ada.timeline({ id })).isOver));
 		assert.deepEqual(
 			(await ada.timeline({ id })).steps.map(({ name, state }) => `${name} ${state}`),
-			['begin undone', 'reserve undone', 'charge refused', 'settle done'],
+			['begin compensated', 'reserve compensated', 'charge refused', 'settle done'],
 		);
 	},
 

@@ -7,7 +7,7 @@ import type { CheckoutResult } from './status.ts';
 
 /**
  * The checkout as a saga: one function directs the other services. Unless the order ends confirmed, the platform
- * undoes the steps, the last one first.
+ * compensates the steps, the last one first.
  */
 export function checkOut({ call, saga }: OrdersEnvironment): Handlers['commands']['checkOut'] {
 	return ({ orderId, userId, lines, total }, { commandId, errors }) =>
@@ -15,16 +15,16 @@ export function checkOut({ call, saga }: OrdersEnvironment): Handlers['commands'
 			await s.tx(
 				'begin',
 				(t) => t.run`insert into checkouts (order_id, saga_id) values (${orderId}, ${commandId})`,
-				// When an operator undoes the saga, the order must not stay pending.
-				{ undo: (_, t) => cancel(t, orderId) },
+				// When an operator compensates the saga, the order must not stay pending.
+				{ compensate: (_, t) => cancel(t, orderId) },
 			);
 			let result: CheckoutResult = 'captured';
 			try {
 				await s.step('reserve', () => call.products.reserve({ orderId, lines }), {
-					undo: () => call.products.release({ orderId }),
+					compensate: () => call.products.release({ orderId }),
 				});
 				await s.step('charge', () => call.payments.charge({ orderId, userId, total }), {
-					undo: () => call.payments.refund({ orderId }),
+					compensate: () => call.payments.refund({ orderId }),
 				});
 			} catch (refusal) {
 				// Only a declared error rejects a step. After any other one it runs again.

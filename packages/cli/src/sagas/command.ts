@@ -10,5 +10,5 @@ export function addSagas(program: Command): void {
 	add('list', 'Lists the sagas, those that need a decision first');
 	add('show', 'Prints a saga with its steps and its last error', id).argument(...saga);
 	add('again', 'Lets a blocked or failing saga go on now', id).argument(...saga);
-	add('undo', 'Undoes the steps of a saga that has not ended', id).argument(...saga);
+	add('compensate', 'Compensates the steps of a saga that has not ended', id).argument(...saga);
 }

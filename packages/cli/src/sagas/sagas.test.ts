@@ -18,7 +18,7 @@ const rowsOf = ({ stdout }: Ended): readonly Readonly<Record<string, unknown>>[]
 		.filter((line) => line !== '')
 		.map((line) => JSON.parse(line));
 
-test('an operator sees how far a saga is, lets a blocked one go on, and undoes another', async () => {
+test('an operator sees how far a saga is, lets a blocked one go on, and compensates another', async () => {
 	await inFolder({}, async (folder) => {
 		const done: string[] = [];
 		const isRepaired = new Set<string>();
@@ -26,7 +26,9 @@ test('an operator sees how far a saga is, lets a blocked one go on, and undoes a
 			commands: {
 				book: ({ id }) =>
 					saga(async (s) => {
-						await s.step('hold', () => ({ seat: 7 }), { undo: () => void done.push(`undo ${id}`) });
+						await s.step('hold', () => ({ seat: 7 }), {
+							compensate: () => void done.push(`compensate ${id}`),
+						});
 						await s.step('print', () => {
 							if (!isRepaired.has(id)) throw new Error('the printer burns');
 						});
@@ -67,13 +69,13 @@ test('an operator sees how far a saga is, lets a blocked one go on, and undoes a
 			/^trips@1\/book goes on\.$/m,
 		);
 		assert.deepEqual(await ada, { id: 'ada' });
-		assert.match((await sagas('undo', idOf.get('bob') ?? '')).stdout, /is being undone/);
-		await assert.rejects(bob, { code: 'FLOTILLA_SAGA_UNDONE', message: /operator/ });
-		assert.deepEqual(done, ['undo bob']);
+		assert.match((await sagas('compensate', idOf.get('bob') ?? '')).stdout, /is being compensated/);
+		await assert.rejects(bob, { code: 'FLOTILLA_SAGA_COMPENSATED', message: /operator/ });
+		assert.deepEqual(done, ['compensate bob']);
 
 		const states = rowsOf(await sagas('list', '--json')).map(({ state }) => state);
-		assert.deepEqual(states.toSorted(), ['answered', 'undone']);
-		const ended = await sagas('undo', idOf.get('ada') ?? '');
+		assert.deepEqual(states.toSorted(), ['answered', 'compensated']);
+		const ended = await sagas('compensate', idOf.get('ada') ?? '');
 		assert.equal(ended.code, 2);
 		assert.match(ended.stderr, /There is no saga '.+' that goes forward here/);
 	});

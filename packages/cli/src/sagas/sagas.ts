@@ -7,7 +7,7 @@ interface Saga {
 	readonly service: string;
 	readonly id: string;
 	readonly command: string;
-	/** `running`, `waiting`, `undoing`, `blocked`, `answered`, `undone`, or the code of a declared error. */
+	/** `running`, `waiting`, `compensating`, `blocked`, `answered`, `compensated`, or the code of a declared error. */
 	readonly state: string;
 	readonly attempts: number;
 	readonly error: string;
@@ -52,10 +52,10 @@ export async function again(id: string, asked: AskedProcesses): Promise<void> {
 	printRows(sagas, asked.json, () => sagas.map(({ command }) => `${command} goes on.`).join('\n'));
 }
 
-export async function undo(id: string, asked: AskedProcesses): Promise<void> {
-	const sagas = await ask('POST /sagas/undo', id, asked, ' that goes forward');
+export async function compensate(id: string, asked: AskedProcesses): Promise<void> {
+	const sagas = await ask('POST /sagas/compensate', id, asked, ' that goes forward');
 	printRows(sagas, asked.json, () =>
-		sagas.map(({ command }) => `${command} is being undone.`).join('\n'),
+		sagas.map(({ command }) => `${command} is being compensated.`).join('\n'),
 	);
 }
 

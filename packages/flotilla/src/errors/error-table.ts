@@ -223,8 +223,8 @@ export const errorTable = {
 		status: 500,
 		remedy: 'Correct the query or the schema, or repair the data with a migration.',
 	},
-	FLOTILLA_SAGA_UNDONE: {
-		when: 'The saga of a command was undone: by an operator, or after an error that its contract does not declare.',
+	FLOTILLA_SAGA_COMPENSATED: {
+		when: 'The saga of a command was compensated: by an operator, or after an error that its contract does not declare.',
 		effect: 'none',
 		status: 500,
 		remedy: 'Correct what the message names, then send the command with a new idempotency key.',

@@ -45,12 +45,12 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 	atomic<T>(work: () => Promise<T> | T): Promise<T>;
 
 	/**
-	 * Runs a command in several steps, which may call services, wait for days, and be undone. The command is
+	 * Runs a command in several steps, which may call services, wait for days, and be compensated. The command is
 	 * either one `tx` or one `saga`. Each handler of it is `(input, call) => saga(async (s) => …)`.
 	 *
 	 * A journal in the database of this service survives crashes: then another instance goes on. The command
 	 * waits for the end; if its caller leaves, the saga goes on, and a repeated command finds it. If `work` throws
-	 * a declared error, the steps are undone, the last one first, and the error is the answer.
+	 * a declared error, the steps are compensated, the last one first, and the error is the answer.
 	 *
 	 * @param work Its result is the answer.
 	 */

@@ -18,24 +18,24 @@ export interface Saga<C, N extends Needs> {
 	 * declared error after another call has taken effect is a bug: make one call with an effect in each step.
 	 *
 	 * @param run Its result is stored as JSON, at most 256 KiB.
-	 * @param options.undo Undoes the step if the saga fails later. Runs again until it succeeds.
+	 * @param options.compensate Compensates the step if the saga fails later. Runs again until it succeeds.
 	 */
 	step<T>(
 		name: string,
 		run: () => Promise<T> | T,
-		options?: { readonly undo?: (result: T) => Promise<unknown> | unknown },
+		options?: { readonly compensate?: (result: T) => Promise<unknown> | unknown },
 	): Promise<T>;
 
 	/**
 	 * Runs `work` in a transaction of this service that also records the step, so that it takes effect once.
 	 *
-	 * @param options.undo Undoes the step in another such transaction.
+	 * @param options.compensate Compensates the step in another such transaction.
 	 */
 	tx<T>(
 		name: string,
 		work: (t: Transaction<C, N>) => Promise<T> | T,
 		options?: {
-			readonly undo?: (result: T, t: Transaction<C, N>) => Promise<unknown> | unknown;
+			readonly compensate?: (result: T, t: Transaction<C, N>) => Promise<unknown> | unknown;
 		},
 	): Promise<T>;
 
@@ -60,12 +60,12 @@ export interface Saga<C, N extends Needs> {
 /** How far a saga is. It has no inputs, results or errors, so a service may show it to its users. */
 export interface SagaTimeline {
 	/** `running` includes waits and pauses before a retry; `blocked` needs an operator. */
-	readonly state: 'running' | 'undoing' | 'blocked' | 'ended';
-	/** In the order in which they got their outcome. An undone step keeps its place. */
+	readonly state: 'running' | 'compensating' | 'blocked' | 'ended';
+	/** In the order in which they got their outcome. An compensated step keeps its place. */
 	readonly steps: readonly {
 		readonly name: string;
 		/** `begun`: the outcome is not known yet. `refused`: it ended with a declared error. */
-		readonly state: 'begun' | 'waits' | 'done' | 'refused' | 'undone';
+		readonly state: 'begun' | 'waits' | 'done' | 'refused' | 'compensated';
 		/** When the journal recorded this state, in milliseconds since 1970. */
 		readonly atMs: number;
 	}[];

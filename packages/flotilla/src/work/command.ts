@@ -17,7 +17,7 @@ import {
 	signedIn,
 	wasErased,
 } from './idempotency-store.ts';
-import { answeredLater, LaterAnswers, undone } from './later-answers.ts';
+import { answeredLater, compensated, LaterAnswers } from './later-answers.ts';
 import type { Ending, Idempotency, UnitOfWork } from './unit-of-work.ts';
 
 type Handler = (input: never, call: never) => unknown;
@@ -380,10 +380,10 @@ function replay(call: CallContext, run: CommandRun, recorded: IdempotencyRecord)
 		throw unauthenticated(call, 'The command was sent with a token before, and now without one.');
 	}
 	if (recorded.outcome === ofUnknownTenant) throw unknownTenant(call);
-	if (recorded.outcome === undone) {
-		const message = `${call.operation.address} was undone: ${recorded.value}`;
+	if (recorded.outcome === compensated) {
+		const message = `${call.operation.address} was compensated: ${recorded.value}`;
 		const details = { operation: call.operation.address };
-		throw new FlotillaError('FLOTILLA_SAGA_UNDONE', message, { effect: 'none', details });
+		throw new FlotillaError('FLOTILLA_SAGA_COMPENSATED', message, { effect: 'none', details });
 	}
 	if (recorded.outcome === wasErased) {
 		const { address } = call.operation;

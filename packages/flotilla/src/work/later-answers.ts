@@ -7,8 +7,8 @@ import type { IdempotencyRecord, RecordKey } from './idempotency-store.ts';
 /** The outcome of a command that a saga answers: its record gets another one when the saga has ended. */
 export const answeredLater = 'answered-later';
 
-/** The outcome of a command whose saga was undone without a declared error. Its value is the reason. */
-export const undone = 'saga-undone';
+/** The outcome of a command whose saga was compensated without a declared error. Its value is the reason. */
+export const compensated = 'saga-undone';
 
 /** Lets commands wait for answers that sagas give, in this process or in another one. */
 export class LaterAnswers {

@@ -87,14 +87,14 @@ function WholeSaga(saga: Journal) {
 						input={{ process, id, action: 'again' }}
 					/>
 				)}
-				{saga.isOpen && state !== 'undoing' && (
+				{saga.isOpen && state !== 'compensating' && (
 					<Action
-						label="Undo"
+						label="Compensate"
 						isHarmful
-						question="Undo this saga?"
+						question="Compensate this saga?"
 						effect="It compensates all its steps, the last one first."
 						command="decideSaga"
-						input={{ process, id, action: 'undo' }}
+						input={{ process, id, action: 'compensate' }}
 					/>
 				)}
 			</div>
@@ -157,7 +157,8 @@ function triesOf(id: string, trace: Trace): readonly Stretch[] {
 					'rpc.method' in child.span.attributes && !('flotilla.job' in child.span.attributes),
 			)
 			.map((child) => String(child.span.attributes['rpc.service']).replace(/@.*/, ''));
-		const done = span.name.endsWith(' undo') ? 'compensation' : 'done';
+		// Spans stored by earlier releases end in "undo".
+		const done = / (compensate|undo)$/.test(span.name) ? 'compensation' : 'done';
 		const answered = span.outcome === 'ok' ? done : 'refused';
 		return [...new Set(called.length > 0 ? called : [span.service])].map(
 			(service): Stretch => ({
@@ -174,7 +175,7 @@ function entriesOf({ service, steps }: Journal): readonly Stretch[] {
 	const looks: Readonly<Record<string, Stretch['look']>> = {
 		done: 'done',
 		refused: 'refused',
-		undone: 'compensation',
+		compensated: 'compensation',
 	};
 	return steps.map(({ name, state, atMs }) => ({
 		service,

@@ -5,6 +5,7 @@ import { type AdministeredService, administration } from '../../service/administ
 import type { OperationsHandler } from '../../service/feature.ts';
 import type { Refusal } from './saga.ts';
 import { toEntry } from './saga-store.ts';
+import { sagaStateOf, stepStateOf } from './stored-names.ts';
 
 /** The requests of operators about the sagas of this process, as `flotilla sagas` sends them. */
 export function sagaOperations(
@@ -15,7 +16,7 @@ export function sagaOperations(
 		'GET /sagas': read(listSagas),
 		'GET /sagas/one': read(findSaga),
 		'POST /sagas/again': change(goOn),
-		'POST /sagas/undo': change(undoNow),
+		'POST /sagas/compensate': change(compensateNow),
 	};
 }
 
@@ -42,7 +43,7 @@ async function findSaga(session: SqlSession, id: string): Promise<readonly objec
 			const { step: name, state, value } = toEntry(step);
 			return {
 				name,
-				state,
+				state: stepStateOf(state),
 				atMs: Number(step.at_ms),
 				result: value === '' ? undefined : JSON.parse(value),
 			};
@@ -67,10 +68,10 @@ function described(row: SqlRow): object {
 /** The state, and for an ended saga its end: `answered`, or the code of a declared error. */
 function stateOf({ state, outcome, owner, attempts }: SqlRow): string {
 	if (state === 'running' && owner === '' && Number(attempts) === 0) return 'waiting';
-	if (state !== 'ended') return String(state);
+	if (state !== 'ended') return sagaStateOf(state);
 	if (outcome === 'answered') return 'answered';
 	const refusal = JSON.parse(String(outcome)) as Refusal;
-	return 'code' in refusal ? refusal.code : 'undone';
+	return 'code' in refusal ? refusal.code : 'compensated';
 }
 
 /** Lets a blocked or failing saga go on now. One that waits for its time or a signal goes on waiting. */
@@ -82,8 +83,8 @@ async function goOn(session: SqlSession, id: string): Promise<readonly object[]>
 	return changes === 0 ? [] : findSaga(session, id);
 }
 
-/** Undoes a saga that has not ended, whatever it does now: its owner can write no more. */
-async function undoNow(session: SqlSession, id: string): Promise<readonly object[]> {
+/** Compensates a saga that has not ended, whatever it does now: its owner can write no more. */
+async function compensateNow(session: SqlSession, id: string): Promise<readonly object[]> {
 	const refusal: Refusal = { reason: 'an operator has decided so.' };
 	const { changes } = await session.query(sql`
 		update flotilla_sagas set wake_at_ms = 0, attempts = 0, bugs = 0, owner = '', epoch = epoch + 1,

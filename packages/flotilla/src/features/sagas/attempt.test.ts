@@ -10,7 +10,7 @@ import type { Ending } from './saga.ts';
 async function attempt(
 	entries: readonly Entry[],
 	code: (s: Attempt) => Promise<unknown>,
-	isUndoing = false,
+	isCompensating = false,
 ): Promise<{ readonly ending: Ending; readonly entries: readonly Entry[] }> {
 	const clock = new ManualClock();
 	const written = new Map(entries.map((entry) => [entry.step, entry]));
@@ -20,7 +20,7 @@ async function attempt(
 	const journal = new Journal(entries);
 	const s = new Attempt({
 		journal,
-		isUndoing,
+		isCompensating,
 		clock,
 		write,
 		look: async () => ({ nowMs: clock.wallMs(), signals: [], signalled: 0 }),
@@ -95,22 +95,25 @@ test('a failure of a step weighs more than a refusal: its outcome is unknown', a
 	assert.equal(ending.type, 'failed');
 });
 
-test('undoing finds the steps again, begins none, and says which one is missing', async () => {
+test('compensating finds the steps again, begins none, and says which one is missing', async () => {
 	const ran: string[] = [];
 	const step = (s: Attempt, name: string): Promise<unknown> =>
 		s.step(
 			name,
 			() => void ran.push(name),
-			() => void ran.push(`undo ${name}`),
+			() => void ran.push(`compensate ${name}`),
 		);
 	const { entries } = await attempt([], (s) => Promise.all([step(s, 'a'), step(s, 'b')]));
 	ran.length = 0;
-	const undone = await attempt(
+	const compensated = await attempt(
 		entries,
 		async (s) => [await step(s, 'a'), await step(s, 'b'), await step(s, 'c')],
 		true,
 	);
-	assert.deepEqual([undone.ending.type, ran], ['undone', ['undo b', 'undo a']]);
+	assert.deepEqual(
+		[compensated.ending.type, ran],
+		['compensated', ['compensate b', 'compensate a']],
+	);
 	const { ending } = await attempt(entries, (s) => step(s, 'b'), true);
 	assert.match(String(ending.type === 'failed' && ending.error), /'a'/);
 });

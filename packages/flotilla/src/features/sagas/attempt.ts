@@ -5,13 +5,14 @@ import type { Clock, Timer } from '../../host/clock.ts';
 import { limits } from '../../limits.ts';
 import type { Changes, Entry, Journal } from './journal.ts';
 import { type Ending, forgotten } from './saga.ts';
+import { compensationOf } from './stored-names.ts';
 import { readValue, storedValue } from './stored-value.ts';
 import { firstEnd, type Signal, type WaitInputs } from './waits.ts';
 
 export interface AttemptParts {
 	readonly journal: Journal;
-	/** Whether the saga is undone: then no new step begins. */
-	readonly isUndoing: boolean;
+	/** Whether the saga is compensated: then no new step begins. */
+	readonly isCompensating: boolean;
 	readonly clock: Clock;
 	readonly look: () => Promise<WaitInputs>;
 	/** Called for a signal that is dropped, because the code cannot read it. */
@@ -53,13 +54,13 @@ type Change = Omit<Entry, 'number'>;
 export class Attempt {
 	readonly #parts: AttemptParts;
 	readonly #journal: Journal;
-	readonly #ended = Promise.withResolvers<Ending | 'can be undone'>();
+	readonly #ended = Promise.withResolvers<Ending | 'can be compensated'>();
 	/** The outcomes that the code has yet to learn. */
 	readonly #known: Map<string, Entry>;
 	/** The steps for which the code waits. */
 	readonly #asked = new Map<string, PromiseWithResolvers<unknown>>();
 	readonly #waits = new Map<string, Wait>();
-	readonly #undos = new Map<string, (result: unknown) => Promise<unknown>>();
+	readonly #compensations = new Map<string, (result: unknown) => Promise<unknown>>();
 	readonly #names = new Map<string, number>();
 	readonly #takenSignals = new Set<number>();
 	#ending: Ending | undefined;
@@ -82,39 +83,43 @@ export class Attempt {
 
 	/** @param code Runs the code of the saga, which uses the steps of this attempt. */
 	async run(code: () => unknown): Promise<Ending> {
-		const { isUndoing, clock } = this.#parts;
+		const { isCompensating, clock } = this.#parts;
 		Promise.try(code).then(
 			(answer) => this.#end({ type: 'answered', answer }),
 			(error) => this.#end(isDeclaredError(error) ? { type: 'refused', error } : failed(error)),
 		);
 		const search =
-			isUndoing && clock.setTimer(limits.sagaUndoSearchMs, () => this.#end(this.#missing()));
+			isCompensating && clock.setTimer(limits.sagaUndoSearchMs, () => this.#end(this.#missing()));
 		this.#look();
 		const ending = await this.#ended.promise;
 		if (search) search.cancel();
 		this.#pauseTimer?.cancel();
-		return ending === 'can be undone' ? this.#undo() : ending;
+		return ending === 'can be compensated' ? this.#compensate() : ending;
 	}
 
 	/** Implements `s.step`. */
-	step(name: string, run: () => unknown, undo?: (result: unknown) => unknown): Promise<unknown> {
+	step(
+		name: string,
+		run: () => unknown,
+		compensate?: (result: unknown) => unknown,
+	): Promise<unknown> {
 		const { within } = this.#parts;
 		const step = this.#stepOf(name);
-		const isUndoable = undo !== undefined;
-		if (isUndoable) {
-			this.#onUndo(step, async (result) => {
-				await within(`${step} undo`, () => undo(result));
-				this.#journal.note(this.#undone(step));
+		const isCompensable = compensate !== undefined;
+		if (isCompensable) {
+			this.#onCompensate(step, async (result) => {
+				await within(compensationOf(step), () => compensate(result));
+				this.#journal.note(this.#compensated(step));
 				await this.#write();
 			});
 		}
 		return this.#answer(step, async () => {
 			if (this.#journal.find(step) === undefined) {
-				this.#journal.note({ step, state: 'begun', value: '', isUndoable });
+				this.#journal.note({ step, state: 'begun', value: '', isCompensable });
 			}
 			await this.#write();
 			const value = stored(step, await within(step, run));
-			this.#learn({ step, state: 'done', value, isUndoable });
+			this.#learn({ step, state: 'done', value, isCompensable });
 		});
 	}
 
@@ -122,22 +127,22 @@ export class Attempt {
 	transaction(
 		name: string,
 		work: (t: unknown) => unknown,
-		undo?: (result: unknown, t: unknown) => unknown,
+		compensate?: (result: unknown, t: unknown) => unknown,
 	): Promise<unknown> {
 		const step = this.#stepOf(name);
-		const isUndoable = undo !== undefined;
-		if (isUndoable) {
-			this.#onUndo(step, (result) =>
+		const isCompensable = compensate !== undefined;
+		if (isCompensable) {
+			this.#onCompensate(step, (result) =>
 				this.#transact(
-					`${step} undo`,
-					(t) => undo(result, t),
-					() => this.#undone(step),
+					compensationOf(step),
+					(t) => compensate(result, t),
+					() => this.#compensated(step),
 				),
 			);
 		}
 		return this.#answer(step, async () => {
 			await this.#transact(step, work, (result) => {
-				return { step, state: 'done', value: stored(step, result), isUndoable };
+				return { step, state: 'done', value: stored(step, result), isCompensable };
 			});
 			this.#known.set(step, this.#journal.find(step) as Entry);
 		});
@@ -153,8 +158,8 @@ export class Attempt {
 	}
 
 	/** Registers the compensation of a step, which runs in the same async context as the step. */
-	#onUndo(step: string, undo: (result: unknown) => Promise<unknown>): void {
-		this.#undos.set(step, bindAsyncContext(undo));
+	#onCompensate(step: string, compensate: (result: unknown) => Promise<unknown>): void {
+		this.#compensations.set(step, bindAsyncContext(compensate));
 	}
 
 	#wait(name: string, wait: Wait): Promise<unknown> {
@@ -188,7 +193,7 @@ export class Attempt {
 		asked.promise.catch(() => {});
 		this.#asked.set(step, asked);
 		const isNew = this.#journal.find(step)?.state !== 'begun';
-		const mayBegin = this.#ending === undefined && !(this.#parts.isUndoing && isNew);
+		const mayBegin = this.#ending === undefined && !(this.#parts.isCompensating && isNew);
 		if (!this.#known.has(step) && mayBegin) void this.#perform(step, perform);
 		this.#look();
 		return asked.promise;
@@ -210,10 +215,10 @@ export class Attempt {
 		const hadNoEffect = this.#parts.hadNoEffect(step, error);
 		if (isDeclaredError(error)) {
 			if (!hadNoEffect) throw halfDone(step, error);
-			this.#learn({ step, state: 'refused', value: stored(step, error), isUndoable: false });
-		} else if (this.#parts.isUndoing && hadNoEffect) {
-			// An operator undoes a saga that cannot get past this step.
-			this.#journal.note({ step, state: 'undone', value: '', isUndoable: false });
+			this.#learn({ step, state: 'refused', value: stored(step, error), isCompensable: false });
+		} else if (this.#parts.isCompensating && hadNoEffect) {
+			// An operator compensates a saga that cannot get past this step.
+			this.#journal.note({ step, state: 'undone', value: '', isCompensable: false });
 		} else throw error;
 	}
 
@@ -259,8 +264,8 @@ export class Attempt {
 			void this.#perform('', () => this.#endWait());
 		} else if (this.#underWay > 0) {
 			return;
-		} else if (this.#parts.isUndoing) {
-			this.#judgeUndoing();
+		} else if (this.#parts.isCompensating) {
+			this.#checkCompensation();
 		} else if (this.#ending !== undefined) {
 			this.#ended.resolve(this.#ending);
 		} else if (this.#pause !== undefined) {
@@ -320,7 +325,7 @@ export class Attempt {
 			}
 		}
 		this.#waits.delete(wait.step);
-		return { step: wait.step, state: 'done', value: signal?.value ?? '', isUndoable: false };
+		return { step: wait.step, state: 'done', value: signal?.value ?? '', isCompensable: false };
 	}
 
 	/** The end of a wait, which begins now if the journal does not have it. */
@@ -328,7 +333,7 @@ export class Attempt {
 		const known = this.#journal.find(step);
 		if (known !== undefined) return known.value === '' ? Infinity : Number(known.value);
 		const value = untilMs === Infinity ? '' : String(untilMs);
-		this.#journal.note({ step, state: 'waits', value, isUndoable: false });
+		this.#journal.note({ step, state: 'waits', value, isCompensable: false });
 		return untilMs;
 	}
 
@@ -342,34 +347,35 @@ export class Attempt {
 		});
 	}
 
-	#judgeUndoing(): void {
-		const { unknown, undoable } = this.#journal;
-		const isReady = unknown.length === 0 && undoable.every(({ step }) => this.#undos.has(step));
-		if (isReady) this.#ended.resolve('can be undone');
+	#checkCompensation(): void {
+		const { unknown, compensable } = this.#journal;
+		const isReady =
+			unknown.length === 0 && compensable.every(({ step }) => this.#compensations.has(step));
+		if (isReady) this.#ended.resolve('can be compensated');
 		else if (this.#ending !== undefined) {
 			this.#ended.resolve(this.#ending.type === 'failed' ? this.#ending : this.#missing());
 		}
 	}
 
-	/** The failure of an attempt to undo that has not found a step. */
+	/** The failure of an attempt to compensate that has not found a step. */
 	#missing(): Ending {
-		const { unknown, undoable } = this.#journal;
-		const missing = [...unknown, ...undoable].find(({ step }) => !this.#undos.has(step));
+		const { unknown, compensable } = this.#journal;
+		const missing = [...unknown, ...compensable].find(({ step }) => !this.#compensations.has(step));
 		return failed(forgotten(missing?.step ?? ''));
 	}
 
-	async #undo(): Promise<Ending> {
+	async #compensate(): Promise<Ending> {
 		try {
-			for (const { step, value } of this.#journal.undoable) {
-				await this.#undos.get(step)?.(readValue(value));
+			for (const { step, value } of this.#journal.compensable) {
+				await this.#compensations.get(step)?.(readValue(value));
 			}
-			return { type: 'undone' };
+			return { type: 'compensated' };
 		} catch (error) {
 			return failed(error);
 		}
 	}
 
-	#undone(step: string): Change {
+	#compensated(step: string): Change {
 		return { ...(this.#journal.find(step) as Entry), state: 'undone' };
 	}
 
@@ -414,10 +420,10 @@ function failed(error: unknown): Ending {
 	return { type: 'failed', error };
 }
 
-/** For a step that was refused after one of its calls took effect: nothing would undo that call. */
+/** For a step that was refused after one of its calls took effect: nothing would compensate that call. */
 function halfDone(step: string, { operation, code }: DeclaredError): Error {
 	return new Error(
-		`The step '${step}' failed with '${code}' of ${operation} after another of its calls had taken effect, which nothing would undo. Give each call with an effect a step of its own, or return the error instead of throwing it, so that the step can be undone.`,
+		`The step '${step}' failed with '${code}' of ${operation} after another of its calls had taken effect, which nothing would compensate. Give each call with an effect a step of its own, or return the error instead of throwing it, so that the step can be compensated.`,
 	);
 }
 

@@ -75,7 +75,7 @@ interface World extends AsyncDisposable {
 	records(): Promise<number>;
 	/** Does something with the last saga, as an operator. */
 	operate(
-		what: 'GET /sagas/one' | 'POST /sagas/again' | 'POST /sagas/undo',
+		what: 'GET /sagas/one' | 'POST /sagas/again' | 'POST /sagas/compensate',
 	): Promise<Shown | undefined>;
 }
 
@@ -182,7 +182,7 @@ async function openWorld(
 
 const hold = (s: Steps, { call }: Parameters<Book>[2], id: string) =>
 	s.step(`hold ${id}`, () => call.seats.hold({ id }), {
-		undo: ({ seat }) => call.seats.release({ seat }),
+		compensate: ({ seat }) => call.seats.release({ seat }),
 	});
 
 test('a command waits for its saga, and a repeated command gets the same answer', async () => {
@@ -196,7 +196,7 @@ test('a command waits for its saga, and a repeated command gets the same answer'
 	assert.deepEqual(world.seats, ['hold 0']);
 });
 
-test('a declared error undoes the steps, the last one first, and is the answer', async () => {
+test('a declared error compensates the steps, the last one first, and is the answer', async () => {
 	await using world = await openWorld(async (s, { id }, parts) => {
 		await Promise.all(['a', 'b', 'c'].map((one) => hold(s, parts, one)));
 		throw parts.of.errors.declined({ id });
@@ -210,14 +210,14 @@ test('a declared error undoes the steps, the last one first, and is the answer',
 	assert.equal(world.seats.length, 6);
 });
 
-test('an error of a called service that nobody catches undoes the saga, too', async () => {
+test('an error of a called service that nobody catches compensates the saga, too', async () => {
 	await using world = await openWorld(async (s, _, parts) => {
 		await hold(s, parts, 'ada');
 		await hold(s, parts, 'late');
 		return { text: 'never' };
 	});
 	await assert.rejects(world.during(world.trips().book({ id: 'ada' })), {
-		code: 'FLOTILLA_SAGA_UNDONE',
+		code: 'FLOTILLA_SAGA_COMPENSATED',
 		effect: 'none',
 		message: /seats@1\/hold answered full/,
 	});
@@ -293,7 +293,7 @@ test('a saga sleeps and waits across restarts, and goes on when it is told', asy
 	assert.deepEqual(world.seats, ['hold 0']);
 });
 
-test('a step that a deploy renames while its saga sleeps is a new one, and the old one blocks an undo', async () => {
+test('a step that a deploy renames while its saga sleeps is a new one, and the old one blocks a compensation', async () => {
 	let name = 'old';
 	let timeline = async (): Promise<SagaTimeline | undefined> => undefined;
 	await using world = await openWorld(async (s, trip, parts) => {
@@ -317,7 +317,7 @@ test('a step that a deploy renames while its saga sleeps is a new one, and the o
 	assert.deepEqual(world.seats, ['hold 0', 'hold 1']);
 });
 
-test('a job that is repeated after its saga was undone succeeds again', async () => {
+test('a job that is repeated after its saga was compensated succeeds again', async () => {
 	let hasEnded = async (): Promise<boolean> => false;
 	await using world = await openWorld(async (_, trip, { of, timelineOf }) => {
 		hasEnded = async () => (await timelineOf(of.commandId))?.state === 'ended';
@@ -482,7 +482,7 @@ test('a step that is refused after one of its calls took effect never counts as 
 				if (!second.ok && !isRepaired) throw second.error;
 				return { seat, refusal: second.ok ? undefined : second.error.data };
 			},
-			{ undo: ({ seat }) => call.seats.release({ seat }) },
+			{ compensate: ({ seat }) => call.seats.release({ seat }) },
 		);
 		if (refusal) throw of.errors.declined(refusal);
 		return { text: 'never' };
@@ -532,7 +532,7 @@ test('a step that goes on after months takes no effect again, and its record end
 	assert.equal(await world.records(), 0);
 });
 
-test('an undo while a step runs keeps the parallel steps behind it from taking effect', async () => {
+test('a compensation while a step runs keeps the parallel steps behind it from taking effect', async () => {
 	const holding = Promise.withResolvers<void>();
 	await using world = await openWorld(async (s, _, parts) => {
 		await hold(s, parts, 'first');
@@ -542,20 +542,23 @@ test('an undo while a step runs keeps the parallel steps behind it from taking e
 	});
 	const answer = world.trips().book({ id: 'ada' });
 	await world.during(until(() => world.seats.length > 0));
-	await world.operate('POST /sagas/undo');
+	await world.operate('POST /sagas/compensate');
 	holding.resolve();
-	await assert.rejects(world.during(answer, 100), { code: 'FLOTILLA_SAGA_UNDONE', effect: 'none' });
+	await assert.rejects(world.during(answer, 100), {
+		code: 'FLOTILLA_SAGA_COMPENSATED',
+		effect: 'none',
+	});
 	assert.deepEqual(world.seats, ['hold 0', 'release 0']);
 });
 
-test('a saga that waits for ever can be shown and undone', async () => {
+test('a saga that waits for ever can be shown and compensated', async () => {
 	await using world = await openWorld(async (s) => ({ text: await s.wait('end', z.string()) }));
 	const answer = world.trips().book({ id: 'ada' });
 	let shown = await world.operate('GET /sagas/one');
 	while (!shown?.steps?.length) shown = await world.operate('GET /sagas/one');
 	assert.equal(shown.steps[0]?.name, 'wait end');
-	await world.operate('POST /sagas/undo');
-	await assert.rejects(world.during(answer, 100), { code: 'FLOTILLA_SAGA_UNDONE' });
+	await world.operate('POST /sagas/compensate');
+	await assert.rejects(world.during(answer, 100), { code: 'FLOTILLA_SAGA_COMPENSATED' });
 });
 
 test('a process that stops does not wait for a saga that waits', async () => {

@@ -159,10 +159,13 @@ function handleOf(attempt: Attempt): Saga<unknown, Needs> {
 		throw new TypeError(`The signal '${name}' no longer matches: ${result.issues[0]?.message}`);
 	};
 	return {
-		step: (name: string, run: () => unknown, options?: { undo?: (result: never) => unknown }) =>
-			attempt.step(name, run, options?.undo as never),
-		tx: (name: string, work: (t: never) => unknown, options?: { undo?: never }) =>
-			attempt.transaction(name, work as never, options?.undo),
+		step: (
+			name: string,
+			run: () => unknown,
+			options?: { compensate?: (result: never) => unknown },
+		) => attempt.step(name, run, options?.compensate as never),
+		tx: (name: string, work: (t: never) => unknown, options?: { compensate?: never }) =>
+			attempt.transaction(name, work as never, options?.compensate),
 		wait: waited,
 		sleep: async (ms: number) => {
 			await attempt.sleep(checkedMs(ms));

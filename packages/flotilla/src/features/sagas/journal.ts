@@ -8,13 +8,13 @@ export interface Entry {
 	 * - `begun`: it may have had an effect. The outcome is unknown until it is asked again.
 	 * - `waits`: for a time, or for a signal until then.
 	 * - `done`, `refused`: it has a result, or a declared error.
-	 * - `undone`: it was done, then undone.
+	 * - `undone`: it was done, then compensated. See `stored-names.ts`.
 	 */
 	readonly state: 'begun' | 'waits' | 'done' | 'refused' | 'undone';
 	/** The result or the error, as JSON; the end in milliseconds for `waits`. Empty for none. */
 	readonly value: string;
-	/** Whether the step says how it is undone. */
-	readonly isUndoable: boolean;
+	/** Whether the step says how it is compensated. */
+	readonly isCompensable: boolean;
 	/** Its place in the order of all changes of the journal, in which the code learns the outcomes. */
 	readonly number: number;
 }
@@ -58,10 +58,10 @@ export class Journal {
 		return [...this.#entries.values()].filter(({ state }) => state === 'begun');
 	}
 
-	/** The steps that have to be undone, the last one first. */
-	get undoable(): readonly Entry[] {
+	/** The steps that have to be compensated, the last one first. */
+	get compensable(): readonly Entry[] {
 		return this.known
-			.filter(({ state, isUndoable }) => state === 'done' && isUndoable)
+			.filter(({ state, isCompensable }) => state === 'done' && isCompensable)
 			.toReversed();
 	}
 
@@ -112,7 +112,7 @@ export class Journal {
 		if (known === undefined && this.#entries.size >= limits.sagaSteps) {
 			throw new TypeError(`a saga has at most ${limits.sagaSteps} steps`);
 		}
-		// A step that was undone keeps its place.
+		// A step that was compensated keeps its place.
 		const number = change.state === 'undone' && known ? known.number : ++this.#number;
 		return { ...change, number };
 	}

@@ -85,7 +85,7 @@ class World {
 			journal,
 			clock,
 			write,
-			isUndoing: false,
+			isCompensating: false,
 			look: async () => {
 				const signals = [...this.#signals.values()];
 				const outside = { nowMs: clock.wallMs(), signals, signalled: this.#signalled };

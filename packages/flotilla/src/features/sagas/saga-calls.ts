@@ -16,10 +16,11 @@ import type { SpanRing } from '../../telemetry/spans.ts';
 import { recordOfAnswer, recordOfRefusal } from '../../work/command.ts';
 import { commandKey } from '../../work/idempotency-key.ts';
 import type { IdempotencyRecord, RecordKey } from '../../work/idempotency-store.ts';
-import { answeredLater, undone } from '../../work/later-answers.ts';
+import { answeredLater, compensated } from '../../work/later-answers.ts';
 import type { Refusal } from './saga.ts';
 import type { BegunSaga } from './saga-store.ts';
 import { stepShape } from './step-span.ts';
+import { partNameOf } from './stored-names.ts';
 
 /** A command of this version of the service. */
 export interface SagaCommand {
@@ -87,7 +88,10 @@ export class SagaCalls {
 		const ended = (failure?: { readonly error: unknown }): void => {
 			if (call.command !== undefined) call.command.isAnswered = true;
 			if (failure !== undefined && !isDeclaredError(failure.error)) {
-				this.#host.onHandlerError?.(`${this.#saga.operation} in step '${part}'`, failure.error);
+				this.#host.onHandlerError?.(
+					`${this.#saga.operation} in step '${partNameOf(part)}'`,
+					failure.error,
+				);
 			}
 			const endMs = clock.monotonicMs();
 			this.#spans.add(
@@ -136,7 +140,7 @@ export class SagaCalls {
 		if (this.#saga.idempotencyKey.startsWith(madeKeys.job)) {
 			return { inputDigest, outcome: answeredLater, value: undefined };
 		}
-		if ('reason' in refusal) return { inputDigest, outcome: undone, value: refusal.reason };
+		if ('reason' in refusal) return { inputDigest, outcome: compensated, value: refusal.reason };
 		const { code, data } = refusal;
 		return recordOfRefusal(
 			this.call,

@@ -6,6 +6,7 @@ import { limits } from '../../limits.ts';
 import type { Gauge } from '../../telemetry/series.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { countSagas, deleteEndedSagas, type SagasCounted } from './saga-store.ts';
+import { sagaStateOf } from './stored-names.ts';
 
 const states = ['running', 'undoing', 'blocked'] as const;
 
@@ -34,7 +35,7 @@ export class SagaCount {
 				state,
 				telemetry.metrics.gauge('flotilla.sagas', 'Sagas of a service that have not ended.', {
 					'rpc.service': database.name,
-					state,
+					state: sagaStateOf(state),
 				}),
 			]),
 		);

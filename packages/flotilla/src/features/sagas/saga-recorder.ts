@@ -61,7 +61,7 @@ export class SagaRecorder {
 		calls: SagaCalls,
 	): Promise<void> {
 		switch (decision.next) {
-			case 'undo': {
+			case 'compensate': {
 				// Refuses an error whose data the contract does not allow.
 				calls.refusal(decision.refusal);
 				const outcome = JSON.stringify(decision.refusal);
@@ -91,11 +91,11 @@ export class SagaRecorder {
 					undefined,
 					undefined,
 				);
-				const isUndoing = saga.refusal !== undefined;
+				const isCompensating = saga.refusal !== undefined;
 				return this.write(saga, journal.unwritten, {
-					state: isBlocked ? 'blocked' : isUndoing ? 'undoing' : 'running',
+					state: isBlocked ? 'blocked' : isCompensating ? 'undoing' : 'running',
 					// The answer to the COMMIT of a decision may have been lost. Nothing has followed from it yet.
-					...(!isUndoing && { outcome: '' }),
+					...(!isCompensating && { outcome: '' }),
 					pauseMs: isBlocked ? 0 : decision.pauseMs,
 					attempts,
 					bugs,

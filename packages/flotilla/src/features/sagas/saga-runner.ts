@@ -172,14 +172,15 @@ export class SagaRunner {
 		try {
 			await this.#recorder.record(saga, journal, decision, calls);
 		} catch (error) {
-			if (!['answer', 'refuse', 'undo'].includes(decision.next)) throw error;
+			if (!['answer', 'refuse', 'compensate'].includes(decision.next)) throw error;
 			// The answer may not match the contract.
 			host.onHandlerError?.(saga.operation, error);
 			const failure = decide(saga, journal, { type: 'failed', error });
 			await this.#recorder.record(saga, journal, failure, calls);
 			return false;
 		}
-		if (decision.next !== 'undo') return decision.next === 'answer' || decision.next === 'refuse';
+		if (decision.next !== 'compensate')
+			return decision.next === 'answer' || decision.next === 'refuse';
 		const { refusal } = decision;
 		return this.#drive({ ...saga, refusal, attempts: 0, bugs: 0 }, journal, command);
 	}
@@ -191,7 +192,7 @@ export class SagaRunner {
 			clock: host.clock,
 			within: calls.within,
 			hadNoEffect: calls.hadNoEffect,
-			isUndoing: saga.refusal !== undefined,
+			isCompensating: saga.refusal !== undefined,
 			look: () => this.#recorder.look(saga),
 			dropped: ({ name }, problem) => {
 				const { id, operation } = saga;

@@ -126,8 +126,8 @@ export async function writeSaga(
 	}
 	if (entries.length === 0) return;
 	const rows = entries.map(
-		({ step, state, value, isUndoable, number }) => sql`
-			(${id}, ${step}, ${state}, ${value}, ${isUndoable ? 1 : 0}, ${number}, ${now})`,
+		({ step, state, value, isCompensable, number }) => sql`
+			(${id}, ${step}, ${state}, ${value}, ${isCompensable ? 1 : 0}, ${number}, ${now})`,
 	);
 	await session.query(sql`
 		insert into flotilla_saga_steps (saga, step, state, value, is_undoable, number, at_ms)
@@ -274,7 +274,7 @@ export function toEntry(row: SqlRow): Entry {
 		step: String(row.step),
 		state: String(row.state) as Entry['state'],
 		value: String(row.value),
-		isUndoable: Number(row.is_undoable) === 1,
+		isCompensable: Number(row.is_undoable) === 1,
 		number: Number(row.number),
 	};
 }

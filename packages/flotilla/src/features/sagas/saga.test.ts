@@ -15,7 +15,7 @@ const entry = (step: string, state: Entry['state'], number: number): Entry => ({
 	state,
 	number,
 	value: '',
-	isUndoable: true,
+	isCompensable: true,
 });
 
 /** Decides again and again after the same ending, until there is something else than another try. */
@@ -28,11 +28,11 @@ function decideOften(progress: Progress, ending: Ending): { last: Decision; trie
 	}
 }
 
-test('a declared error undoes only outcomes that are known, and the others are asked for first', () => {
+test('a declared error compensates only outcomes that are known, and the others are asked for first', () => {
 	const refused: Ending = { type: 'refused', error: declined };
 	const done = entry('hold', 'done', 1);
 	const refusal = { code: 'declined', data: 7 };
-	assert.deepEqual(decide(fresh, new Journal([done]), refused), { next: 'undo', refusal });
+	assert.deepEqual(decide(fresh, new Journal([done]), refused), { next: 'compensate', refusal });
 	assert.deepEqual(decide(fresh, new Journal(), refused), { next: 'refuse', refusal });
 	const journal = new Journal([done, entry('charge', 'begun', 2)]);
 	assert.equal(decide(fresh, journal, refused).next, 'retry');
@@ -45,36 +45,36 @@ test('a bug blocks a saga after five failures, and a service that is away never 
 	assert.equal(tries, 1_000);
 });
 
-test('an undo that fails for about an hour blocks the saga', () => {
-	const undoing = { ...fresh, refusal: { reason: 'an operator has decided so' } };
+test('a compensation that fails for about an hour blocks the saga', () => {
+	const compensating = { ...fresh, refusal: { reason: 'an operator has decided so' } };
 	let pausesMs = 0;
-	let now: Progress = undoing;
+	let now: Progress = compensating;
 	for (;;) {
 		const decision = decide(now, new Journal(), { type: 'failed', error: away });
 		if (decision.next !== 'retry') break;
 		pausesMs += decision.pauseMs;
-		now = { ...undoing, attempts: decision.attempts, bugs: decision.bugs };
+		now = { ...compensating, attempts: decision.attempts, bugs: decision.bugs };
 	}
 	assert.ok(pausesMs > 3_500_000 && pausesMs < 4_000_000, `${pausesMs}`);
 });
 
 test('progress makes former failures count no more', () => {
 	const journal = new Journal();
-	journal.note({ step: 'hold', state: 'done', value: '', isUndoable: true });
+	journal.note({ step: 'hold', state: 'done', value: '', isCompensable: true });
 	const failing = { ...fresh, attempts: 4, bugs: 4 };
 	const failed: Ending = { type: 'failed', error: new TypeError('x is undefined') };
 	assert.equal(decide(failing, journal, failed).next, 'retry');
 	assert.equal(decide(failing, new Journal(), failed).next, 'block');
 });
 
-test('steps are undone in the reverse order of their outcomes, not of their beginnings', () => {
+test('steps are compensated in the reverse order of their outcomes, not of their beginnings', () => {
 	const journal = new Journal();
 	const note = (step: string, state: Entry['state']): Entry =>
-		journal.note({ step, state, value: '', isUndoable: step !== 'look' });
+		journal.note({ step, state, value: '', isCompensable: step !== 'look' });
 	for (const step of ['a', 'b', 'look', 'c']) note(step, 'begun');
 	for (const step of ['b', 'a', 'look']) note(step, 'done');
 	note('c', 'refused');
-	const names = (): readonly string[] => journal.undoable.map(({ step }) => step);
+	const names = (): readonly string[] => journal.compensable.map(({ step }) => step);
 	assert.deepEqual(names(), ['a', 'b']);
 	note('a', 'undone');
 	assert.deepEqual(names(), ['b']);
@@ -90,7 +90,7 @@ test('steps are undone in the reverse order of their outcomes, not of their begi
 test('a saga has a limited number of steps', () => {
 	const journal = new Journal();
 	const note = (step: string): Entry =>
-		journal.note({ step, state: 'begun', value: '', isUndoable: false });
+		journal.note({ step, state: 'begun', value: '', isCompensable: false });
 	for (let count = 0; count < limits.sagaSteps; count++) note(`${count}`);
 	note('0');
 	assert.throws(() => note('one more'), /at most 1000 steps/);

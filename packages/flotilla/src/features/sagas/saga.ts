@@ -5,7 +5,7 @@ import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import { limits } from '../../limits.ts';
 import type { Journal } from './journal.ts';
 
-/** Why a saga is undone, which is also the answer of its command. */
+/** Why a saga is compensated, which is also the answer of its command. */
 export type Refusal =
 	| { readonly code: string; readonly data: unknown }
 	/** Without a declared error: the reason as text. */
@@ -15,7 +15,7 @@ export type Refusal =
 export interface Progress {
 	/** The address of the command, whose own errors are its answers. */
 	readonly operation: string;
-	/** Set once the decision to undo is journaled. It is final. */
+	/** Set once the decision to compensate is journaled. It is final. */
 	readonly refusal: Refusal | undefined;
 	/** The number of failed attempts in a row without any progress. */
 	readonly attempts: number;
@@ -36,16 +36,16 @@ export type Ending =
 	| { readonly type: 'refused'; readonly error: DeclaredError }
 	/** The run waits, and nothing else is in progress. */
 	| ({ readonly type: 'waits' } & Pause)
-	| { readonly type: 'undone' }
+	| { readonly type: 'compensated' }
 	/** The outcome of a step is unknown, or the code has a bug. */
 	| { readonly type: 'failed'; readonly error: unknown };
 
 /** The next state of a run. */
 export type Decision =
 	| { readonly next: 'answer'; readonly answer: unknown }
-	/** Journal the decision, then undo. */
-	| { readonly next: 'undo'; readonly refusal: Refusal }
-	/** All is undone: answer with the refusal. */
+	/** Journal the decision, then compensate. */
+	| { readonly next: 'compensate'; readonly refusal: Refusal }
+	/** All is compensated: answer with the refusal. */
 	| { readonly next: 'refuse'; readonly refusal: Refusal }
 	| ({ readonly next: 'wait' } & Pause)
 	/** Try again after a pause, or `block` until an operator decides. */
@@ -63,12 +63,12 @@ const retryFirstMs = 1_000;
 /**
  * Decides how a run goes on after an attempt.
  *
- * A declared error undoes the saga. Everything else leaves the outcome of a step unknown, so the step is
- * asked again, under the same idempotency keys, until the outcome is known: it is never undone blindly.
+ * A declared error compensates the saga. Everything else leaves the outcome of a step unknown, so the step is
+ * asked again, under the same idempotency keys, until the outcome is known: it is never compensated blindly.
  */
 export function decide(
 	progress: Progress,
-	journal: Pick<Journal, 'unknown' | 'undoable' | 'hasProgressed'>,
+	journal: Pick<Journal, 'unknown' | 'compensable' | 'hasProgressed'>,
 	ending: Ending,
 ): Decision {
 	const before = journal.hasProgressed ? { ...progress, attempts: 0, bugs: 0 } : progress;
@@ -79,9 +79,9 @@ export function decide(
 			const [unknown] = journal.unknown;
 			if (unknown !== undefined) return afterFailure(before, forgotten(unknown.step));
 			const refusal = refusalOf(ending.error, progress.operation);
-			return { next: journal.undoable.length > 0 ? 'undo' : 'refuse', refusal };
+			return { next: journal.compensable.length > 0 ? 'compensate' : 'refuse', refusal };
 		}
-		case 'undone':
+		case 'compensated':
 			return { next: 'refuse', refusal: progress.refusal as Refusal };
 		case 'waits':
 			return { next: 'wait', untilMs: ending.untilMs, signalled: ending.signalled };
@@ -93,7 +93,7 @@ export function decide(
 /** For a step that another version has begun, and that this one does not have. */
 export function forgotten(step: string): Error {
 	return new Error(
-		`The saga has to know the outcome of its step '${step}', or to undo it, but this version of the service does not get there.`,
+		`The saga has to know the outcome of its step '${step}', or to compensate it, but this version of the service does not get there.`,
 	);
 }
 
@@ -107,8 +107,8 @@ function refusalOf(error: DeclaredError, operation: string): Refusal {
 function afterFailure(progress: Progress, error: unknown): Decision {
 	const attempts = progress.attempts + 1;
 	const bugs = progress.bugs + (isAway(error) ? 0 : 1);
-	const isUndoing = progress.refusal !== undefined;
-	const isBlocked = isUndoing ? attempts >= limits.sagaUndoAttempts : bugs >= limits.sagaBugs;
+	const isCompensating = progress.refusal !== undefined;
+	const isBlocked = isCompensating ? attempts >= limits.sagaUndoAttempts : bugs >= limits.sagaBugs;
 	if (isBlocked) return { next: 'block', attempts, bugs, error };
 	const pauseMs = maxPauseMs(attempts, retryFirstMs, limits.sagaRetryMaxMs);
 	return { next: 'retry', pauseMs, attempts, bugs, error };

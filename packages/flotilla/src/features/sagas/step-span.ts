@@ -2,11 +2,12 @@ import { isDeclaredError } from '../../contract/declared-error.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import { limits } from '../../limits.ts';
 import type { SpanShape } from '../../telemetry/spans.ts';
+import { partNameOf } from './stored-names.ts';
 
 interface Step {
 	readonly saga: string;
 	readonly service: string;
-	/** `charge`, or `charge undo` for its compensation. */
+	/** The name of the step, or the result of `compensationOf`. */
 	readonly part: string;
 }
 
@@ -17,7 +18,7 @@ export function stepShape(
 ): SpanShape {
 	const attributes = { 'flotilla.saga.id': saga };
 	const shape = {
-		name: `step ${part}`,
+		name: `step ${partNameOf(part)}`,
 		kind: 'internal',
 		service,
 		outcome: 'ok',

@@ -1,7 +1,7 @@
 import { sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { SagaTimeline } from '../../service/saga.ts';
-import type { Entry } from './journal.ts';
+import { sagaStateOf, stepStateOf } from './stored-names.ts';
 
 /** Implements `timelineOf`. It leaves the values of the steps in the database, because they may be large. */
 export async function readTimeline(
@@ -13,10 +13,10 @@ export async function readTimeline(
 	const { rows } = await session.query(sql`
 		select step, state, at_ms from flotilla_saga_steps where saga = ${id} order by number`);
 	return {
-		state: saga.state as SagaTimeline['state'],
+		state: sagaStateOf(saga.state),
 		steps: rows.map((row) => ({
 			name: String(row.step),
-			state: row.state as Entry['state'],
+			state: stepStateOf(row.state),
 			atMs: Number(row.at_ms),
 		})),
 	};

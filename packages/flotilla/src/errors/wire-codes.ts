@@ -1,0 +1,16 @@
+import type { ErrorCode } from './error-table.ts';
+
+/** Renamed codes keep their first spelling between processes, so that a rolling update preserves their meaning. */
+const wireCodes: Readonly<Partial<Record<ErrorCode, string>>> = {
+	FLOTILLA_SAGA_COMPENSATED: 'FLOTILLA_SAGA_UNDONE',
+};
+
+const codes = new Map(Object.entries(wireCodes).map(([code, wireCode]) => [wireCode, code]));
+
+export function toWireCode(code: ErrorCode): string {
+	return wireCodes[code] ?? code;
+}
+
+export function fromWireCode(wireCode: string): string {
+	return codes.get(wireCode) ?? wireCode;
+}

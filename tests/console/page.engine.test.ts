@@ -140,14 +140,14 @@ test('an operator signs in and decides about failed work; markup stays text', {
 	await card('Jobs').getByRole('button', { name: 'Drop' }).click();
 	await check(tab, 'question');
 	await page.keyboard.press('Escape');
-	await confirm(card('Jobs'), 'Again');
+	await confirm(card('Jobs'), 'Retry');
 	await found(
 		() => app.api.work({}),
 		({ jobs }) => jobs[0]?.state === 'refused',
 	);
 	await confirm(card('Jobs'), 'Drop');
 	await page.getByText('No job waits.').waitFor();
-	await confirm(card('Parked events'), 'Again');
+	await confirm(card('Parked events'), 'Retry');
 	await confirm(card('Parked events'), 'Drop');
 	await card('Parked events').waitFor({ state: 'detached' });
 
@@ -163,9 +163,9 @@ test('an operator signs in and decides about failed work; markup stays text', {
 	assert.deepEqual(await page.locator('td b').allTextContents(), [
 		'compensate',
 		'drop',
-		'again',
+		'retry',
 		'drop',
-		'again',
+		'retry',
 	]);
 });
 

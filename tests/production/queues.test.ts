@@ -58,7 +58,7 @@ test('a run that an operator has asked for survives a restart, and so does its s
 	await using fleet = await run(slow, { dataDir, logLevel: 'error' });
 	const { token } = JSON.parse(await readFile(join(dataDir, 'operations.json'), 'utf8'));
 	const request = { method: 'POST', headers: { authorization: `Bearer ${token}` } };
-	const again = `${fleet.operationsUrl}/jobs/again?id=every/close`;
+	const again = `${fleet.operationsUrl}/jobs/retry?id=every/close`;
 	// The schedule may not be declared yet.
 	while ((await (await fetch(again, request)).text()) === '[]\n');
 	await begun.promise;

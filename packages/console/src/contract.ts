@@ -146,16 +146,16 @@ export const Console = belowApi(
 					service: name.describe('The emitter.'),
 					reader: name,
 					key: z.string().max(limits.nameLength),
-					action: z.enum(['again', 'drop']),
+					action: z.enum(['retry', 'drop']),
 				},
 			),
 			decideJob: change('decide-job', 'Runs a job again now, or deletes it.', {
 				id: name,
-				action: z.enum(['again', 'drop']),
+				action: z.enum(['retry', 'drop']),
 			}),
 			decideSaga: change('decide-saga', 'Lets a saga go on now, or compensates it.', {
 				id: name,
-				action: z.enum(['again', 'compensate']),
+				action: z.enum(['retry', 'compensate']),
 			}),
 			beginFault: change('begin-fault', 'Breaks a process for a while.', {
 				kind: FaultKind,

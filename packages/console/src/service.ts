@@ -69,11 +69,7 @@ export function consoleService(parts: ConsoleParts): Service {
 					process,
 					action,
 					thing: `key ${key} from ${service} to ${reader}`,
-					apply: post(action === 'again' ? '/events/retry' : '/events/drop', {
-						service,
-						reader,
-						key,
-					}),
+					apply: post(`/events/${action}`, { service, reader, key }),
 				}),
 			decideJob: ({ process, id, action }, call) =>
 				decide(call, {

@@ -23,7 +23,7 @@ export function addEvents(program: Command): void {
 		'popular',
 	).argument('<PROJECTION>', 'its name, or SERVICE/NAME');
 	add('parked', 'Lists the parked keys, whose first event keeps failing');
-	add('again', 'Retries the events of parked keys now', 'mail', 'mail 7f3a')
+	add('retry', 'Retries the events of parked keys now', 'mail', 'mail 7f3a')
 		.argument(...reader)
 		.argument('[KEY]', 'the ordering key (default: all parked keys)');
 	add('drop', 'Drops the event that blocks a parked key: this reader never gets it', 'mail 7f3a')

@@ -71,9 +71,9 @@ test('an operator sees which events wait, has a parked key tried again, and drop
 		assert.match((await events('tail', '--count', '1')).stdout, /orders 4 {2}placed {2}bad/);
 
 		// The platform also retries by itself: once mended, the key may leave before the command comes.
-		assert.match((await events('again', 'mail', 'late')).stdout, /^1 key of orders/);
+		assert.match((await events('retry', 'mail', 'late')).stdout, /^1 key of orders/);
 		isMended = true;
-		while (!sent.includes('late 1')) await events('again', 'mail', 'late');
+		while (!sent.includes('late 1')) await events('retry', 'mail', 'late');
 		const dropped = await events('drop', 'mail', 'bad');
 		assert.match(dropped.stdout, /mail will never see this event:\n.*"total":1/);
 		const [next] = rowsOf(await events('drop', 'mail', 'bad', '--json'));
@@ -85,7 +85,7 @@ test('an operator sees which events wait, has a parked key tried again, and drop
 			['mail', 0, ['good 1', 'late 1']],
 		);
 
-		const unknown = await events('again', 'mail', 'bad');
+		const unknown = await events('retry', 'mail', 'bad');
 		assert.equal(unknown.code, 2);
 		assert.match(unknown.stderr, /mail has no parked key 'bad' here/);
 	});

@@ -102,7 +102,7 @@ export async function parked(asked: AskedProcesses): Promise<void> {
 	});
 }
 
-export async function again(
+export async function retry(
 	reader: string,
 	key: string | undefined,
 	asked: AskedProcesses,

@@ -8,7 +8,7 @@ export function addFeeds(program: Command): void {
 	const feed = ['<FEED>', 'the name of its contract'] as const;
 	const cursor = ['<CURSOR>', "the place of a message, or 'all'"] as const;
 	add('rejected', 'Lists the rejected messages with their errors');
-	add('again', "Judges rejected messages again, by today's contract", 'carrier all')
+	add('retry', "Judges rejected messages again, by today's contract", 'carrier all')
 		.argument(...feed)
 		.argument(...cursor);
 	add('drop', 'Forgets rejected messages', 'carrier 17@1767225600000')

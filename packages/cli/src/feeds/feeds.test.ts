@@ -50,9 +50,9 @@ test('a feed waits at its limit of rejected messages, until an operator retries 
 			/^FEED +CURSOR +ERROR\ncarrier +1 +Error: It is no carrier@1\/scanned: \/parcel/,
 		);
 		assert.equal(stdout.match(/^carrier/gm)?.length, most);
-		assert.match((await feeds('again', 'carrier', '1')).stdout, /^1 +rejected$/m);
+		assert.match((await feeds('retry', 'carrier', '1')).stdout, /^1 +rejected$/m);
 		mended = 'p2';
-		assert.match((await feeds('again', 'carrier', '2')).stdout, /^2 +emitted$/m);
+		assert.match((await feeds('retry', 'carrier', '2')).stdout, /^2 +emitted$/m);
 		await taken.promise;
 		assert.equal((await feeds('drop', 'carrier', 'all')).stdout.match(/dropped/g)?.length, most);
 		assert.match((await feeds('drop', 'carrier', '1')).stderr, /carrier has no such message here/);

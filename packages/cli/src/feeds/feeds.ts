@@ -14,7 +14,7 @@ export async function rejected(asked: AskedProcesses): Promise<void> {
 	});
 }
 
-export const again: Decide = deciding('POST /feeds/retry');
+export const retry: Decide = deciding('POST /feeds/retry');
 export const drop: Decide = deciding('POST /feeds/drop');
 
 function deciding(route: string): Decide {

@@ -9,6 +9,6 @@ export function addJobs(program: Command): void {
 	const id = '0197-…';
 	add('list', 'Lists the jobs, those that need a decision first');
 	add('show', 'Prints a job with its input and its last error', id).argument(...job);
-	add('again', 'Runs a job again, now', id, 'every/closeDay').argument(...job);
+	add('retry', 'Retries a job now', id, 'every/closeDay').argument(...job);
 	add('drop', 'Deletes a job: it never runs again', id).argument(...job);
 }

@@ -73,8 +73,8 @@ test('an operator sees which jobs wait or were refused, runs one again, and drop
 		assert.match(shown, /^last error +unknownAddress/m);
 
 		known.add('bob');
-		assert.match((await jobs('again', String(bob?.id))).stdout, /^mail@1\/send runs again\.$/m);
-		await jobs('again', 'every/sweep');
+		assert.match((await jobs('retry', String(bob?.id))).stdout, /^mail@1\/send runs again\.$/m);
+		await jobs('retry', 'every/sweep');
 		while (sent.length < 2) await new Promise((resolve) => setImmediate(resolve));
 		assert.deepEqual(sent.toSorted(), ['bob', 'sweep']);
 
@@ -84,7 +84,7 @@ test('an operator sees which jobs wait or were refused, runs one again, and drop
 		while (listed.length > 1) listed = rowsOf(await jobs('list', '--json'));
 		assert.deepEqual([listed[0]?.id, listed[0]?.state], ['every/sweep', 'delayed']);
 
-		const unknown = await jobs('again', String(carol?.id));
+		const unknown = await jobs('retry', String(carol?.id));
 		assert.equal(unknown.code, 2);
 		assert.match(unknown.stderr, /There is no job '.+' that waits for a later time/);
 		assert.equal((await jobs('drop', 'every/sweep')).code, 2);

@@ -42,8 +42,8 @@ export async function show(id: string, asked: AskedProcesses): Promise<void> {
 	printRows(jobs, asked.json, () => jobs.map(description).join('\n\n'));
 }
 
-export async function again(id: string, asked: AskedProcesses): Promise<void> {
-	const jobs = await ask('POST /jobs/again', id, asked);
+export async function retry(id: string, asked: AskedProcesses): Promise<void> {
+	const jobs = await ask('POST /jobs/retry', id, asked);
 	printRows(jobs, asked.json, () => jobs.map(({ command }) => `${command} runs again.`).join('\n'));
 }
 
@@ -55,7 +55,7 @@ export async function drop(id: string, asked: AskedProcesses): Promise<void> {
 }
 
 function ask(route: string, id: string, asked: AskedProcesses): Promise<readonly Job[]> {
-	const reason = route === 'POST /jobs/again' ? ' that waits for a later time or a decision' : '';
+	const reason = route === 'POST /jobs/retry' ? ' that waits for a later time or a decision' : '';
 	const missing = `There is no job '${id}'${reason} here. See \`flotilla jobs list\`.`;
 	return askProcesses(asked, route, { id }, missing);
 }

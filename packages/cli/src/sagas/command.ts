@@ -9,6 +9,6 @@ export function addSagas(program: Command): void {
 	const id = '5e0c…';
 	add('list', 'Lists the sagas, those that need a decision first');
 	add('show', 'Prints a saga with its steps and its last error', id).argument(...saga);
-	add('again', 'Lets a blocked or failing saga go on now', id).argument(...saga);
+	add('retry', 'Lets a blocked or failing saga go on now', id).argument(...saga);
 	add('compensate', 'Compensates the steps of a saga that has not ended', id).argument(...saga);
 }

@@ -65,7 +65,7 @@ test('an operator sees how far a saga is, lets a blocked one go on, and compensa
 
 		isRepaired.add('ada');
 		assert.match(
-			(await sagas('again', idOf.get('ada') ?? '')).stdout,
+			(await sagas('retry', idOf.get('ada') ?? '')).stdout,
 			/^trips@1\/book goes on\.$/m,
 		);
 		assert.deepEqual(await ada, { id: 'ada' });

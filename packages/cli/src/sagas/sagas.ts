@@ -47,8 +47,8 @@ export async function show(id: string, asked: AskedProcesses): Promise<void> {
 	printRows(sagas, asked.json, () => sagas.map(description).join('\n\n'));
 }
 
-export async function again(id: string, asked: AskedProcesses): Promise<void> {
-	const sagas = await ask('POST /sagas/again', id, asked, ' that is blocked or fails');
+export async function retry(id: string, asked: AskedProcesses): Promise<void> {
+	const sagas = await ask('POST /sagas/retry', id, asked, ' that is blocked or fails');
 	printRows(sagas, asked.json, () => sagas.map(({ command }) => `${command} goes on.`).join('\n'));
 }
 

@@ -47,11 +47,11 @@ export function ParkedKeys({ parked }: Work) {
 	const actions = ({ process, service, reader, key }: Work['parked'][number]) => (
 		<div class="actions">
 			<Action
-				label="Again"
+				label="Retry"
 				question={`Deliver ${key} again?`}
 				effect={`${reader} gets the events of this key now.`}
 				command="decideEvent"
-				input={{ process, service, reader, key, action: 'again' }}
+				input={{ process, service, reader, key, action: 'retry' }}
 			/>
 			<Action
 				label="Drop"
@@ -94,11 +94,11 @@ export function Jobs({ jobs }: Work) {
 		<div class="actions">
 			{state !== 'due' && (
 				<Action
-					label="Again"
+					label="Retry"
 					question={`Run ${command} now?`}
 					effect={`The job ${id} runs without further waiting.`}
 					command="decideJob"
-					input={{ process, id, action: 'again' }}
+					input={{ process, id, action: 'retry' }}
 				/>
 			)}
 			{!id.startsWith('every/') && (

@@ -80,11 +80,11 @@ function WholeSaga(saga: Journal) {
 				)}
 				{isFailing && (
 					<Action
-						label="Again"
+						label="Retry"
 						question="Let this saga go on now?"
 						effect="It repeats the step that failed."
 						command="decideSaga"
-						input={{ process, id, action: 'again' }}
+						input={{ process, id, action: 'retry' }}
 					/>
 				)}
 				{saga.isOpen && state !== 'compensating' && (

@@ -15,7 +15,7 @@ export function jobOperations(
 	return {
 		'GET /jobs': read((session, _, now) => listJobs(session, now)),
 		'GET /jobs/one': read(findJob),
-		'POST /jobs/again': change(runAgain),
+		'POST /jobs/retry': change(retryJob),
 		'POST /jobs/drop': change(dropJob),
 	};
 }
@@ -59,7 +59,7 @@ function described(row: SqlRow): object {
  * Makes a job due now, unless it is. Its calls keep their idempotency key, because one of them may have taken
  * effect; after a refusal none has, and the answer to the old key would be the same refusal.
  */
-async function runAgain(session: SqlSession, id: string, now: Sql): Promise<readonly object[]> {
+async function retryJob(session: SqlSession, id: string, now: Sql): Promise<readonly object[]> {
 	const { changes } = await session.query(sql`
 		update flotilla_jobs set
 			idempotency_key = case when state = 'refused' or attempts = 0

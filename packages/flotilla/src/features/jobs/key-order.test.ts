@@ -70,7 +70,7 @@ class Store {
 	}
 
 	/** Does to a job as an operator wants. */
-	async operate(action: 'again' | 'drop', id: string): Promise<void> {
+	async operate(action: 'retry' | 'drop', id: string): Promise<void> {
 		const clock = Object.assign(nodeHost().clock, { wallMs: () => this.nowMs });
 		const jobs = { service: 'orders', database: this.#database, clock, wake: () => {} };
 		const query = new URLSearchParams({ id });
@@ -140,14 +140,14 @@ function runnable(jobs: readonly Described[], nowMs: number): readonly string[] 
 type Action =
 	| { readonly enqueue: string; readonly afterMs: number }
 	| { readonly end: number; readonly decision: Decision }
-	| { readonly operate: 'again' | 'drop'; readonly on: number }
+	| { readonly operate: 'retry' | 'drop'; readonly on: number }
 	| { readonly passMs: number };
 
 const actions: fc.Arbitrary<Action[]> = fc.array(
 	fc.oneof(
 		fc.record({ enqueue: fc.constantFrom('a', 'b'), afterMs: fc.constantFrom(0, 0, 50, 200) }),
 		fc.record({ end: fc.nat(20), decision: fc.constantFrom(...decisions) }),
-		fc.record({ operate: fc.constantFrom('again' as const, 'drop' as const), on: fc.nat(20) }),
+		fc.record({ operate: fc.constantFrom('retry' as const, 'drop' as const), on: fc.nat(20) }),
 		fc.record({ passMs: fc.constantFrom(10, 100) }),
 	),
 	{ minLength: 10, maxLength: 60 },
@@ -189,12 +189,12 @@ test('whatever happens to them, the jobs of a key run in order, and none is forg
 function changed(
 	jobs: Described[],
 	job: Described,
-	change: Decision | 'again' | 'drop',
+	change: Decision | 'retry' | 'drop',
 	nowMs: number,
 ): void {
-	if (change === 'drop' || (change !== 'again' && change.state === 'ended')) {
+	if (change === 'drop' || (change !== 'retry' && change.state === 'ended')) {
 		jobs.splice(jobs.indexOf(job), 1);
-	} else if (change === 'again') {
+	} else if (change === 'retry') {
 		Object.assign(job, { state: 'open', dueMs: Math.min(job.dueMs, nowMs), hasTurn: true });
 	} else {
 		job.state = change.state === 'waiting' ? 'open' : change.state;

@@ -15,7 +15,7 @@ export function sagaOperations(
 	return {
 		'GET /sagas': read(listSagas),
 		'GET /sagas/one': read(findSaga),
-		'POST /sagas/again': change(goOn),
+		'POST /sagas/retry': change(retrySaga),
 		'POST /sagas/compensate': change(compensateNow),
 	};
 }
@@ -75,7 +75,7 @@ function stateOf({ state, outcome, owner, attempts }: SqlRow): string {
 }
 
 /** Lets a blocked or failing saga go on now. One that waits for its time or a signal goes on waiting. */
-async function goOn(session: SqlSession, id: string): Promise<readonly object[]> {
+async function retrySaga(session: SqlSession, id: string): Promise<readonly object[]> {
 	const { changes } = await session.query(sql`
 		update flotilla_sagas set wake_at_ms = 0, attempts = 0, bugs = 0,
 			state = case when outcome = '' then 'running' else 'undoing' end

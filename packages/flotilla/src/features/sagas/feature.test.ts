@@ -75,7 +75,7 @@ interface World extends AsyncDisposable {
 	records(): Promise<number>;
 	/** Does something with the last saga, as an operator. */
 	operate(
-		what: 'GET /sagas/one' | 'POST /sagas/again' | 'POST /sagas/compensate',
+		what: 'GET /sagas/one' | 'POST /sagas/retry' | 'POST /sagas/compensate',
 	): Promise<Shown | undefined>;
 }
 
@@ -498,7 +498,7 @@ test('a step that is refused after one of its calls took effect never counts as 
 	const { effect } = await book(600_000);
 	assert.deepEqual([effect, world.seats], ['unknown', ['hold 0']]);
 	isRepaired = true;
-	await world.operate('POST /sagas/again');
+	await world.operate('POST /sagas/retry');
 	assert.deepEqual((await book(60_000)).code, 'declined');
 	assert.deepEqual(world.seats, ['hold 0', 'release 0']);
 });
@@ -525,7 +525,7 @@ test('a step that goes on after months takes no effect again, and its record end
 	await pass(60);
 	assert.equal(await world.records(), 1);
 	isRepaired = true;
-	await world.operate('POST /sagas/again');
+	await world.operate('POST /sagas/retry');
 	const answer = await world.during(world.trips().book({ id: 'ada' }, options), 100);
 	assert.deepEqual([answer.text, world.seats], ['seat 0', ['hold 0']]);
 	await pass(2);

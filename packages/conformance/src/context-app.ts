@@ -28,7 +28,7 @@ export const places: readonly string[] = [
 	'broadcast subscriber',
 	'election',
 	'event stream',
-	'guard',
+	'resilient',
 	'job',
 	'job tx',
 	'live',
@@ -101,7 +101,7 @@ function observer(): Service {
 
 	const options = { needs: { observer: Observer }, migrations: [], projections: [written] };
 	return service(Observer, options, (environment) => {
-		const { tx, read, live, events, saga, lock, guard } = environment;
+		const { tx, read, live, events, saga, lock, resilient } = environment;
 		currentTenant = environment.currentTenant;
 		return {
 			start: () => expect('start', undefined, undefined),
@@ -117,7 +117,7 @@ function observer(): Service {
 						},
 						{ after: token },
 					);
-					await guard('outside').run(() => here('guard'));
+					await resilient('outside').run(() => here('resilient'));
 					await new Promise((resolve) => setTimeout(() => resolve(here('timer')), 1));
 					for await (const event of events({ from: 'start', key: tenant })) {
 						expect('event stream', `/${tenant}`, event.tenant);

@@ -38,8 +38,8 @@ export type {
 	SessionTokens,
 	VerificationKey,
 } from './authentication/sessions.ts';
-export type { Guard, GuardOptions } from './call/guard.ts';
 export type { Logger } from './call/logger.ts';
+export type { ResilienceOptions, ResilientCaller } from './call/resilient.ts';
 export type { Principal } from './context/principal.ts';
 export type { Migration } from './database/migration.ts';
 export type { Reader, Writer } from './database/session.ts';

@@ -1,7 +1,7 @@
 import type { Crdt } from '@flotilla/protocols/crdt';
 import type { SessionOptions, Sessions } from '../authentication/sessions.ts';
-import type { Guard, GuardOptions } from '../call/guard.ts';
 import type { Logger } from '../call/logger.ts';
+import type { ResilienceOptions, ResilientCaller } from '../call/resilient.ts';
 import type { Consistency } from '../context/consistency.ts';
 import type { Principal } from '../context/principal.ts';
 import type { Client, ErrorMakers } from '../contract/client.ts';
@@ -83,12 +83,12 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 	live<T>(key: string, work: (t: Reader) => Promise<T> | T): AsyncIterable<T>;
 
 	/**
-	 * Guards the requests to a server outside of the fleet by a bulkhead, a circuit breaker, a time limit and retries:
-	 * `guard('sms', { concurrency: 50, retries: 2 }).run((signal) => fetch(url, { signal }))`.
+	 * Wraps requests to an external server in a bulkhead, a circuit breaker, a timeout and retries:
+	 * `resilient('sms', { concurrency: 50, retries: 2 }).run((signal) => fetch(url, { signal }))`.
 	 *
 	 * @param name Requests under one name share their bounds in this process, which are those of the first call.
 	 */
-	guard(name: string, options?: GuardOptions): Guard;
+	resilient(name: string, options?: ResilienceOptions): ResilientCaller;
 
 	/**
 	 * Declares a value that each instance of this service keeps, reads and writes on its own, also during a partition:

@@ -3,8 +3,8 @@ import type { SessionOptions } from '../authentication/sessions.ts';
 import { StoredSessions } from '../authentication/stored-sessions.ts';
 import type { CallPipeline } from '../call/call-pipeline.ts';
 import { createClient, type Invoker } from '../call/client.ts';
-import { Guards } from '../call/guards.ts';
 import type { Logger } from '../call/logger.ts';
+import { ResilientCallers } from '../call/resilient-callers.ts';
 import { currentTenant } from '../context/current.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
@@ -14,10 +14,10 @@ import { callingCommand, callingContext, requireDatabase } from '../work/calling
 import { CommandRunner } from '../work/command.ts';
 import { logLateFailure } from '../work/late-failure.ts';
 import type { SnapshotRequest, UnitOfWork } from '../work/unit-of-work.ts';
-import { surround } from './around.ts';
 import { cryptographyOfCalls } from './cryptography-of-calls.ts';
 import { countedIfDeprecated } from './deprecated-calls.ts';
 import type { Feature } from './feature.ts';
+import { surround } from './middleware.ts';
 import { serveOlderVersion } from './serve-older-version.ts';
 import type { AnyHandler, AnyImplementation, Service } from './service.ts';
 
@@ -81,8 +81,8 @@ function environmentOf(
 			];
 		}),
 	);
-	const guards = new Guards({ host, log });
-	telemetry.metrics.observe(() => guards.observe(telemetry.metrics, name));
+	const resilientCallers = new ResilientCallers({ host, log });
+	telemetry.metrics.observe(() => resilientCallers.observe(telemetry.metrics, name));
 	const transact = async (work: never): Promise<unknown> => {
 		requireDatabase(unit, name);
 		return commands?.transaction(callingCommand(name), work);
@@ -94,7 +94,7 @@ function environmentOf(
 		settings,
 		crypto: cryptographyOfCalls(host.crypto),
 		currentTenant,
-		guard: guards.guard,
+		resilient: resilientCallers.resilient,
 		sessions: (options: SessionOptions) => {
 			if (!hasSessionTables(service.migrations))
 				refuse(`'${name}' has sessions, but its migrations lack \`sessionTables\``);

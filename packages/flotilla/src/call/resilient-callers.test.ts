@@ -8,19 +8,19 @@ import { DeclaredError } from '../contract/declared-error.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { limits } from '../limits.ts';
-import type { GuardOptions } from './guard.ts';
-import { Guards } from './guards.ts';
+import type { ResilienceOptions } from './resilient.ts';
+import { ResilientCallers } from './resilient-callers.ts';
 import { ManualClock } from './testing-manual-clock.ts';
 import { meanwhile } from './testing-meanwhile.ts';
 
-/** A guard whose pauses are the longest possible ones. */
-function open(options: GuardOptions = {}) {
+/** A resilient caller whose pauses are the longest possible ones. */
+function open(options: ResilienceOptions = {}) {
 	const clock = new ManualClock();
 	const warnings: string[] = [];
 	const log = { warn: (message: string) => void warnings.push(message) } as never;
 	const random = { next: () => 1 } as never;
-	const { guard } = new Guards({ host: { clock, random }, log });
-	return { clock, guard, sms: guard('sms', options), warnings };
+	const { resilient } = new ResilientCallers({ host: { clock, random }, log });
+	return { clock, resilient, sms: resilient('sms', options), warnings };
 }
 
 const broken = new Error('503');
@@ -72,14 +72,14 @@ test('an attempt that is silent for too long is aborted, and may have taken effe
 });
 
 test('requests beyond the bound are refused, those of every call under one name together', async () => {
-	const { guard, sms } = open({ concurrency: 2 });
+	const { resilient, sms } = open({ concurrency: 2 });
 	const answer = Promise.withResolvers<void>();
-	const first = [sms.run(() => answer.promise), guard('sms').run(() => answer.promise)];
+	const first = [sms.run(() => answer.promise), resilient('sms').run(() => answer.promise)];
 	await assert.rejects(
-		guard('sms').run(() => assert.fail()),
+		resilient('sms').run(() => assert.fail()),
 		{ code: 'FLOTILLA_OVERLOADED' },
 	);
-	await guard('mail').run(() => {});
+	await resilient('mail').run(() => {});
 	answer.resolve();
 	await Promise.all(first);
 	await sms.run(() => {});
@@ -155,13 +155,13 @@ test('callers with hasty deadlines do not open the circuit breaker for others', 
 });
 
 test('bounds that make no sense are refused', () => {
-	const { guard } = open();
+	const { resilient } = open();
 	for (const options of [
 		{ concurrency: 0 },
 		{ attemptMs: 0.5 },
 		{ attemptMs: 2 ** 31 },
 		{ retries: -1 },
 	]) {
-		assert.throws(() => guard(JSON.stringify(options), options), TypeError);
+		assert.throws(() => resilient(JSON.stringify(options), options), TypeError);
 	}
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { app, contract, type Guard, service } from 'flotilla';
+import { app, contract, type ResilientCaller, service } from 'flotilla';
 import type { Subject } from '../harness/subject.ts';
 import { runWithScratch } from '../load/run-with-scratch.ts';
 import { startWithScratch } from '../load/scratch.ts';
@@ -7,16 +7,16 @@ import { CALLS_AT_ONCE, Next } from './next.ts';
 
 const Caller = contract('caller', { version: 1, queries: { call: {} } });
 
-/** The same calls through a guard, which has all policies but the choice of an instance. */
+/** The same calls through `resilient`, which has all policies but the choice of an instance. */
 export function start(): Promise<Subject<number>> {
 	return startWithScratch(false, async (scratch) => {
-		const guards: Guard[] = [];
-		const caller = service(Caller, ({ guard }) => {
-			guards.push(guard('next', { retries: 2 }), guard('away'));
+		const resilientCallers: ResilientCaller[] = [];
+		const caller = service(Caller, ({ resilient }) => {
+			resilientCallers.push(resilient('next', { retries: 2 }), resilient('away'));
 			return { queries: { call: () => {} } };
 		});
 		const fleet = await runWithScratch(app('bench', [caller]), scratch);
-		const [guard, away] = guards as [Guard, Guard];
+		const [resilient, away] = resilientCallers as [ResilientCaller, ResilientCaller];
 		const next = new Next();
 		return {
 			operationsAtOnce: CALLS_AT_ONCE,
@@ -24,7 +24,7 @@ export function start(): Promise<Subject<number>> {
 				let answer = n;
 				for (let count = 0; count < CALLS_AT_ONCE; count++) {
 					const before = answer;
-					answer = await guard.run(() => next.answer(before));
+					answer = await resilient.run(() => next.answer(before));
 				}
 				return answer;
 			},

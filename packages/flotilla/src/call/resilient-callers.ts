@@ -15,53 +15,53 @@ import {
 	isImpatience,
 } from '../transport/resilience/circuit-breaker.ts';
 import { RetryBudget } from '../transport/resilience/retry-budget.ts';
-import type { Guard, GuardOptions } from './guard.ts';
 import type { Logger } from './logger.ts';
 import { pause } from './pause.ts';
+import type { ResilienceOptions, ResilientCaller } from './resilient.ts';
 import { maxPauseMs } from './retry.ts';
 
 /** The longest pause before the first retry, and before any. */
 const PAUSE_FIRST_MS = 200;
 const PAUSE_MAX_MS = 10_000;
 
-interface GuardParts {
+interface CallerParts {
 	readonly host: Pick<Host, 'clock' | 'random'>;
 	readonly log: Logger;
 }
 
-/** The guards of a service in this process. */
-export class Guards {
-	readonly #parts: GuardParts;
+/** The resilient callers of a service in this process. */
+export class ResilientCallers {
+	readonly #parts: CallerParts;
 	/** The one that was used last is the last. */
-	readonly #guards = new Map<string, OutsideGuard>();
+	readonly #callers = new Map<string, ExternalCaller>();
 
-	constructor(parts: GuardParts) {
+	constructor(parts: CallerParts) {
 		this.#parts = parts;
 	}
 
-	/** Sets the gauges of all guards of the service together, because their names are not bounded. */
+	/** Sets the gauges of all callers of the service together, because their names are not bounded. */
 	observe(metrics: Metrics, service: string): void {
-		if (this.#guards.size === 0) return;
-		const open = [...this.#guards.values()].filter(({ isPaused }) => isPaused);
-		const help = 'Guards whose circuit breaker is not closed.';
-		metrics.gauge('flotilla.guards.open', help, { service }).value = open.length;
+		if (this.#callers.size === 0) return;
+		const open = [...this.#callers.values()].filter(({ isPaused }) => isPaused);
+		const help = 'Names given to `resilient` whose circuit breaker is not closed.';
+		metrics.gauge('flotilla.resilient.open_circuits', help, { service }).value = open.length;
 	}
 
-	/** Returns the guard with that name. Its first options count. */
-	readonly guard = (name: string, options: GuardOptions = {}): Guard => {
-		const guard = this.#guards.get(name) ?? new OutsideGuard(name, options, this.#parts);
-		this.#guards.delete(name);
-		this.#guards.set(name, guard);
-		const [oldest] = this.#guards.keys();
-		if (this.#guards.size > limits.guards) this.#guards.delete(oldest as string);
-		return guard;
+	/** Returns the caller with that name. The options of the first call apply. */
+	readonly resilient = (name: string, options: ResilienceOptions = {}): ResilientCaller => {
+		const caller = this.#callers.get(name) ?? new ExternalCaller(name, options, this.#parts);
+		this.#callers.delete(name);
+		this.#callers.set(name, caller);
+		const [oldest] = this.#callers.keys();
+		if (this.#callers.size > limits.guards) this.#callers.delete(oldest as string);
+		return caller;
 	};
 }
 
-class OutsideGuard implements Guard {
+class ExternalCaller implements ResilientCaller {
 	readonly #name: string;
-	readonly #parts: GuardParts;
-	readonly #options: Required<GuardOptions>;
+	readonly #parts: CallerParts;
+	readonly #options: Required<ResilienceOptions>;
 	readonly #bulkhead: Bulkhead;
 	readonly #breaker = new CircuitBreaker();
 	readonly #budget = new RetryBudget();
@@ -70,7 +70,7 @@ class OutsideGuard implements Guard {
 	/** The last failure that the circuit breaker has counted. */
 	#failure: unknown;
 
-	constructor(name: string, options: GuardOptions, parts: GuardParts) {
+	constructor(name: string, options: ResilienceOptions, parts: CallerParts) {
 		const { concurrency = 100, attemptMs = 10_000, retries = 0 } = options;
 		checkWhole(name, 'concurrency', concurrency, 1);
 		checkWhole(name, 'attemptMs', attemptMs, 1);
@@ -164,7 +164,7 @@ class OutsideGuard implements Guard {
 		if (end === 'failed') this.#failure = error;
 		this.#breaker.end(period, end, this.#nowMs());
 		if (before !== 'closed' || this.#breaker.state !== 'open') return;
-		const fields = { guard: this.#name, error: stringOf(error) };
+		const fields = { name: this.#name, error: stringOf(error) };
 		this.#parts.log.warn('requests to the outside are paused, because half of them failed', fields);
 	}
 
@@ -195,9 +195,9 @@ function endOf(
 		: 'cancelled';
 }
 
-function checkWhole(guard: string, option: string, value: number, least: number): void {
+function checkWhole(name: string, option: string, value: number, least: number): void {
 	if (Number.isSafeInteger(value) && value >= least && value <= BOUND_MAX) return;
 	throw new TypeError(
-		`'${option}' of the guard '${guard}' is ${value}, but must be a whole number from ${least} to ${BOUND_MAX}.`,
+		`'${option}' of resilient('${name}') is ${value}, but must be a whole number from ${least} to ${BOUND_MAX}.`,
 	);
 }

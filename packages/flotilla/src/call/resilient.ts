@@ -1,5 +1,5 @@
 /** The bounds of the requests to a server outside of the fleet. */
-export interface GuardOptions {
+export interface ResilienceOptions {
 	/** The most requests in progress; further ones fail with `FLOTILLA_OVERLOADED`. 100 when absent. */
 	readonly concurrency?: number;
 	/** The time after which an unanswered attempt fails, in milliseconds; 10_000 when absent. */
@@ -12,7 +12,7 @@ export interface GuardOptions {
 }
 
 /** Protects this process from a server outside of the fleet that is slow or gone, and that server from this process. */
-export interface Guard {
+export interface ResilientCaller {
 	/**
 	 * Runs `work`, which rejects when the server fails: `fetch` resolves with a status of 503, too. A declared error is
 	 * an answer, and is neither repeated nor counted as a failure.

@@ -22,7 +22,7 @@ export async function readsAt(
 			logLevel: 'error',
 			fabric: { token: 'the token of this benchmark' },
 			databases: replicated({ member, members }),
-			around: (_, next) => {
+			middleware: (_, next) => {
 				runs++;
 				return next();
 			},

@@ -178,7 +178,7 @@ function observer(): Service {
 }
 
 const tenantScopes = (): Feature => ({
-	around: ({ principal }, next) => inScope(principal?.tenant ?? 'nobody', next),
+	middleware: ({ principal }, next) => inScope(principal?.tenant ?? 'nobody', next),
 });
 
 /** Makes clients of the app: `fleet` or `world`. */

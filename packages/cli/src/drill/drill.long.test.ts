@@ -75,15 +75,15 @@ const Notes = contract('notes', { version: 1, commands: { write: { http: 'POST /
 const Time = contract('time', { version: 1, queries: { tell: { http: 'GET /time', auth: 'public' } } });
 export default app('office', [
 	service(Notes, { migrations: [] }, ({ tx }) => ({ commands: { write: () => tx(() => {}) } })),
-	service(Time, () => ({ queries: { tell: () => { throw new Error('around answers'); } } })),
+	service(Time, () => ({ queries: { tell: () => { throw new Error('middleware answers'); } } })),
 ]);
 `;
 
-const AROUND =
-	"export default { around: (call, next) => call.operation.kind === 'query' ? undefined : next() };";
+const MIDDLEWARE =
+	"export default { middleware: (call, next) => call.operation.kind === 'query' ? undefined : next() };";
 
 test('calls fail while a disk is full or the network is cut, and succeed afterwards', async () => {
-	await inFolder({ 'app.ts': NOTES, 'flotilla.config.ts': AROUND }, async (folder) => {
+	await inFolder({ 'app.ts': NOTES, 'flotilla.config.ts': MIDDLEWARE }, async (folder) => {
 		await using up = new RunningCommand({ folder }, 'up', '--port', '0');
 		await up.url();
 		const drill = async (...args: readonly string[]): Promise<void> => {

@@ -93,8 +93,8 @@ export interface Config {
 	 * `{ payments: { concurrency: 200, attemptMs: 500 } }`.
 	 */
 	readonly policies?: NonNullable<RunOptions['policies']>;
-	/** Surrounds each call that a process serves: `(call, next) => next()`. For tenants, audits and caches. */
-	readonly around?: NonNullable<RunOptions['around']>;
+	/** Wraps each call that a process serves: `(call, next) => next()`. For tenants, audits and caches. */
+	readonly middleware?: NonNullable<RunOptions['middleware']>;
 	/** Verifies bearer tokens. Without it, only public operations can be called. */
 	readonly auth?: Verifier | VerifierOfFleet;
 	/** The files of a certificate, with which the edge speaks HTTPS; HTTP when absent, for a TLS proxy in front. */

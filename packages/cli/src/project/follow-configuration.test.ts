@@ -12,7 +12,7 @@ const saying = (word: string, more = ''): string => `
 	import { Greeter } from './app.ts';
 	export default {
 		transforms: [transform(Greeter, 'hold', { output: z.literal('${word}'), map: () => '${word}' })],
-		around: (call, next) => next(),
+		middleware: (call, next) => next(),
 		broker: { open() {} },
 		${more}
 	};`;
@@ -29,7 +29,7 @@ test('a changed configuration takes over without a restart, and a wrong one is r
 			['', /object/],
 			[saying('two', "trustedProxies: ['nobody']"), /'nobody' in trustedProxies/],
 			[saying('two', "zone: 'b'"), /zone needs a restart/],
-			[saying('two', 'around: () => {}'), /of around needs a restart/],
+			[saying('two', 'middleware: () => {}'), /of middleware needs a restart/],
 			[undefined, /There is no file/],
 		] as const) {
 			writeFileSync(next, text ?? '');

@@ -63,7 +63,7 @@ export async function startApp(
 ): Promise<RunningApp> {
 	requireLocked(app, options.project.folder);
 	await using opened = new AsyncDisposableStack();
-	const { host, port, logLevel, broker, lockStore, policies, around } = settings;
+	const { host, port, logLevel, broker, lockStore, policies, middleware } = settings;
 	const { dataDir: data, appDir = options.appDir } = directoriesOf(app, settings, options.project);
 	const part = partOf(settings);
 	const listener = part.hasEdge
@@ -79,7 +79,7 @@ export async function startApp(
 			dataDir: data,
 			logLevel,
 			...part.options,
-			...defined({ appDir, databases, broker, lockStore, policies, around, operations }),
+			...defined({ appDir, databases, broker, lockStore, policies, middleware, operations }),
 			...defined({ settings: settings.settings, telemetry: telemetry?.feature }),
 		}),
 	);

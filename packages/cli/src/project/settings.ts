@@ -166,7 +166,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		description: 'bounds for the calls to other processes, by name of the called service',
 		...inFile('{ SERVICE: { concurrency, attemptMs } }', isTable),
 	},
-	around: {
+	middleware: {
 		description: 'a function around each call that is served',
 		...inFile('(call, next) => next()', (value) => typeof value === 'function'),
 	},

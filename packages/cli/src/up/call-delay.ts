@@ -12,7 +12,8 @@ export function callDelay(): Feature {
 		return [];
 	};
 	return {
-		around: (_, next) => (performance.now() < untilMs ? setTimeout(DELAY_MS).then(next) : next()),
+		middleware: (_, next) =>
+			performance.now() < untilMs ? setTimeout(DELAY_MS).then(next) : next(),
 		operations: { 'POST /drill/delay': delayFor(CUT_LASTS_MS), 'DELETE /drill/delay': delayFor(0) },
 	};
 }

@@ -101,7 +101,7 @@ test('features surround the calls that are served here, the first one outermost'
 		commands: { write: ({ id }) => tx(() => `wrote ${id}, call ${seen.push(id)}`) },
 	}));
 	const audit: FeatureFactory = () => ({
-		around: async ({ operation, input }, next) => {
+		middleware: async ({ operation, input }, next) => {
 			const { id } = input as { readonly id: string };
 			if (id === 'secret') throw new FlotillaError('FLOTILLA_FORBIDDEN', 'It is a secret.');
 			if (id === 'forgotten') return 'nothing';
@@ -110,7 +110,7 @@ test('features surround the calls that are served here, the first one outermost'
 		},
 	});
 	const cache: FeatureFactory = () => ({
-		around: async (_call, next) => `${await next()}, and ${await next()}`,
+		middleware: async (_call, next) => `${await next()}, and ${await next()}`,
 	});
 	const tested = app('tested', [notes], { features: [audit, cache] });
 	const fleet = opened.use(await run(tested, { dataDir: folder, logLevel: 'error' }));
@@ -123,18 +123,18 @@ test('features surround the calls that are served here, the first one outermost'
 	await assert.rejects(write({ id: 'forgotten' }), { code: 'FLOTILLA_HANDLER_FAILED' });
 
 	await fleet.close();
-	await assert.rejects(run(tested, { dataDir: folder, around: [] as never }), {
+	await assert.rejects(run(tested, { dataDir: folder, middleware: [] as never }), {
 		code: 'FLOTILLA_CONFIGURATION',
 	});
 	await using hooked = await run(tested, {
 		dataDir: folder,
 		logLevel: 'error',
-		around: async (_call, next) => `(${await next()})`,
+		middleware: async (_call, next) => `(${await next()})`,
 	});
 	assert.equal(await hooked.client(Notes).read({ id: 'a' }), '(note a, and note a)');
 });
 
-test('`enterWith` in `around` reaches the handler, and not its caller', async () => {
+test('`enterWith` in `middleware` reaches the handler, and not its caller', async () => {
 	await using data = await mkdtempDisposable(join(tmpdir(), 'features-'));
 	const tenants = new AsyncLocalStorage<string | undefined>();
 	const Tenants = contract('tenants', { version: 1, queries: { mine: { output: z.string() } } });
@@ -142,7 +142,7 @@ test('`enterWith` in `around` reaches the handler, and not its caller', async ()
 	await using fleet = await run(app('tested', [service(Tenants, () => ({ queries: { mine } }))]), {
 		dataDir: data.path,
 		logLevel: 'error',
-		around: ({ principal }, next) => {
+		middleware: ({ principal }, next) => {
 			if (principal !== undefined) tenants.enterWith(principal.tenant);
 			return next();
 		},

@@ -51,10 +51,10 @@ export interface RunOptions {
 	 */
 	readonly policies?: Readonly<Record<string, Partial<Policy>>>;
 	/**
-	 * Surrounds each call that is served here, outside of the features of the app: `(call, next) => next()`. For tenants,
+	 * Wraps each call that is served here, outside of the features of the app: `(call, next) => next()`. For tenants,
 	 * audits and caches. Simulations run only the features of the app.
 	 */
-	readonly around?: NonNullable<Feature['around']>;
+	readonly middleware?: NonNullable<Feature['middleware']>;
 	/**
 	 * The settings of services, by name of the service: `{ notifier: { smsKey } }`. Environment variables override them:
 	 * `NOTIFIER_SMS_KEY`.
@@ -103,7 +103,7 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 
 async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> {
 	const { services, settings, rerunShare } = await checked(app, options, host);
-	const { policies = {}, around } = options;
+	const { policies = {}, middleware } = options;
 	const [group, engine] = isReplicated(options.databases)
 		? [options.databases]
 		: [undefined, options.databases];
@@ -154,7 +154,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			observers: [...observersOf(options), () => poison?.feature ?? {}],
 			lockStore: options.lockStore,
 			otherDirectories: storage.otherDirectories,
-			app: around ? { ...app, features: [() => ({ around }), ...app.features] } : app,
+			app: middleware ? { ...app, features: [() => ({ middleware }), ...app.features] } : app,
 			services: poison?.services ?? services,
 			settings,
 			fabric,
@@ -213,10 +213,10 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	if (options.fabric === undefined) checkNeeds(app.name, services);
 	if (!isReplicated(options.databases))
 		checkRegistry(options.fabric, options.databases === undefined);
-	if (options.around !== undefined && typeof options.around !== 'function') {
+	if (options.middleware !== undefined && typeof options.middleware !== 'function') {
 		throw new FlotillaError(
 			'FLOTILLA_CONFIGURATION',
-			"'around' must be a function: (call, next) => next().",
+			"'middleware' must be a function: (call, next) => next().",
 		);
 	}
 	const rerunShare = checkedShare(options);

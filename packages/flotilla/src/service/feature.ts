@@ -42,14 +42,14 @@ export interface Feature {
 	 */
 	implemented?(service: Service, implementation: AnyImplementation): void;
 	/**
-	 * Surrounds each call of an operation that runs in this process, for tenants, audits and caches. The first feature is
+	 * Wraps each call of an operation that runs in this process, for tenants, audits and caches. The first feature is
 	 * the outermost one. An error of the platform that it throws before `next` is the answer. It does not run for
 	 * subscribers, projections and the code of sagas, which start in an empty async context.
 	 *
 	 * @param next Runs the operation, once. A query may be answered without it. A command always has the answer of `next`,
 	 *   which it has committed.
 	 */
-	around?(call: ServedCall, next: () => Promise<unknown>): unknown;
+	middleware?(call: ServedCall, next: () => Promise<unknown>): unknown;
 	/** Starts to work. The databases are migrated, and no other instance has connected yet. */
 	start?(): Promise<void>;
 	/** Resolves when other instances know everything they need. Rejects if the process stops before. */

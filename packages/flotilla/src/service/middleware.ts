@@ -7,10 +7,11 @@ import type { Feature } from './feature.ts';
 
 type Run = (input: never, call: never) => unknown;
 
-/** Puts the `around` of all features around a handler, that of the first feature outermost. */
-export function surround(features: readonly Feature[], operation: Operation, run: Run): Run {
+/** Wraps a handler in the `middleware` of all features. The first feature's is outermost. */
+export function applyMiddleware(features: readonly Feature[], operation: Operation, run: Run): Run {
 	return features.reduceRight(
-		(inner, feature) => (feature.around === undefined ? inner : wrap(feature, operation, inner)),
+		(inner, feature) =>
+			feature.middleware === undefined ? inner : wrap(feature, operation, inner),
 		run,
 	);
 }
@@ -27,7 +28,7 @@ function wrap(feature: Feature, operation: Operation, inner: Run): Run {
 		};
 		try {
 			// A scope of its own, so that `enterWith` does not change the context of the caller.
-			const given = await captureAsyncContext()(() => feature.around?.(call, next));
+			const given = await captureAsyncContext()(() => feature.middleware?.(call, next));
 			if (operation.kind === 'query') return given;
 			if (answer !== undefined) return await answer;
 		} catch (error) {
@@ -35,12 +36,12 @@ function wrap(feature: Feature, operation: Operation, inner: Run): Run {
 		}
 		const { address } = operation;
 		throw new TypeError(
-			`'around' of a feature neither called 'next' for ${address} nor threw an error.`,
+			`'middleware' of a feature neither called 'next' for ${address} nor threw an error.`,
 		);
 	};
 }
 
-/** The values of a stream are produced after `next` has returned, but belong to the context that `around` gave it. */
+/** The values of a stream are produced after `next` has returned, but belong to the context that `middleware` gave it. */
 function streamingInContext(run: Run): Run {
 	return async (input, call) => bindIterable((await run(input, call)) as AsyncIterable<unknown>);
 }

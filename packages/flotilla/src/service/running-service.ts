@@ -17,7 +17,7 @@ import type { SnapshotRequest, UnitOfWork } from '../work/unit-of-work.ts';
 import { cryptographyOfCalls } from './cryptography-of-calls.ts';
 import { countedIfDeprecated } from './deprecated-calls.ts';
 import type { Feature } from './feature.ts';
-import { surround } from './middleware.ts';
+import { applyMiddleware } from './middleware.ts';
 import { serveOlderVersion } from './serve-older-version.ts';
 import type { AnyHandler, AnyImplementation, Service } from './service.ts';
 
@@ -58,7 +58,11 @@ export function startService(parts: StartServiceParts): void {
 			refuse(`the command ${operation.address} needs a database or \`idempotent: true\``);
 		}
 		const run = operation.kind === 'command' && commands ? commands.idempotent(handler) : handler;
-		const counted = countedIfDeprecated(operation, surround(features, operation, run), telemetry);
+		const counted = countedIfDeprecated(
+			operation,
+			applyMiddleware(features, operation, run),
+			telemetry,
+		);
 		calls.register({ operation, run: counted, logger });
 	}
 	for (const older of service.olderVersions ?? [])

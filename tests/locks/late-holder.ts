@@ -5,7 +5,7 @@ import { insist } from './testing-servers.ts';
 
 await using instance = await startInstance(optionsOf(JSON.parse(process.argv[2] as string)));
 await instance.act(async ({ lock }) => {
-	await using held = await insist(() => lock('stopped', { lastsMs: 3_000 }));
+	await using held = await insist(() => lock('stopped', { ttlMs: 3_000 }));
 	writeSync(1, `${held.token}\n`);
 	process.kill(process.pid, 'SIGSTOP');
 	const refusal = await insist(() =>

@@ -12,7 +12,7 @@ import { run } from 'flotilla/run';
 import { startInstance } from './testing-instance.ts';
 import { insist } from './testing-servers.ts';
 
-const patient = { lastsMs: 3_600_000, waitMs: 100_000 };
+const patient = { ttlMs: 3_600_000, waitMs: 100_000 };
 const overloaded = { code: 'FLOTILLA_OVERLOADED', effect: 'none' };
 const times = <T>(length: number, make: (index: number) => T): T[] =>
 	Array.from({ length }, (_, index) => make(index));
@@ -43,8 +43,8 @@ test('invalid names and options are refused, and those at the bounds are not', a
 		for (const name of ['', 'x'.repeat(256), 'a\0', '\ud800', 7 as never]) {
 			await assert.rejects(lock(name), /TypeError: The name of the lock/);
 		}
-		for (const lastsMs of [999, 3_600_001, 1_000.5, NaN, '2000' as never]) {
-			await assert.rejects(lock('a', { lastsMs }), /TypeError.*'lastsMs' is/);
+		for (const ttlMs of [999, 3_600_001, 1_000.5, NaN, '2000' as never]) {
+			await assert.rejects(lock('a', { ttlMs }), /TypeError.*'ttlMs' is/);
 		}
 		for (const waitMs of [-1, NaN, Infinity])
 			await assert.rejects(lock('a', { waitMs }), /TypeError.*'waitMs' is/);
@@ -58,7 +58,7 @@ test('invalid names and options are refused, and those at the bounds are not', a
 			{ code: 'FLOTILLA_CALL_IN_TX' },
 		);
 		await using _long = await lock('x'.repeat(255), patient);
-		await using _short = await insist(() => lock('a', { lastsMs: 1_000, waitMs: 0 }));
+		await using _short = await insist(() => lock('a', { ttlMs: 1_000, waitMs: 0 }));
 	});
 });
 
@@ -117,7 +117,7 @@ test('a call that asks for its own lock is in a deadlock', async () => {
 
 test('a lock that its handler forgot expires', async () => {
 	await using instance = await startInstance();
-	const forgotten = await instance.act(({ lock }) => insist(() => lock('a', { lastsMs: 1_000 })));
+	const forgotten = await instance.act(({ lock }) => insist(() => lock('a', { ttlMs: 1_000 })));
 	await instance.act(({ lock }) => lock('a', patient));
 	assert.equal(forgotten.signal.reason.code, 'FLOTILLA_LOCK_LOST');
 });

@@ -41,10 +41,7 @@ test('a saga takes no lock between its steps', async () => {
 test('a lock that a step forgot expires', () =>
 	book(({ lock, saga }) =>
 		saga(async (s) => {
-			await s.step(
-				'forget',
-				async () => void (await insist(() => lock('seat', { lastsMs: 1_000 }))),
-			);
+			await s.step('forget', async () => void (await insist(() => lock('seat', { ttlMs: 1_000 }))));
 			await s.step('take', async () => (await lock('seat')).release());
 		}),
 	));

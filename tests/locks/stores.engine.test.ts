@@ -18,7 +18,7 @@ import { engines, etcdCommand, insist, LockServer, linkTo } from './testing-serv
 
 const postgresUrl = process.env.FLOTILLA_POSTGRES_URL;
 const missing = 'needs its server and PostgreSQL: npm run test:all';
-const patient = { lastsMs: 120_000, waitMs: 60_000 };
+const patient = { ttlMs: 120_000, waitMs: 60_000 };
 
 const postgresPort = (): number => Number(new URL(`${postgresUrl}`).port || 5432);
 const openDatabase = (prefix: string) =>
@@ -66,7 +66,7 @@ async function partition(site: Site): Promise<void> {
 	await using near = await startInstance(optionsOf(site));
 	await using far = await startInstance(optionsOf({ ...site, port: link.port }));
 	await far.act(async ({ lock }) => {
-		await using late = await insist(() => lock('cut', { lastsMs: 3_000 }));
+		await using late = await insist(() => lock('cut', { ttlMs: 3_000 }));
 		link.cut(true);
 		await assert.rejects(lock('other', { waitMs: 1_000 }), {
 			code: 'FLOTILLA_UNAVAILABLE',
@@ -106,7 +106,7 @@ async function slowCommit(site: Site): Promise<void> {
 	const caller = new AbortController();
 	const fenced = Promise.withResolvers<void>();
 	const slow = instance.act(async ({ lock, tx }) => {
-		await using held = await insist(() => lock('slow', { lastsMs: 2_000 }));
+		await using held = await insist(() => lock('slow', { ttlMs: 2_000 }));
 		return tx(async (t) => {
 			await t.fence(held);
 			fenced.resolve();

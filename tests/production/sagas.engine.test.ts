@@ -14,7 +14,7 @@ testOnPostgres('a saga waits for fractions of a millisecond', ['naps'], async (d
 			nap: () =>
 				saga(async (s) => {
 					await s.sleep(200.7);
-					await s.wait('alarm', z.null(), { withinMs: 200.7 });
+					await s.wait('alarm', z.null(), { timeoutMs: 200.7 });
 				}),
 		},
 	}));

@@ -33,9 +33,9 @@ async function deploy(replay: Replay, of: App, { call = '', minutes = 0 }): Prom
 }
 
 const named =
-	(name: string, withinMs: number): Code =>
+	(name: string, timeoutMs: number): Code =>
 	(s) =>
-		s.wait(name, z.never(), { withinMs });
+		s.wait(name, z.never(), { timeoutMs });
 
 const removals: Readonly<Record<string, { before: Code; after: Code; grace: Code }>> = {
 	'replaced with s.sleep(0)': {

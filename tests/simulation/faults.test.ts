@@ -197,8 +197,8 @@ for (const [fault, check] of Object.entries(inFleet)) {
 }
 
 function struckBy(report: Report, record: FaultRecord, healedMs: number): Struck {
-	const lastsMs = Number(/\(for (\d+) ms\)/.exec(record.text)?.[1] ?? 0);
-	const untilMs = Math.min(record.atMs + lastsMs - 1, healedMs);
+	const durationMs = Number(/\(for (\d+) ms\)/.exec(record.text)?.[1] ?? 0);
+	const untilMs = Math.min(record.atMs + durationMs - 1, healedMs);
 	const afterwards = report.entries.filter(({ atMs }) => atMs >= record.atMs);
 	const meanwhile = afterwards.filter(({ atMs }) => atMs < untilMs);
 	return { report, record, meanwhile, afterwards };

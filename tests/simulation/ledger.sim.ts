@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type Simulation, simulation, type World } from '@flotilla/simulator';
-import { LASTS_MS, Ledger } from './ledger/contracts.ts';
+import { Ledger, TTL_MS } from './ledger/contracts.ts';
 
 const app = import.meta.resolve('./ledger/app.ts');
 const stormy = { instances: 3, forMs: 30_000 } as const;
@@ -47,7 +47,7 @@ export const ordered: Simulation = simulation(
 				await world.sleep(clerk * 300);
 				const entered = enter(world, {
 					clerk,
-					workMs: 1.5 * LASTS_MS,
+					workMs: 1.5 * TTL_MS,
 					...(clerk === 2 && { waitMs: 500 }),
 				});
 				await (clerk === 2
@@ -121,8 +121,8 @@ async function standStill(world: World): Promise<void> {
 	});
 	await world.sleep(600);
 	const machine = holderOf(world, 'lock/a');
-	world.faults.pause(machine, 2.25 * LASTS_MS);
-	await world.sleep(2.2 * LASTS_MS);
+	world.faults.pause(machine, 2.25 * TTL_MS);
+	await world.sleep(2.2 * TTL_MS);
 	assert.notEqual(holderOf(world, 'lock/a'), machine);
 	assert.equal((await Promise.all(outcomes))[0], 'FLOTILLA_LOCK_LOST');
 	assert.ok(!clerksOf(world).includes(0));
@@ -138,10 +138,10 @@ async function changeLeaders(world: World): Promise<void> {
 		[() => world.faults.pause(leader(), 14_000), 18_000],
 		[() => world.faults.powerLoss(leader()), 18_000],
 	] as const;
-	for (const [strike, withinMs] of strikes) {
+	for (const [strike, timeoutMs] of strikes) {
 		const before = terms();
 		strike();
-		await world.sleep(withinMs);
+		await world.sleep(timeoutMs);
 		assert.equal(terms(), before + 1);
 	}
 }

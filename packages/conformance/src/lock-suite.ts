@@ -40,7 +40,7 @@ export function lockSuite(store: string, open: () => LockQueues | Promise<LockQu
 						name,
 						id: randomUUID(),
 						instance: 'a b',
-						lastsMs: LONG_MS,
+						ttlMs: LONG_MS,
 						holds: [],
 						...fields,
 					};
@@ -103,7 +103,7 @@ const behaviours: Readonly<Record<string, (tools: Tools) => Promise<void>>> = {
 		take,
 		signal,
 	}) {
-		const [late, next] = [await take({ lastsMs: SHORT_MS }), await take()];
+		const [late, next] = [await take({ ttlMs: SHORT_MS }), await take()];
 		await next.ticket.wait(signal);
 		assert.ok(next.token > late.token);
 		assert.equal(await late.ticket.renew(), false);
@@ -115,7 +115,7 @@ const behaviours: Readonly<Record<string, (tools: Tools) => Promise<void>>> = {
 
 	async 'a claim lasts its whole lifetime after a renewal'({ take, signal }) {
 		let sentMs = performance.now();
-		const [holder, next] = [await take({ lastsMs: SHORT_MS }), await take()];
+		const [holder, next] = [await take({ ttlMs: SHORT_MS }), await take()];
 		const turn = next.ticket.wait(signal);
 		await sleep(SHORT_MS / 2);
 		const renewedMs = performance.now();
@@ -126,7 +126,7 @@ const behaviours: Readonly<Record<string, (tools: Tools) => Promise<void>>> = {
 	},
 
 	async 'claims that never wait replace a dead holder too'({ take, signal }) {
-		await take({ lastsMs: SHORT_MS });
+		await take({ ttlMs: SHORT_MS });
 		for (let next = await take(); next.ahead > 0; next = await take()) {
 			await next.ticket.release();
 			await sleep(300, undefined, { signal });
@@ -134,7 +134,7 @@ const behaviours: Readonly<Record<string, (tools: Tools) => Promise<void>>> = {
 	},
 
 	async 'a waiter that has expired does not get the lock'({ take, list, signal }) {
-		const [holder, dead, next] = [await take(), await take({ lastsMs: SHORT_MS }), await take()];
+		const [holder, dead, next] = [await take(), await take({ ttlMs: SHORT_MS }), await take()];
 		const wrongTurn = dead.ticket.wait(signal).catch(() => 'never');
 		const turn = next.ticket.wait(signal);
 		while ((await list()).some(({ id }) => id === dead.claim.id))

@@ -40,7 +40,7 @@ const Lock = z.object({
 	...located,
 	name: z.string(),
 	kind: z.string(),
-	holder: z.object({ instance: z.string(), token: z.number(), lastsMs: z.number() }),
+	holder: z.object({ instance: z.string(), token: z.number(), ttlMs: z.number() }),
 	waiters: z.array(z.object({ instance: z.string() })),
 });
 const Group = z.object({

@@ -73,6 +73,7 @@ export type {
 	LockTicket,
 	QueuedClaim,
 } from './host/lock-store.ts';
+export { decodeClaim, encodeClaim } from './host/lock-store.ts';
 export type { LogRecord, LogSink } from './host/logs.ts';
 export type {
 	Address,

@@ -326,11 +326,11 @@ export const limits = {
 	lockWaiters: 1_000,
 	/** Characters of the name of a lock or an election. */
 	lockNameLength: 255,
-	/** The usual `lastsMs` of a lock. */
+	/** The usual `ttlMs` of a lock. */
 	lockLastsMs: 15_000,
-	/** The shortest `lastsMs` of a lock. */
+	/** The shortest `ttlMs` of a lock. */
 	lockLastsMinMs: 1_000,
-	/** The longest `lastsMs` and `waitMs` of a lock. */
+	/** The longest `ttlMs` and `waitMs` of a lock. */
 	lockLastsMaxMs: 3_600_000,
 	/** The usual `waitMs` of a lock. */
 	lockWaitMs: 5_000,

@@ -1,7 +1,7 @@
 // A ledger that reads outside of its transactions, so only locks keep the numbers of its entries apart.
 import { app, type HeldLock, service } from 'flotilla';
 import { z } from 'zod';
-import { LASTS_MS, Ledger } from './contracts.ts';
+import { Ledger, TTL_MS } from './contracts.ts';
 
 const migrations = [
 	{
@@ -21,7 +21,7 @@ const ledger = service(Ledger, { migrations }, ({ lock, read, tx }) => ({
 			await using locks = new AsyncDisposableStack();
 			const entries: { book: string; count: number; held: HeldLock }[] = [];
 			for (const book of books) {
-				const held = locks.use(await lock(book, { lastsMs: LASTS_MS, waitMs }));
+				const held = locks.use(await lock(book, { ttlMs: TTL_MS, waitMs }));
 				const { count } = await read(
 					(t) => t.one(Count)`select count(*) as count from entries where book = ${book}`,
 				);

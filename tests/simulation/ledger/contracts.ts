@@ -2,7 +2,7 @@ import { contract } from 'flotilla';
 import { z } from 'zod';
 
 /** How long the lock of a book outlives its holder. */
-export const LASTS_MS = 2_000;
+export const TTL_MS = 2_000;
 
 export const Ledger = contract('ledger', {
 	version: 1,

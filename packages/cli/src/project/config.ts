@@ -90,7 +90,7 @@ export interface Config {
 	readonly settings?: NonNullable<RunOptions['settings']>;
 	/**
 	 * Bounds for the calls to services in other processes, by name of the called service:
-	 * `{ payments: { concurrency: 200, attemptMs: 500 } }`.
+	 * `{ payments: { concurrency: 200, attemptTimeoutMs: 500 } }`.
 	 */
 	readonly policies?: NonNullable<RunOptions['policies']>;
 	/** Wraps each call that a process serves: `(call, next) => next()`. For tenants, audits and caches. */

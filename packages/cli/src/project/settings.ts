@@ -164,7 +164,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	policies: {
 		description: 'bounds for the calls to other processes, by name of the called service',
-		...inFile('{ SERVICE: { concurrency, attemptMs } }', isTable),
+		...inFile('{ SERVICE: { concurrency, attemptTimeoutMs } }', isTable),
 	},
 	middleware: {
 		description: 'a function around each call that is served',

@@ -1,4 +1,11 @@
-import type { LockClaim, LockPlace, LockQueues, LockTicket } from 'flotilla/engine';
+import {
+	decodeClaim,
+	encodeClaim,
+	type LockClaim,
+	type LockPlace,
+	type LockQueues,
+	type LockTicket,
+} from 'flotilla/engine';
 import type { JsonGateway } from './json-gateway.ts';
 
 interface RangeAnswer {
@@ -34,7 +41,7 @@ export function etcdLocks(gateway: JsonGateway, path: string): LockQueues {
 		async list() {
 			const { kvs = [] } = await gateway.call<RangeAnswer>('kv/range', below(path));
 			return kvs.map(({ value, create_revision }) => ({
-				...(JSON.parse(Buffer.from(value, 'base64').toString()) as LockClaim),
+				...decodeClaim(Buffer.from(value, 'base64').toString()),
 				token: Number(create_revision),
 			}));
 		},
@@ -59,14 +66,14 @@ class EtcdTicket implements LockTicket {
 
 	/** A repeated put keeps its revision. The count may then include later claims, which `wait` finds out at once. */
 	async take(): Promise<LockPlace> {
-		const lifetime = { TTL: Math.ceil(this.#claim.lastsMs / 1_000) };
+		const lifetime = { TTL: Math.ceil(this.#claim.ttlMs / 1_000) };
 		this.#lease = (await this.#gateway.call<{ ID: string }>('lease/grant', lifetime)).ID;
 		const { responses = [] } = await this.#gateway.call<TransactionAnswer>('kv/txn', {
 			success: [
 				{
 					request_put: {
 						key: this.#key,
-						value: base64(JSON.stringify(this.#claim)),
+						value: base64(encodeClaim(this.#claim)),
 						lease: this.#lease,
 					},
 				},

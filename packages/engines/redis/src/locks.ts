@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
+	decodeClaim,
+	encodeClaim,
 	type LockClaim,
 	type LockQueues,
 	type LockTicket,
@@ -25,10 +27,10 @@ export class RedisLocks implements LockQueues {
 	}
 
 	ticket(claim: LockClaim): LockTicket {
-		const values = [claim.id, encodeURIComponent(claim.name), `${claim.lastsMs}`];
+		const values = [claim.id, encodeURIComponent(claim.name), `${claim.ttlMs}`];
 		return {
 			take: async () => {
-				const place = await this.#run(TAKE, [...values, JSON.stringify(claim)]);
+				const place = await this.#run(TAKE, [...values, encodeClaim(claim)]);
 				const [token, ahead] = place as readonly [string, number];
 				return { token: Number(token), ahead };
 			},
@@ -42,7 +44,7 @@ export class RedisLocks implements LockQueues {
 	async list(): Promise<readonly QueuedClaim[]> {
 		return ((await this.#run(LIST, [])) as readonly string[]).map((entry) => {
 			const [, token, , ...json] = entry.split(' ');
-			return { ...(JSON.parse(json.join(' ')) as LockClaim), token: Number(token) };
+			return { ...decodeClaim(json.join(' ')), token: Number(token) };
 		});
 	}
 

@@ -1,4 +1,6 @@
 import {
+	decodeClaim,
+	encodeClaim,
 	type LockClaim,
 	type LockPlace,
 	type LockQueues,
@@ -35,7 +37,7 @@ async function claimsOf(session: Session, lock: string): Promise<readonly Queued
 	const nodes = await Promise.all(children.map((child) => session.read(`${lock}/${child}`)));
 	return nodes
 		.filter((node) => node !== undefined)
-		.map(({ data, zxid }) => ({ ...(JSON.parse(data.toString()) as LockClaim), token: zxid }));
+		.map(({ data, zxid }) => ({ ...decodeClaim(data.toString()), token: zxid }));
 }
 
 class ZooKeeperTicket implements LockTicket {
@@ -52,20 +54,20 @@ class ZooKeeperTicket implements LockTicket {
 		this.#sessions = sessions;
 		this.#lock = lock;
 		this.#claim = claim;
-		this.#data = Buffer.from(JSON.stringify(claim));
+		this.#data = Buffer.from(encodeClaim(claim));
 	}
 
 	get #session(): Session {
-		this.#used ??= this.#sessions.lasting(this.#claim.lastsMs);
+		this.#used ??= this.#sessions.lasting(this.#claim.ttlMs);
 		return this.#used;
 	}
 
 	async take(): Promise<LockPlace> {
 		this.#node = await this.#session.append(this.#lock, `${this.#claim.id}_`, this.#data);
-		this.#releaseIn(this.#claim.lastsMs);
+		this.#releaseIn(this.#claim.ttlMs);
 		const [node, ahead] = await Promise.all([this.#session.read(this.#node), this.#ahead()]);
 		if (node === undefined) throw expired();
-		return { token: node.zxid, ahead: ahead.length, lastsMs: this.#session.timeoutMs };
+		return { token: node.zxid, ahead: ahead.length, ttlMs: this.#session.timeoutMs };
 	}
 
 	async wait(signal: AbortSignal): Promise<void> {
@@ -80,7 +82,7 @@ class ZooKeeperTicket implements LockTicket {
 	async renew(): Promise<boolean> {
 		const exists = !this.#session.hasEnded && (await this.#session.write(this.#node, this.#data));
 		if (!exists || this.#isReleased) return false;
-		this.#releaseIn(this.#claim.lastsMs);
+		this.#releaseIn(this.#claim.ttlMs);
 		return true;
 	}
 

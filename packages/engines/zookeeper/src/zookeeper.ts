@@ -14,7 +14,7 @@ export interface ZooKeeperOptions {
 /**
  * Names a ZooKeeper ensemble as a `lockStore`. Connects at its first use.
  *
- * Locks, queues and tokens survive a restart of the ensemble. `lastsMs` is the timeout of a session, which the servers
+ * Locks, queues and tokens survive a restart of the ensemble. `ttlMs` is the timeout of a session, which the servers
  * keep between `minSessionTimeout` and `maxSessionTimeout`: usually 4 and 40 seconds.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a server or the root is invalid.

@@ -199,7 +199,9 @@ function silentMsOf(
 	{ operation, branch }: CallContext,
 ): number | undefined {
 	if (operation.streaming || branch !== undefined) return undefined;
-	return policy.attemptMs ?? (operation.kind === 'query' ? limits.queryAttemptMs : undefined);
+	return (
+		policy.attemptTimeoutMs ?? (operation.kind === 'query' ? limits.queryAttemptMs : undefined)
+	);
 }
 
 /** The errors that speak against an instance. All others are answers. */

@@ -58,7 +58,7 @@ test('a request succeeds with the first answer, and a declared error is one', as
 });
 
 test('an attempt that is silent for too long is aborted, and may have taken effect', async () => {
-	const { clock, sms } = open({ attemptMs: 500 });
+	const { clock, sms } = open({ attemptTimeoutMs: 500 });
 	let signal: AbortSignal | undefined;
 	const sent = sms.run((given) => {
 		signal = given;
@@ -158,8 +158,8 @@ test('bounds that make no sense are refused', () => {
 	const { resilient } = open();
 	for (const options of [
 		{ concurrency: 0 },
-		{ attemptMs: 0.5 },
-		{ attemptMs: 2 ** 31 },
+		{ attemptTimeoutMs: 0.5 },
+		{ attemptTimeoutMs: 2 ** 31 },
 		{ retries: -1 },
 	]) {
 		assert.throws(() => resilient(JSON.stringify(options), options), TypeError);

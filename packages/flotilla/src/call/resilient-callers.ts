@@ -71,14 +71,14 @@ class ExternalCaller implements ResilientCaller {
 	#failure: unknown;
 
 	constructor(name: string, options: ResilienceOptions, parts: CallerParts) {
-		const { concurrency = 100, attemptMs = 10_000, retries = 0 } = options;
+		const { concurrency = 100, attemptTimeoutMs = 10_000, retries = 0 } = options;
 		checkWhole(name, 'concurrency', concurrency, 1);
-		checkWhole(name, 'attemptMs', attemptMs, 1);
+		checkWhole(name, 'attemptTimeoutMs', attemptTimeoutMs, 1);
 		checkWhole(name, 'retries', retries, 0);
 		this.#name = name;
 		this.#details = { operation: name };
 		this.#parts = parts;
-		this.#options = { concurrency, attemptMs, retries };
+		this.#options = { concurrency, attemptTimeoutMs, retries };
 		this.#bulkhead = new Bulkhead(concurrency);
 	}
 
@@ -106,7 +106,11 @@ class ExternalCaller implements ResilientCaller {
 					return answer;
 				} catch (error) {
 					const tookMs = this.#nowMs() - beganMs;
-					this.#failed(period, endOf(error, attempt, tookMs, this.#options.attemptMs), error);
+					this.#failed(
+						period,
+						endOf(error, attempt, tookMs, this.#options.attemptTimeoutMs),
+						error,
+					);
 					await this.#beforeRetry(error, tries, context);
 				}
 			}
@@ -132,7 +136,7 @@ class ExternalCaller implements ResilientCaller {
 		attempt: Cancellation,
 		caller: Cancellation | undefined,
 	): Promise<T> {
-		const { attemptMs } = this.#options;
+		const { attemptTimeoutMs } = this.#options;
 		return new Promise((resolve, reject) => {
 			const release = (): void => {
 				timer.cancel();
@@ -146,8 +150,8 @@ class ExternalCaller implements ResilientCaller {
 				attempt.cancel(reason);
 				fail(reason);
 			};
-			const timer = this.#parts.host.clock.setTimer(attemptMs, () => {
-				const message = `'${this.#name}' did not answer within ${attemptMs} ms.`;
+			const timer = this.#parts.host.clock.setTimer(attemptTimeoutMs, () => {
+				const message = `'${this.#name}' did not answer within ${attemptTimeoutMs} ms.`;
 				const options = { effect: 'unknown', details: this.#details } as const;
 				cancel(new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', message, options));
 			});
@@ -186,10 +190,11 @@ function endOf(
 	error: unknown,
 	{ reason }: Cancellation,
 	tookMs: number,
-	attemptMs: number,
+	attemptTimeoutMs: number,
 ): CallEnd {
 	if (isDeclaredError(error)) return 'succeeded';
-	if (reason !== undefined && isImpatience(reason.code, tookMs, attemptMs)) return 'cancelled';
+	if (reason !== undefined && isImpatience(reason.code, tookMs, attemptTimeoutMs))
+		return 'cancelled';
 	return reason === undefined || reason.code === 'FLOTILLA_DEADLINE_EXCEEDED'
 		? 'failed'
 		: 'cancelled';

@@ -3,7 +3,7 @@ export interface ResilienceOptions {
 	/** The most requests in progress; further ones fail with `FLOTILLA_OVERLOADED`. 100 when absent. */
 	readonly concurrency?: number;
 	/** The time after which an unanswered attempt fails, in milliseconds; 10_000 when absent. */
-	readonly attemptMs?: number;
+	readonly attemptTimeoutMs?: number;
 	/**
 	 * How often a failed request is repeated; never when absent. The failed one may have taken effect, so give the
 	 * other side a key that is the same each time, such as `call.commandId`.
@@ -20,7 +20,7 @@ export interface ResilientCaller {
 	 * Rejects with the last error of `work`; `FLOTILLA_DEADLINE_EXCEEDED` when it has not answered in time;
 	 * `FLOTILLA_OVERLOADED` or `FLOTILLA_UNAVAILABLE`, without an attempt, when too many are in progress or have failed.
 	 *
-	 * @param work Gets a signal that aborts after `attemptMs`, and when the caller stops waiting.
+	 * @param work Gets a signal that aborts after `attemptTimeoutMs`, and when the caller stops waiting.
 	 */
 	run<T>(work: (signal: AbortSignal) => Promise<T> | T): Promise<T>;
 }

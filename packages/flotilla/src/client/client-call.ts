@@ -72,9 +72,9 @@ export class ClientCall {
 	}
 
 	/** Ends the call as lost, unless this method is called again within that time. */
-	expectLife(withinMs: number): void {
+	expectLife(timeoutMs: number): void {
 		this.#cancelSilence();
-		this.#cancelSilence = this.#web.setTimer(withinMs, () => this.#endEarly(lost(this.operation)));
+		this.#cancelSilence = this.#web.setTimer(timeoutMs, () => this.#endEarly(lost(this.operation)));
 	}
 
 	/** Resolves after that time, or when the call ends early. */

@@ -21,7 +21,7 @@ export interface LockQueues {
 	close(): Promise<void>;
 }
 
-/** One request for a lock. The store keeps it as JSON. */
+/** One request for a lock. The store keeps the result of `encodeClaim`. */
 export interface LockClaim {
 	/** The name of the lock: well-formed text without U+0000. */
 	readonly name: string;
@@ -30,7 +30,7 @@ export interface LockClaim {
 	/** The instance that asks, for operators. */
 	readonly instance: string;
 	/** The time after which the claim expires without a renewal, in whole milliseconds: 1_000 to 3_600_000. */
-	readonly lastsMs: number;
+	readonly ttlMs: number;
 	/** The ids of the claims that the same call holds already, the oldest first. They reveal deadlocks. */
 	readonly holds: readonly string[];
 }
@@ -63,5 +63,16 @@ export interface LockPlace {
 	/** The number of claims before it; 0 when it holds the lock. */
 	readonly ahead: number;
 	/** The lifetime in milliseconds, where the store may grant a shorter one than the claim asks for. */
-	readonly lastsMs?: number;
+	readonly ttlMs?: number;
+}
+
+/** Encodes a claim as JSON. `ttlMs` is stored as `lastsMs`, which instances of every release read. */
+export function encodeClaim({ name, id, instance, ttlMs, holds }: LockClaim): string {
+	return JSON.stringify({ name, id, instance, lastsMs: ttlMs, holds });
+}
+
+/** Reverses `encodeClaim`. */
+export function decodeClaim(json: string): LockClaim {
+	const { name, id, instance, lastsMs, holds } = JSON.parse(json);
+	return { name, id, instance, ttlMs: lastsMs, holds };
 }

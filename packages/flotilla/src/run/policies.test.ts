@@ -76,8 +76,8 @@ test('a call that stays unanswered is sent to another instance, too: a query alw
 	const silent = await start('silent', { fabric }, true);
 	const lively = await start('lively', { fabric });
 	const addresses = [silent.address as Address, lively.address as Address];
-	const caller = async (name: string, attemptMs?: number) => {
-		const policies = attemptMs === undefined ? {} : { ping: { attemptMs } };
+	const caller = async (name: string, attemptTimeoutMs?: number) => {
+		const policies = attemptTimeoutMs === undefined ? {} : { ping: { attemptTimeoutMs } };
 		const registry = staticRegistry({ ping: addresses });
 		return (await start(name, { serve: [], fabric: { registry, token }, policies })).client(Ping);
 	};
@@ -108,8 +108,9 @@ test('policies for unknown services and with impossible numbers are refused at t
 	await assert.rejects(start('a', { policies: { ping: { concurrency: 0 } } }), {
 		message: /'policies.ping.concurrency' is 0, but must be a whole number from 1 to/,
 	});
-	await assert.rejects(start('a', { policies: { ping: { attemptMs: 1e12 } } }), {
-		message: /'policies.ping.attemptMs' is 1000000000000, but must be a whole number from 1 to/,
+	await assert.rejects(start('a', { policies: { ping: { attemptTimeoutMs: 1e12 } } }), {
+		message:
+			/'policies.ping.attemptTimeoutMs' is 1000000000000, but must be a whole number from 1 to/,
 	});
 	const misspelt = { ping: { concurency: 5 } as object };
 	await assert.rejects(start('a', { policies: misspelt }), {

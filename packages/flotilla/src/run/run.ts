@@ -47,7 +47,7 @@ export interface RunOptions {
 	readonly fabric?: FabricOptions;
 	/**
 	 * Bounds for the calls to services in other processes, by name of the service:
-	 * `{ payments: { concurrency: 200, attemptMs: 500 } }`. Services without an entry have the usual ones.
+	 * `{ payments: { concurrency: 200, attemptTimeoutMs: 500 } }`. Services without an entry have the usual ones.
 	 */
 	readonly policies?: Readonly<Record<string, Partial<Policy>>>;
 	/**

@@ -7,7 +7,7 @@ export interface LockOptions {
 	 * The time after which a holder that died or stands still loses the lock, in whole milliseconds: 1_000 to 3_600_000,
 	 * 15_000 when absent. A living holder renews it, and keeps it for any time.
 	 */
-	readonly lastsMs?: number;
+	readonly ttlMs?: number;
 	/**
 	 * The longest wait in milliseconds: 0 to 3_600_000, and within the deadline of the call. When absent, 5_000 or until
 	 * that deadline. The store always has a second for its first answer.
@@ -23,7 +23,7 @@ export interface HeldLock extends AsyncDisposable {
 	 */
 	readonly token: number;
 	/**
-	 * Aborts when the holder must stop: no renewal has succeeded for two thirds of `lastsMs`, the store has dropped the
+	 * Aborts when the holder must stop: no renewal has succeeded for two thirds of `ttlMs`, the store has dropped the
 	 * lock, the call was cancelled, or the lock was released.
 	 */
 	readonly signal: AbortSignal;

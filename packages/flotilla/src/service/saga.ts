@@ -49,7 +49,7 @@ export interface Saga<C, N extends Needs> {
 	wait<S extends Schema>(
 		name: string,
 		schema: S,
-		options: { readonly withinMs: number },
+		options: { readonly timeoutMs: number },
 	): Promise<OutputOf<S> | undefined>;
 	wait<S extends Schema>(name: string, schema: S): Promise<OutputOf<S>>;
 

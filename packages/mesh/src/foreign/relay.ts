@@ -58,8 +58,8 @@ export function send(
 }
 
 /** Resolves when the request has a connection. Rejects with `FLOTILLA_UNAVAILABLE`, and nothing was sent. */
-export function connected(request: ClientRequest, withinMs: number): Promise<ClientRequest> {
-	const timer = setTimeout(() => request.destroy(new Error('no connection in time')), withinMs);
+export function connected(request: ClientRequest, timeoutMs: number): Promise<ClientRequest> {
+	const timer = setTimeout(() => request.destroy(new Error('no connection in time')), timeoutMs);
 	return new Promise<ClientRequest>((resolve, reject) => {
 		request.on('error', ({ message }) => {
 			reject(

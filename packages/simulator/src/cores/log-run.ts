@@ -31,7 +31,7 @@ export function runLog(world: CoreWorld, protocol: LogProtocol<unknown, unknown>
 		machines: () => [...group.replicas.values()].map(({ machine }) => machine),
 		leader: () => leaderOf(group)?.machine,
 	});
-	recover(group, { everyMs: electionMs / 2, withinMs: RECOVERY * electionMs });
+	recover(group, { everyMs: electionMs / 2, timeoutMs: RECOVERY * electionMs });
 	group.history.check();
 }
 
@@ -43,7 +43,7 @@ export function tourLog(world: CoreWorld, protocol: LogProtocol<unknown, unknown
 		weather: calmWeather(),
 		entriesPerSnapshot: Infinity,
 	});
-	const patience = { everyMs: 10, withinMs: RECOVERY * group.tuning.electionMs };
+	const patience = { everyMs: 10, timeoutMs: RECOVERY * group.tuning.electionMs };
 	const hasWriter = (): boolean => leaderOf(group)?.status?.isWriter === true;
 	world.eventually('a member leads', patience, hasWriter);
 	world.run(10);
@@ -135,7 +135,10 @@ function recover(group: LogGroup, patience: Patience): void {
 		return false;
 	});
 	// With the smallest tuning, a member that joined late gets one entry for each round trip.
-	const catchUp = { ...patience, withinMs: patience.withinMs + judge.latest.index * ROUND_TRIP_MS };
+	const catchUp = {
+		...patience,
+		timeoutMs: patience.timeoutMs + judge.latest.index * ROUND_TRIP_MS,
+	};
 	world.eventually('every member votes, and reads the last write', catchUp, () => {
 		const { index, membership } = judge.latest;
 		const voters = membership.voters.flatMap((voter) => replicas.get(voter) ?? []);

@@ -45,7 +45,7 @@ export function runPbft(
 		leader: () => group.replicas[group.view % members.length],
 	});
 	for (const client of clients) group.call(client, 'read');
-	const patience = { everyMs: TIMEOUT_MS, withinMs: RECOVERY * TIMEOUT_MS };
+	const patience = { everyMs: TIMEOUT_MS, timeoutMs: RECOVERY * TIMEOUT_MS };
 	world.eventually('every call is answered', patience, () => group.calling.size === 0);
 	world.eventually('every correct member catches up', patience, () => group.isSettled);
 	group.history.check();
@@ -68,5 +68,5 @@ export function tourPbft(world: CoreWorld, protocol: PbftProtocol): void {
 	world.fault(['d'], 'withholds its votes, and lies');
 	world.run(1);
 	group.call('x', 'write');
-	world.eventually('the call is answered', { everyMs: 50, withinMs: 50 }, () => group.isSettled);
+	world.eventually('the call is answered', { everyMs: 50, timeoutMs: 50 }, () => group.isSettled);
 }

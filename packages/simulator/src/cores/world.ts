@@ -93,18 +93,18 @@ export class CoreWorld {
 	}
 
 	/** Runs until `holds`, which may also retry something, and fails if that takes too long. */
-	eventually(name: string, { everyMs, withinMs }: Patience, holds: () => boolean): void {
-		const deadlineMs = this.nowMs + withinMs;
+	eventually(name: string, { everyMs, timeoutMs }: Patience, holds: () => boolean): void {
+		const deadlineMs = this.nowMs + timeoutMs;
 		while (this.failure === undefined && !holds()) {
 			if (this.nowMs < deadlineMs) this.run(everyMs);
-			else this.fail(name, `it did not hold within ${withinMs} ms without faults`, 'eventually');
+			else this.fail(name, `it did not hold within ${timeoutMs} ms without faults`, 'eventually');
 		}
 	}
 }
 
 export interface Patience {
 	readonly everyMs: number;
-	readonly withinMs: number;
+	readonly timeoutMs: number;
 }
 
 /** A fast hash of 64 bits. It is enough here, where nobody searches for collisions. */

@@ -14,7 +14,7 @@ export interface OperationRequest<T> {
 	readonly kind: string;
 	/** The path, which goes into the hash of the trace. */
 	readonly digest: string;
-	readonly lastsMs: number;
+	readonly durationMs: number;
 	/** The operation does not complete before this time. */
 	readonly notBeforeMs?: number;
 	readonly perform: (operation: Operation) => T;
@@ -86,7 +86,7 @@ export class Operations {
 		const jitter = this.#kernel.chance.draw(this.#scope ^ jitterSalt, number);
 		const { nowMs } = this.#kernel;
 		const waitMs = this.readyMs - nowMs;
-		const delayMs = Math.max(waitMs + request.lastsMs * (1 + jitter), notBeforeMs - nowMs);
+		const delayMs = Math.max(waitMs + request.durationMs * (1 + jitter), notBeforeMs - nowMs);
 		if (this.strikes('disk.slow', number, digest)) {
 			// Short and long durations are equally likely.
 			this.#readyMs = nowMs + slowMsMax * this.draw(slowSalt, number) ** 3;

@@ -90,7 +90,7 @@ export class SimulatedDiskFile implements DiskFile {
 			this.#closed = this.#operations.run(this.#process, {
 				kind: 'close',
 				digest: this.path,
-				lastsMs: accessMs,
+				durationMs: accessMs,
 				notBeforeMs: this.#lastChangeMs + stepMs,
 				perform: () => {},
 			});
@@ -102,16 +102,20 @@ export class SimulatedDiskFile implements DiskFile {
 	 * Applies a change. Changes take effect in the order in which they were issued, even without
 	 * `await`.
 	 */
-	#change(kind: string, lastsMs: number, perform: (operation: Operation) => void): Promise<void> {
+	#change(
+		kind: string,
+		durationMs: number,
+		perform: (operation: Operation) => void,
+	): Promise<void> {
 		const notBeforeMs = this.#lastChangeMs + stepMs;
 		// Longer than any jitter, so that the next change certainly comes later.
-		this.#lastChangeMs = Math.max(notBeforeMs, this.#operations.readyMs + lastsMs * 2 + stepMs);
-		return this.#run(kind, lastsMs, perform, notBeforeMs);
+		this.#lastChangeMs = Math.max(notBeforeMs, this.#operations.readyMs + durationMs * 2 + stepMs);
+		return this.#run(kind, durationMs, perform, notBeforeMs);
 	}
 
 	#run<T>(
 		kind: string,
-		lastsMs: number,
+		durationMs: number,
 		perform: (operation: Operation) => T,
 		notBeforeMs = 0,
 	): Promise<T> {
@@ -122,7 +126,7 @@ export class SimulatedDiskFile implements DiskFile {
 				new FlotillaError('FLOTILLA_DISK_FAILED', message, { effect: 'none', details }),
 			);
 		}
-		const request = { kind, digest: this.path, lastsMs, notBeforeMs, perform };
+		const request = { kind, digest: this.path, durationMs, notBeforeMs, perform };
 		return this.#operations.run(this.#process, request);
 	}
 

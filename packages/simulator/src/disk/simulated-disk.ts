@@ -219,11 +219,11 @@ class ProcessDisk implements Disk {
 	#run<T>(
 		kind: string,
 		digest: string,
-		lastsMs: number,
+		durationMs: number,
 		perform: (operation: Operation) => T,
 	): Promise<T> {
 		const { operations, process } = this.#options;
-		return operations.run(process, { kind, digest, lastsMs, perform });
+		return operations.run(process, { kind, digest, durationMs, perform });
 	}
 }
 

@@ -6,7 +6,7 @@ import type { FleetOfMachines } from '../machine/fleet-of-machines.ts';
 interface Window {
 	/** The average interval at full weight. */
 	readonly everyMs: number;
-	readonly lastsMs: readonly [least: number, most: number];
+	readonly durationMs: readonly [least: number, most: number];
 	/**
 	 * Begins the fault. Returns its description and a function that ends it; `undefined` if it is
 	 * impossible now.
@@ -14,7 +14,7 @@ interface Window {
 	begin(
 		fleet: FleetOfMachines,
 		random: RandomSource,
-		lastsMs: number,
+		durationMs: number,
 		kernel: Kernel,
 	): Strike | undefined;
 }
@@ -54,7 +54,7 @@ export class Nemesis {
 	#schedule(fault: keyof typeof windows, count: number): void {
 		const id = `${fault}/nemesis#${count}`;
 		const random = this.#kernel.chance.stream(id);
-		const { everyMs, lastsMs, begin } = windows[fault] as Window;
+		const { everyMs, durationMs, begin } = windows[fault] as Window;
 		const waitMs = (everyMs * (0.25 + 1.5 * random.next())) / this.#kernel.faults.weight(fault);
 		this.#kernel.after(waitMs, undefined, 'nemesis', id, () => {
 			if (this.#stopped) return;
@@ -62,7 +62,7 @@ export class Nemesis {
 			if (!this.#kernel.faults.allows(id)) return;
 			// Short and long durations find different bugs, so both are frequent.
 			const share = random.next() * random.next();
-			const forMs = lastsMs[0] + (lastsMs[1] - lastsMs[0]) * share;
+			const forMs = durationMs[0] + (durationMs[1] - durationMs[0]) * share;
 			const strike = begin(this.#fleet, random, forMs, this.#kernel);
 			if (strike === undefined) return;
 			this.#kernel.faults.record(id, fault, `${strike.text} (for ${Math.round(forMs)} ms)`);
@@ -82,7 +82,7 @@ export class Nemesis {
 const windows = {
 	'network.partition': {
 		everyMs: 8_000,
-		lastsMs: [100, 15_000],
+		durationMs: [100, 15_000],
 		begin: (fleet, random) => {
 			const [left, right] = halves(fleet.machines, random);
 			return cut(fleet, [...pairs(left, right), ...pairs(right, left)], groups(left, right));
@@ -90,7 +90,7 @@ const windows = {
 	},
 	'network.one-way-partition': {
 		everyMs: 8_000,
-		lastsMs: [100, 15_000],
+		durationMs: [100, 15_000],
 		begin: (fleet, random) => {
 			const [left, right] = halves(fleet.machines, random);
 			return cut(fleet, pairs(left, right), `${left.join(', ')} cannot send to the others`);
@@ -98,7 +98,7 @@ const windows = {
 	},
 	'network.bridge': {
 		everyMs: 10_000,
-		lastsMs: [100, 15_000],
+		durationMs: [100, 15_000],
 		begin: (fleet, random) => {
 			const bridge = pick(fleet.machines, random);
 			const others = fleet.machines.filter((machine) => machine !== bridge);
@@ -109,27 +109,27 @@ const windows = {
 	},
 	'network.flapping': {
 		everyMs: 8_000,
-		lastsMs: [500, 10_000],
-		begin: (fleet, random, lastsMs, kernel) => {
+		durationMs: [500, 10_000],
+		begin: (fleet, random, durationMs, kernel) => {
 			const from = pick(fleet.machines, random);
 			const to = pick(fleet.machines, random);
 			if (from === undefined || to === undefined || from === to) return undefined;
-			return flap(fleet, kernel, { from, to, everyMs: 50 + 450 * random.next(), lastsMs });
+			return flap(fleet, kernel, { from, to, everyMs: 50 + 450 * random.next(), durationMs });
 		},
 	},
 	'process.crash': {
 		everyMs: 5_000,
-		lastsMs: [50, 8_000],
+		durationMs: [50, 8_000],
 		begin: (fleet, random) => end(fleet, random, 'crash'),
 	},
 	'process.power-loss': {
 		everyMs: 8_000,
-		lastsMs: [50, 8_000],
+		durationMs: [50, 8_000],
 		begin: (fleet, random) => end(fleet, random, 'power-loss'),
 	},
 	'process.stop': {
 		everyMs: 6_000,
-		lastsMs: [0, 0],
+		durationMs: [0, 0],
 		begin: (fleet, random) => {
 			const machine = pick(fleet.instances, random);
 			if (machine === undefined || !fleet.running(machine)) return undefined;
@@ -139,7 +139,7 @@ const windows = {
 	},
 	'process.twin': {
 		everyMs: 10_000,
-		lastsMs: [200, 10_000],
+		durationMs: [200, 10_000],
 		begin: (fleet, random) => {
 			const machine = pick(fleet.instances, random);
 			if (machine === undefined || !fleet.running(machine)) return undefined;
@@ -150,22 +150,22 @@ const windows = {
 	},
 	'process.pause': {
 		everyMs: 6_000,
-		lastsMs: [50, 45_000],
-		begin: (fleet, random, lastsMs) => {
+		durationMs: [50, 45_000],
+		begin: (fleet, random, durationMs) => {
 			const machine = pick([...fleet.instances, ...fleet.databases], random);
 			if (machine === undefined || !fleet.running(machine)) return undefined;
-			fleet.pause(machine, lastsMs);
+			fleet.pause(machine, durationMs);
 			return { text: `${machine} stands still`, end: () => fleet.pause(machine, 0) };
 		},
 	},
 	'process.slow': {
 		everyMs: 8_000,
-		lastsMs: [500, 15_000],
-		begin: (fleet, random, lastsMs, kernel) => {
+		durationMs: [500, 15_000],
+		begin: (fleet, random, durationMs, kernel) => {
 			const machine = pick([...fleet.instances, ...fleet.databases], random);
 			if (machine === undefined) return undefined;
 			const standsMs = 5 + 95 * random.next();
-			const untilMs = kernel.nowMs + lastsMs;
+			const untilMs = kernel.nowMs + durationMs;
 			let slow = true;
 			const slowDown = (): void => {
 				if (!slow || kernel.nowMs >= untilMs) return;
@@ -184,7 +184,7 @@ const windows = {
 	},
 	'clock.jump': {
 		everyMs: 6_000,
-		lastsMs: [0, 0],
+		durationMs: [0, 0],
 		begin: (fleet, random) => {
 			const machine = pick(fleet.machines, random);
 			if (machine === undefined) return undefined;
@@ -196,7 +196,7 @@ const windows = {
 	},
 	'database.crash': {
 		everyMs: 10_000,
-		lastsMs: [50, 5_000],
+		durationMs: [50, 5_000],
 		begin: (fleet, random) => {
 			const machine = pick(fleet.databases, random);
 			if (machine === undefined || !fleet.running(machine)) return undefined;
@@ -223,12 +223,12 @@ interface Flapping {
 	readonly from: string;
 	readonly to: string;
 	readonly everyMs: number;
-	readonly lastsMs: number;
+	readonly durationMs: number;
 }
 
 function flap(fleet: FleetOfMachines, kernel: Kernel, flapping: Flapping): Strike {
-	const { from, to, everyMs, lastsMs } = flapping;
-	const untilMs = kernel.nowMs + lastsMs;
+	const { from, to, everyMs, durationMs } = flapping;
+	const untilMs = kernel.nowMs + durationMs;
 	let down = false;
 	let over = false;
 	const turn = (): void => {

@@ -59,7 +59,7 @@ export function Locks({ locks }: Work) {
 					['Service', ({ service }) => <ServiceName name={service} />],
 					['Holder', ({ holder }) => <code>{holder.instance}</code>],
 					['Fencing token', ({ holder }) => holder.token || '–'],
-					['Lease ends in', ({ holder }) => duration(holder.lastsMs)],
+					['Lease ends in', ({ holder }) => duration(holder.ttlMs)],
 					[
 						'Waiters, in order',
 						({ waiters }) => <code>{waiters.map(({ instance }) => instance).join(', ')}</code>,

@@ -12,7 +12,7 @@ export interface ListedLock {
 	readonly name: string;
 	/** `lock`, `election`, or `task` for a lease of the platform, which has the token 0 and no queue. */
 	readonly kind: string;
-	readonly holder: Pick<QueuedClaim, 'instance' | 'token' | 'lastsMs'>;
+	readonly holder: Pick<QueuedClaim, 'instance' | 'token' | 'ttlMs'>;
 	/** In the order of their turns. */
 	readonly waiters: readonly Pick<QueuedClaim, 'instance'>[];
 }
@@ -20,9 +20,9 @@ export interface ListedLock {
 /** Describes the locks and elections of a service. */
 export function listLocks(service: string, claims: readonly QueuedClaim[]): readonly ListedLock[] {
 	return [...queuesOf(claims).values()].map(([first, ...others]) => {
-		const { name, instance, token, lastsMs } = first as QueuedClaim;
+		const { name, instance, token, ttlMs } = first as QueuedClaim;
 		const waiters = others.map((waiter) => ({ instance: waiter.instance }));
-		return { service, ...partsOf(name), holder: { instance, token, lastsMs }, waiters };
+		return { service, ...partsOf(name), holder: { instance, token, ttlMs }, waiters };
 	});
 }
 
@@ -37,7 +37,7 @@ export async function listTasks(database: Database): Promise<readonly ListedLock
 		holder: {
 			instance: String(holder).replace(/\/[^/]*$/, ''),
 			token: 0,
-			lastsMs: limits.deliveryLeaseMs,
+			ttlMs: limits.deliveryLeaseMs,
 		},
 		waiters: [],
 	}));

@@ -21,7 +21,7 @@ const claimOf = (id: string, name = 'lock/a') => ({
 	name,
 	id,
 	instance: 'one',
-	lastsMs: 3_000,
+	ttlMs: 3_000,
 	holds: [],
 });
 

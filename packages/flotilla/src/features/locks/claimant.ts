@@ -24,7 +24,7 @@ export class Claimant {
 	/** Cancelled when the claim is lost, refused or released. Renewals end then. */
 	readonly ended: Cancellation = new Cancellation();
 	readonly #parts: ClaimantParts;
-	#lastsMs: number;
+	#ttlMs: number;
 	#trustedUntilMs = 0;
 	#renewal: Timer | undefined;
 	#loss: Timer | undefined;
@@ -35,7 +35,7 @@ export class Claimant {
 	constructor(parts: ClaimantParts) {
 		this.#parts = parts;
 		this.claim = parts.claim;
-		this.#lastsMs = parts.claim.lastsMs;
+		this.#ttlMs = parts.claim.ttlMs;
 		this.ended.subscribe(() => this.#cancelTimers());
 	}
 
@@ -57,8 +57,8 @@ export class Claimant {
 		const { clock } = this.#parts;
 		const sentMs = clock.monotonicMs();
 		try {
-			const { token, ahead, lastsMs = this.#lastsMs } = await this.#take(waitMs);
-			this.#lastsMs = Math.min(lastsMs, this.#lastsMs);
+			const { token, ahead, ttlMs = this.#ttlMs } = await this.#take(waitMs);
+			this.#ttlMs = Math.min(ttlMs, this.#ttlMs);
 			this.#trust(sentMs);
 			if (ahead > limits.lockWaiters) {
 				throw this.end('FLOTILLA_OVERLOADED', `has ${limits.lockWaiters} waiters already`);
@@ -99,7 +99,7 @@ export class Claimant {
 
 	async #take(waitMs: number): Promise<LockPlace> {
 		if (this.ended.reason !== undefined) throw this.ended.reason;
-		const limitMs = Math.min(Math.max(waitMs, limits.lockAnswerMs), this.#lastsMs);
+		const limitMs = Math.min(Math.max(waitMs, limits.lockAnswerMs), this.#ttlMs);
 		const late = this.#parts.clock.setTimer(limitMs, () =>
 			this.end('FLOTILLA_UNAVAILABLE', `was not taken: its store was silent for ${limitMs} ms`),
 		);
@@ -141,8 +141,8 @@ export class Claimant {
 	 */
 	#trust(sentMs: number): void {
 		this.#cancelTimers();
-		this.#trustedUntilMs = sentMs + (this.#lastsMs * 2) / 3;
-		this.#renewal = this.#at(sentMs + this.#lastsMs / 3, () => void this.#renew());
+		this.#trustedUntilMs = sentMs + (this.#ttlMs * 2) / 3;
+		this.#renewal = this.#at(sentMs + this.#ttlMs / 3, () => void this.#renew());
 		this.#loss = this.#at(this.#trustedUntilMs, () => this.#expire());
 	}
 
@@ -155,7 +155,7 @@ export class Claimant {
 			if (await ticket.renew()) this.#trust(sentMs);
 			else this.end('FLOTILLA_LOCK_LOST', 'has expired');
 		} catch {
-			this.#renewal = this.#at(sentMs + this.#lastsMs / 15, () => void this.#renew());
+			this.#renewal = this.#at(sentMs + this.#ttlMs / 15, () => void this.#renew());
 		}
 	}
 

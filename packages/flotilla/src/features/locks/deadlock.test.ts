@@ -11,7 +11,7 @@ function claimsOf(wanted: readonly number[]): readonly QueuedClaim[] {
 			name: `${call}`,
 			id: `held ${call}`,
 			instance: `${call}`,
-			lastsMs: 1_000,
+			ttlMs: 1_000,
 			holds: [],
 			token: 1,
 		};

@@ -38,7 +38,7 @@ export class Election {
 	constructor(parts: ElectionParts) {
 		this.#parts = parts;
 		const name = storedName('election', parts.name);
-		this.#request = { name, lastsMs: limits.electionLastsMs, waitMs: Infinity };
+		this.#request = { name, ttlMs: limits.electionLastsMs, waitMs: Infinity };
 		this.#candidacy = backgroundContext(TraceContext.root(parts.host.random));
 	}
 

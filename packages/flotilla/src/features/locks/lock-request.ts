@@ -32,14 +32,14 @@ export function storedName(kind: 'lock' | 'election', name: string): string {
  */
 export function lockRequest(name: string, options: LockOptions, remainingMs: number): LockRequest {
 	const stored = storedName('lock', name);
-	const { lastsMs = limits.lockLastsMs, waitMs = limits.lockWaitMs, ...unknown } = options;
+	const { ttlMs = limits.lockLastsMs, waitMs = limits.lockWaitMs, ...unknown } = options;
 	const refuse = (problem: string): never => {
 		throw new TypeError(`The lock '${name}' was not taken: ${problem}.`);
 	};
 	const { lockLastsMinMs: minMs, lockLastsMaxMs: maxMs } = limits;
-	for (const key of Object.keys(unknown)) refuse(`'${key}' is neither 'lastsMs' nor 'waitMs'`);
-	if (!Number.isInteger(lastsMs) || lastsMs < minMs || lastsMs > maxMs) {
-		refuse(`'lastsMs' is ${lastsMs}, but must be a whole number from ${minMs} to ${maxMs}`);
+	for (const key of Object.keys(unknown)) refuse(`'${key}' is neither 'ttlMs' nor 'waitMs'`);
+	if (!Number.isInteger(ttlMs) || ttlMs < minMs || ttlMs > maxMs) {
+		refuse(`'ttlMs' is ${ttlMs}, but must be a whole number from ${minMs} to ${maxMs}`);
 	}
 	if (!Number.isFinite(waitMs) || waitMs < 0 || waitMs > maxMs) {
 		refuse(`'waitMs' is ${waitMs}, but must be a number from 0 to ${maxMs}`);
@@ -48,5 +48,5 @@ export function lockRequest(name: string, options: LockOptions, remainingMs: num
 		const message = `The lock '${name}' was not taken: 'waitMs' is ${waitMs}, but the call has only ${Math.floor(remainingMs)} ms left.`;
 		throw new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', message, { effect: 'none' });
 	}
-	return { name: stored, lastsMs, waitMs };
+	return { name: stored, ttlMs, waitMs };
 }

@@ -2,7 +2,12 @@ import { type Grant, readGrants } from '../../database/lease-table.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { Database, SqlRow } from '../../host/database.ts';
-import type { LockClaim, QueuedClaim } from '../../host/lock-store.ts';
+import {
+	decodeClaim,
+	encodeClaim,
+	type LockClaim,
+	type QueuedClaim,
+} from '../../host/lock-store.ts';
 
 /** Part of the stored format, like the hash in `counterOf`: with another counter, the tokens of a lock would fall. */
 const COUNTERS = 1_024;
@@ -11,7 +16,7 @@ const selectClaims = sql`select name, holder, renewal, lock_name, token from flo
 
 /** The row of a claim. */
 export function grantOf(claim: LockClaim): Grant {
-	return { name: `claim/${claim.id}`, holder: JSON.stringify(claim) };
+	return { name: `claim/${claim.id}`, holder: encodeClaim(claim) };
 }
 
 /** The row that names the holder of a lock of another store. */
@@ -21,7 +26,7 @@ export function recordOf({ name, id }: LockClaim): Grant {
 
 /** The claim of a row. */
 export function claimOf({ holder, token }: SqlRow): QueuedClaim {
-	return { ...(JSON.parse(String(holder)) as LockClaim), token: Number(token) };
+	return { ...decodeClaim(String(holder)), token: Number(token) };
 }
 
 /** Appends a claim, and returns the queue that ends with it. Closes the fence of a holder from another store. */

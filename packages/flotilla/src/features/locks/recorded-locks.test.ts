@@ -12,7 +12,7 @@ test('a claim whose record may still arrive never holds its lock', async () => {
 		},
 	};
 	const store = { ticket: () => ({ wait: async () => {}, renew: async () => true }) };
-	const claim = { name: 'lock/a', id: '1', instance: 'a', lastsMs: 1_000, holds: [] };
+	const claim = { name: 'lock/a', id: '1', instance: 'a', ttlMs: 1_000, holds: [] };
 	const ticket = recordedLocks(store as never, database as never, new ManualClock()).ticket(claim);
 	const { signal } = new AbortController();
 	await assert.rejects(ticket.wait(signal));

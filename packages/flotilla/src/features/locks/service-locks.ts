@@ -117,7 +117,7 @@ export class ServiceLocks {
 		await this.#parts.queues.close();
 	}
 
-	#claim(context: Context, { name, lastsMs }: LockRequest): Claimant {
+	#claim(context: Context, { name, ttlMs }: LockRequest): Claimant {
 		const { service, instance, queues, host } = this.#parts;
 		const { clock, random } = host;
 		const ofCall = this.#ofCall.get(context) ?? new Set();
@@ -125,7 +125,7 @@ export class ServiceLocks {
 			throw tooMany(name, `this instance of '${service}'`, limits.locks);
 		if (ofCall.size >= limits.locksOfCall) throw tooMany(name, 'its call', limits.locksOfCall);
 		const holds = [...ofCall].filter(({ isHolder }) => isHolder).map(({ claim }) => claim.id);
-		const claim = { name, id: uuidV7(clock, random), instance, lastsMs, holds };
+		const claim = { name, id: uuidV7(clock, random), instance, ttlMs, holds };
 		const isAbandoned = (): boolean =>
 			clock.monotonicMs() > context.deadlineMs || commandOf(context)?.isAnswered === true;
 		const claimant = new Claimant({

@@ -28,14 +28,14 @@ interface Waiter {
 
 /**
  * The locks of a service in its own database, on any engine. The database expires nothing: a process that sees a claim
- * stand still for its `lastsMs` deletes exactly that renewal of it.
+ * stand still for its `ttlMs` deletes exactly that renewal of it.
  */
 export class SqlLocks implements LockQueues {
 	readonly #database: Database;
 	readonly #clock: Clock;
 	/** By the names of their rows, which are also the notifications that wake them. */
 	readonly #waiters = new Map<string, Waiter>();
-	/** The last sightings, by lock and row. They outlive a wait, which may be shorter than `lastsMs`. */
+	/** The last sightings, by lock and row. They outlive a wait, which may be shorter than `ttlMs`. */
 	readonly #seen = new Map<string, ReadonlyMap<string, ObservedGrant>>();
 	/** The locks whose queue a poll is reading or changing. */
 	readonly #polled = new Set<string>();
@@ -113,7 +113,7 @@ export class SqlLocks implements LockQueues {
 		for (const row of queue) {
 			const sighting = observeGrant(row, before?.get(String(row.name)), this.#clock);
 			seen.set(sighting.name, sighting);
-			if (sighting.stillMs >= claimOf(row).lastsMs) expiries.push(expiryOf(sighting));
+			if (sighting.stillMs >= claimOf(row).ttlMs) expiries.push(expiryOf(sighting));
 		}
 		this.#seen.set(lock, seen);
 		if (expiries.length > 0) await this.#remove(lock, expiries);

@@ -132,9 +132,9 @@ export class Group {
 	}
 
 	/** Waits for a turn to write, and for the entries of earlier turns. Returns its id. Throws like `current`. */
-	async takeTurn(database: string, lastsMs: number): Promise<string> {
+	async takeTurn(database: string, ttlMs: number): Promise<string> {
 		const id = this.#idPrefix + (this.#idCount++).toString(36);
-		const request = encodeLine({ database, member: this.network.member, id, lastsMs });
+		const request = encodeLine({ database, member: this.network.member, id, lastsMs: ttlMs });
 		const grant = decodeLine<Grant>(await this.wait.insist(() => this.#ask('turn', request)));
 		this.clock.follow(grant.atMs);
 		await this.reached(grant.index);

@@ -40,8 +40,8 @@ export class Proposer implements Agreement {
 	async begin(isAlone: boolean): Promise<WriteTurn> {
 		const database = this.#store.file.name;
 		// A long transaction outlasts its first turn, and gets a longer one for its next run.
-		const lastsMs = limits.writeTurnMs + 2 * this.#losses * this.#lastRunMs;
-		const id = await this.#group.takeTurn(database, Math.min(lastsMs, limits.writeTurnMaxMs));
+		const ttlMs = limits.writeTurnMs + 2 * this.#losses * this.#lastRunMs;
+		const id = await this.#group.takeTurn(database, Math.min(ttlMs, limits.writeTurnMaxMs));
 		const release = await this.#store.hold();
 		const [base, atMs] = [this.#store.index, this.nowMs()];
 		let isProposed = false;

@@ -6,7 +6,7 @@ export interface TurnRequest {
 	readonly member: string;
 	readonly id: string;
 	/** The turn passes on if no proposal arrives within this time. */
-	readonly lastsMs: number;
+	readonly lastsMs: number; // Part of the wire format between members.
 }
 
 interface Waiter extends TurnRequest {

@@ -270,9 +270,9 @@ test('a saga sleeps and waits across restarts, and goes on when it is told', asy
 		await hold(s, parts, 'ada');
 		await s.sleep(1_800_000);
 		const courier = await s.wait('courier', z.object({ name: z.string() }), {
-			withinMs: 7_200_000,
+			timeoutMs: 7_200_000,
 		});
-		const second = await s.wait('second', z.string(), { withinMs: 60_000 });
+		const second = await s.wait('second', z.string(), { timeoutMs: 60_000 });
 		return { text: `${courier?.name} ${second}` };
 	});
 	const options = { idempotencyKey: 'one', timeoutMs: 10 } as const;
@@ -437,7 +437,7 @@ test('signals of one name queue up, and each wait takes the next one that it can
 		const first = await s.wait('review', z.string());
 		await s.step('review', () => 'a step may have the same name');
 		const second = await s.wait('review', z.string());
-		const third = await s.wait('review', z.string(), { withinMs: 1_000 });
+		const third = await s.wait('review', z.string(), { timeoutMs: 1_000 });
 		return { text: `${first} ${second} ${third}` };
 	});
 	const answer = world.trips().book({ id: 'ada' }, { timeoutMs: 7_200_000 });

@@ -148,11 +148,11 @@ function handleOf(attempt: Attempt): Saga<unknown, Needs> {
 	const waited = async (
 		name: string,
 		schema: Schema,
-		{ withinMs = Number.POSITIVE_INFINITY }: { readonly withinMs?: number } = {},
+		{ timeoutMs = Number.POSITIVE_INFINITY }: { readonly timeoutMs?: number } = {},
 	): Promise<unknown> => {
 		const problemOf = async (data: unknown): Promise<string | undefined> =>
 			(await schema['~standard'].validate(data)).issues?.[0]?.message;
-		const data = await attempt.wait(name, checkedMs(withinMs), problemOf);
+		const data = await attempt.wait(name, checkedMs(timeoutMs), problemOf);
 		if (data === undefined) return undefined;
 		const result = await schema['~standard'].validate(data);
 		if (result.issues === undefined) return result.value;

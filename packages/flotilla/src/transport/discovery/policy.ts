@@ -11,10 +11,10 @@ export interface Policy {
 	 * key. The first answer counts. When absent, 1 s for queries, and never for commands: the handlers of
 	 * both instances would do their work outside of the database twice.
 	 */
-	readonly attemptMs?: number;
+	readonly attemptTimeoutMs?: number;
 }
 
-const BOUNDS: readonly string[] = ['concurrency', 'attemptMs'] satisfies (keyof Policy)[];
+const BOUNDS: readonly string[] = ['concurrency', 'attemptTimeoutMs'] satisfies (keyof Policy)[];
 
 /** Eleven days. No timer waits much longer. */
 export const BOUND_MAX = 1_000_000_000;

@@ -41,7 +41,7 @@ type Observed = Awaited<ReturnType<typeof openObserved>>;
 async function showAll({ api }: Observed, seen = new Set<string>()): Promise<void> {
 	const isNew = (...key: unknown[]): boolean => seen.size < seen.add(JSON.stringify(key)).size;
 	await Promise.all([api.history({}), api.processes({}), api.marks({}), api.alerts({})]);
-	await api.objectives({});
+	await api.slos({});
 	assert.equal((await api.status({})).isInMemory, false);
 	for (const { name: service } of (await api.map({})).nodes) {
 		if (isNew('service', service)) await api.traces({ service });

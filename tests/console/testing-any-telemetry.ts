@@ -36,8 +36,8 @@ const knownKey = fc.constantFrom(
 	'flotilla.outcome',
 	'peer.service',
 	'error.type',
-	'flotilla.objective.share',
-	'flotilla.objective.within_ms',
+	'flotilla.slo.target',
+	'flotilla.slo.latency_ms',
 	'db.system',
 	'reason',
 );

@@ -66,7 +66,7 @@ const Probe = contract('all-kinds', {
 			}),
 			output: z.string(),
 			auth: 'public',
-			deprecated: { since: '2026-01-01', gone: '2099-01-01' },
+			deprecated: { since: '2026-01-01', sunset: '2099-01-01' },
 		},
 		inside: { output: z.string() },
 	},

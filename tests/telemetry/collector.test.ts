@@ -171,8 +171,8 @@ test('telemetry waits for a collector that is away, and tells failures from refu
 		logs: [{ message: 'counting', fields: { sku: 'bug' } }, { level: 'error' }],
 	});
 	assert.partialDeepStrictEqual((await store.operations({})).rows, [{ calls: 3, failed: 1 }]);
-	assert.partialDeepStrictEqual((await store.objectives({})).rows, [
-		{ withinMs: 60_000, reached: 2 / 3 },
+	assert.partialDeepStrictEqual((await store.slos({})).rows, [
+		{ latencyMs: 60_000, reached: 2 / 3 },
 	]);
 	assert.equal(records.filter(({ message }) => message.includes('collector')).length, 1);
 });
@@ -204,11 +204,11 @@ test('an app keeps its telemetry though port and folder are taken, and tells of 
 	assert.equal((await store.status({})).isInMemory, true);
 });
 
-test('an impossible objective, URL or header is refused', async () => {
+test('an impossible SLO, URL or header is refused', async () => {
 	using folder = scratch();
 	const Bad = contract('bad', {
 		version: 1,
-		queries: { get: { objective: { within: 300, share: 99 } } },
+		queries: { get: { slo: { latencyMs: 300, target: 99 } } },
 	});
 	const bad = app('bad', [service(Bad, () => ({ queries: { get: () => {} } }))]);
 	await assert.rejects(

@@ -26,7 +26,7 @@ export const Stock = contract('stock', {
 		count: {
 			input: z.object({ sku: z.string() }),
 			errors: { notFound: z.object({}) },
-			objective: { within: 60_000, share: 0.99 },
+			slo: { latencyMs: 60_000, target: 0.99 },
 			http: 'GET /stock/{sku}',
 			auth: 'public',
 		},

@@ -96,8 +96,8 @@ export const Console = belowApi(
 			processes: stored('processes', 'Lists the processes that have sent telemetry.'),
 			runs: stored('runs', 'Lists the starts of apps.'),
 			marks: stored('marks', 'Lists deploys and faults.'),
-			objectives: stored('objectives', 'Lists the objectives of operations.'),
-			alerts: stored('alerts', 'Lists missed objectives.'),
+			slos: stored('slos', 'Lists the SLOs of operations.'),
+			alerts: stored('alerts', 'Lists missed SLOs.'),
 			status: stored('status', 'Returns the size of the store and its warnings.'),
 			work: {
 				...get('work', 'Lists waiting events, jobs, sagas, transactions, locks and members.'),

@@ -15,17 +15,17 @@ export function tellDeprecation({ deprecated }: Operation, response: ServerRespo
 
 export function deprecationHeaders({
 	since,
-	gone,
+	sunset,
 	see,
 }: Deprecation): Readonly<Record<string, string>> {
 	return {
 		deprecation: `@${Date.parse(since) / 1_000}`,
-		...(gone !== undefined && { sunset: new Date(gone).toUTCString() }),
+		...(sunset !== undefined && { sunset: new Date(sunset).toUTCString() }),
 		...(see !== undefined && { link: `<${see}>; rel="deprecation"` }),
 	};
 }
 
 /** The reason of `@deprecated` in GraphQL, where one response may answer many operations. */
-export function deprecationInWords({ since, gone, see }: Deprecation): string {
-	return `Since ${since}.${gone ? ` Gone on ${gone}.` : ''}${see ? ` See ${see}` : ''}`;
+export function deprecationInWords({ since, sunset, see }: Deprecation): string {
+	return `Since ${since}.${sunset ? ` Sunset on ${sunset}.` : ''}${see ? ` See ${see}` : ''}`;
 }

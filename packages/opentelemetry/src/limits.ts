@@ -74,6 +74,6 @@ export const limits = {
 	searchPrefixes: 4,
 	/** Searches in progress; further ones fail with `FLOTILLA_OVERLOADED`. */
 	searches: 256,
-	/** The time between two reviews of objectives and old rows. */
+	/** The time between two reviews of SLOs and old rows. */
 	tendMs: 5_000,
 };

@@ -121,16 +121,16 @@ export const Mark = z.object({
 export type Mark = z.infer<typeof Mark>;
 
 /** The promise of an operation: this share of its calls succeeds within this time. */
-export const Objective = z.object({
+export const Slo = z.object({
 	service: z.string(),
 	operation: z.string(),
-	withinMs: z.number(),
-	share: z.number(),
+	latencyMs: z.number(),
+	target: z.number(),
 });
-export type Objective = z.infer<typeof Objective>;
+export type Slo = z.infer<typeof Slo>;
 
-/** A time in which an operation missed its objective. */
-export const Alert = Objective.extend({
+/** A time in which an operation missed its SLO. */
+export const Alert = Slo.extend({
 	id: z.int(),
 	sinceMs: z.number(),
 	untilMs: z.number().optional().describe('Absent while it lasts.'),
@@ -282,12 +282,12 @@ export const queries = {
 	},
 	/** Faults, and a deploy for each run. */
 	marks: { input: z.object({ ...range, ...page }), output: pageOf(Mark) },
-	/** Objectives, with the share of good calls in the last 5 minutes. */
-	objectives: {
+	/** SLOs, with the share of good calls in the last 5 minutes. */
+	slos: {
 		input: z.object(page),
-		output: pageOf(Objective.extend({ calls: z.number(), reached: z.number() })),
+		output: pageOf(Slo.extend({ calls: z.number(), reached: z.number() })),
 	},
-	/** Missed objectives. */
+	/** Missed SLOs. */
 	alerts: { input: z.object({ ...range, ...page }), output: pageOf(Alert) },
 	/** The state of the store. */
 	status: {

@@ -143,7 +143,7 @@ export const Orders = contract('orders', {
 			description: 'Places an order. Stock and payment are checked a moment later.',
 			input: NewOrder,
 			output: Order,
-			objective: { within: 300, share: 0.99 },
+			slo: { latencyMs: 300, target: 0.99 },
 			errors: { unknownProduct: error(z.object({ skus: z.array(z.string()) }), { status: 422 }) },
 			http: {
 				route: 'POST /orders',

@@ -45,7 +45,7 @@ export const Products = contract('products', {
 				...paging,
 			}),
 			output: pageOf(Product),
-			objective: { within: 100, share: 0.99 },
+			slo: { latencyMs: 100, target: 0.99 },
 			errors: { invalidCursor: error(InvalidCursor, { status: 422 }) },
 			http: 'GET /products',
 			auth: 'public',

@@ -10,7 +10,7 @@ const { queries, commands } = Payments.definition;
 export const PaymentsV1 = contract('payments', {
 	version: 1,
 	description: 'Charges and refunds orders. Use version 2.',
-	deprecated: { since: '2026-12-01', gone: '2027-12-01', see: '/docs' },
+	deprecated: { since: '2026-12-01', sunset: '2027-12-01', see: '/docs' },
 	queries: {
 		limit: queries.limit,
 		ledger: { ...queries.ledger, output: z.object({ accounts: z.array(AccountV1) }) },

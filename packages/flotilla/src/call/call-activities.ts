@@ -21,9 +21,9 @@ export class CallActivities {
 	#lastWay: Way = 'local';
 	#last: Activity;
 
-	/** @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID` for an impossible objective. */
+	/** @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID` for an impossible SLO. */
 	constructor(telemetry: Telemetry, operation: Operation, isRemote: boolean) {
-		if (!isRemote) checkObjective(operation);
+		if (!isRemote) checkSlo(operation);
 		this.#telemetry = telemetry;
 		this.#operation = operation;
 		this.#isRemote = isRemote;
@@ -52,7 +52,7 @@ export class CallActivities {
 	}
 
 	#create(caller: string | undefined, way: Way): Activity {
-		const { address, service, version, name, objective } = this.#operation;
+		const { address, service, version, name, slo } = this.#operation;
 		const side = this.#isRemote
 			? ({
 					kind: way === 'job' ? 'producer' : 'client',
@@ -68,10 +68,10 @@ export class CallActivities {
 					metric: 'rpc.server.call.duration',
 					help: 'Duration of calls to operations.',
 				} as const);
-		// The caller's span carries the objective: it exists also when no instance answers.
-		const promised = objective && {
-			'flotilla.objective.within_ms': objective.within,
-			'flotilla.objective.share': objective.share,
+		// The caller's span carries the SLO: it exists also when no instance answers.
+		const promised = slo && {
+			'flotilla.slo.latency_ms': slo.latencyMs,
+			'flotilla.slo.target': slo.target,
 		};
 		return this.#telemetry.activity({
 			...side,
@@ -88,12 +88,12 @@ export class CallActivities {
 }
 
 /** `contract()` does not check it, because browsers would load the check. */
-function checkObjective({ address, objective, streaming }: Operation): void {
-	if (objective === undefined) return;
-	if (streaming) refuseContract(`${address} is invalid: a streaming result has no objective.`);
-	const { within, share } = objective;
-	if (Number.isFinite(within) && within > 0 && share > 0 && share < 1) return;
+function checkSlo({ address, slo, streaming }: Operation): void {
+	if (slo === undefined) return;
+	if (streaming) refuseContract(`${address} is invalid: a streaming result has no SLO.`);
+	const { latencyMs, target } = slo;
+	if (Number.isFinite(latencyMs) && latencyMs > 0 && target > 0 && target < 1) return;
 	refuseContract(
-		`${address} is invalid: its objective is ${JSON.stringify(objective)}, but needs 'within' above 0 ms and 'share' between 0 and 1.`,
+		`${address} is invalid: its SLO is ${JSON.stringify(slo)}, but needs 'latencyMs' above 0 and 'target' between 0 and 1.`,
 	);
 }

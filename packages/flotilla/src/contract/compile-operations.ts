@@ -37,7 +37,7 @@ export interface Operation {
 	readonly http: HttpOperation | undefined;
 	readonly auth: string | undefined;
 	readonly timeoutMs: number;
-	readonly objective: OperationDefinition['objective'];
+	readonly slo: OperationDefinition['slo'];
 	readonly deprecated: Deprecation | undefined;
 	/** Whether the answers of the command are not recorded. */
 	readonly idempotent: boolean;
@@ -92,7 +92,7 @@ const knownKeys = [
 	'auth',
 	'timeoutMs',
 	'deprecated',
-	'objective',
+	'slo',
 ];
 const commandKeys = ['idempotent', 'concurrency', 'perSecond', 'from'];
 
@@ -161,7 +161,7 @@ function compileOperation(
 		errors: compileErrors(address, given.errors ?? {}),
 		http: compileHttp(address, kind, version, given, { input, output }),
 		auth: given.auth,
-		objective: given.objective,
+		slo: given.slo,
 		timeoutMs,
 		deprecated: given.deprecated && checkedDeprecation(address, given.deprecated),
 		idempotent: given.idempotent ?? false,
@@ -171,14 +171,15 @@ function compileOperation(
 }
 
 function checkedDeprecation(address: string, given: Deprecation): Deprecation {
-	const { since, gone, see } = given;
-	refuseUnknownKeys(`${address}, deprecated`, given, ['since', 'gone', 'see']);
-	for (const [name, day] of Object.entries({ since, gone })) {
-		if (day === undefined && name === 'gone') continue;
+	const { since, sunset, see } = given;
+	refuseUnknownKeys(`${address}, deprecated`, given, ['since', 'sunset', 'see']);
+	for (const [name, day] of Object.entries({ since, sunset })) {
+		if (day === undefined && name === 'sunset') continue;
 		if (/^\d{4}-\d\d-\d\d$/.test(day ?? '') && !Number.isNaN(Date.parse(day ?? ''))) continue;
 		refuse(address, `deprecated.${name} is '${day}', but must be a day such as 2026-12-01`);
 	}
-	if (gone !== undefined && gone < since) refuse(address, 'it is gone before it is deprecated');
+	if (sunset !== undefined && sunset < since)
+		refuse(address, 'deprecated.sunset is before deprecated.since');
 	// The address becomes part of a header.
 	if (see !== undefined && !/^(https?:\/\/|\/)[\x21\x23-\x3b\x3d\x3f-\x7e]*$/.test(see)) {
 		refuse(address, `deprecated.see is '${see}', but must be an address or a path`);

@@ -357,14 +357,14 @@ test('a deprecation has real days in their order, and an address that fits a hea
 	const make = (deprecated: object) =>
 		contract('orders', { version: 1, deprecated: deprecated as never, queries: { get: {} } });
 	const since = '2026-12-01';
-	const whole = { since, gone: '2027-12-01', see: 'https://example.com/v2' };
+	const whole = { since, sunset: '2027-12-01', see: 'https://example.com/v2' };
 	assert.deepEqual(make(whole).operations.get('get')?.deprecated, whole);
 	for (const wrong of [
 		{},
 		{ since: 'soon' },
 		{ since: '2026-13-01' },
-		{ since, gone: '2026-11-30' },
-		{ since, gone: 'never' },
+		{ since, sunset: '2026-11-30' },
+		{ since, sunset: 'never' },
 		{ since, see: 'javascript:alert(1)' },
 		{ since, see: '/a>; rel="x"' },
 		{ since, until: since },

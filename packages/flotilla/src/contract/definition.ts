@@ -85,8 +85,8 @@ export interface AwaitOutcome {
 export interface Deprecation {
 	/** The day since when nobody should begin to use it: `2026-12-01`. */
 	readonly since: string;
-	/** The day on which it may be gone. */
-	readonly gone?: string;
+	/** The day from which it may be removed: `2027-12-01`. */
+	readonly sunset?: string;
 	/** The address of a page that tells what to use instead: `https://…`, or a path of the edge. */
 	readonly see?: string;
 }
@@ -106,10 +106,10 @@ export interface OperationDefinition {
 	/** The default timeout of callers, 1 to 3_600_000 ms; 10_000 when absent, none for streams. */
 	readonly timeoutMs?: number;
 	/**
-	 * The promise that this `share` of the calls (between 0 and 1) is answered `within` so many milliseconds and does
-	 * not fail. A collector raises an alert when it is missed. Not for streaming results.
+	 * The service level objective: the fraction `target` of the calls (between 0 and 1) succeeds within `latencyMs`.
+	 * A collector raises an alert when it is missed. Not for streaming results.
 	 */
-	readonly objective?: { readonly within: number; readonly share: number };
+	readonly slo?: { readonly latencyMs: number; readonly target: number };
 	/** Set when callers should move to something else; that of the contract when absent. */
 	readonly deprecated?: Deprecation;
 }

@@ -149,11 +149,11 @@ test('an app without queries has no schema', () => {
 });
 
 test('a deprecated operation says since when and until when', () => {
-	const deprecated = { since: '2026-01-01', gone: '2099-01-01' };
+	const deprecated = { since: '2026-01-01', sunset: '2099-01-01' };
 	const Old = contract('old', { version: 1, deprecated, queries: { get: { auth } } });
 	assert.equal(
 		typesOf([Old]).get('Query'),
-		'oldGet: Boolean @deprecated(reason: "Since 2026-01-01. Gone on 2099-01-01.")',
+		'oldGet: Boolean @deprecated(reason: "Since 2026-01-01. Sunset on 2099-01-01.")',
 	);
 });
 

@@ -30,7 +30,7 @@ export class StoreThread implements AsyncDisposable {
 		processes: this.#query('processes'),
 		runs: this.#query('runs'),
 		marks: this.#query('marks'),
-		objectives: this.#query('objectives'),
+		slos: this.#query('slos'),
 		alerts: this.#query('alerts'),
 		status: this.#query('status'),
 		mark: async (mark) => void (await this.call('mark', mark)),

@@ -6,7 +6,7 @@ import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { from, type Sketch, TestStore, times } from './testing-store.ts';
 
-const attributes = { 'flotilla.objective.within_ms': 300, 'flotilla.objective.share': 0.9 };
+const attributes = { 'flotilla.slo.latency_ms': 300, 'flotilla.slo.target': 0.9 };
 const slow = (count: number) => (call: number) => ({ durationMs: call <= count ? 301 : 300 });
 
 /** Makes 20 calls in each step of 10 seconds. */
@@ -26,12 +26,10 @@ async function serve(
 	}
 }
 
-test('calls at the very bounds of an objective raise no alert, nor do a few bad ones', async () => {
+test('calls at the very bounds of an SLO raise no alert, nor do a few bad ones', async () => {
 	using kept = new TestStore();
 	await serve(kept, 10, slow(2));
-	assert.partialDeepStrictEqual((await kept.ask('objectives')).rows, [
-		{ calls: 200, reached: 0.9 },
-	]);
+	assert.partialDeepStrictEqual((await kept.ask('slos')).rows, [{ calls: 200, reached: 0.9 }]);
 	kept.nowMs += 600_000;
 	await serve(kept, 1, slow(4));
 	assert.deepEqual((await kept.ask('alerts')).rows, []);
@@ -47,7 +45,7 @@ test('an alert tells when the miss began, the deploy before it, and a trace', as
 	const [alert] = (await kept.ask('alerts')).rows;
 	assert.partialDeepStrictEqual(alert, { sinceMs, follows: { id: 'second' } });
 	assert.deepEqual(kept.warnings, [
-		'place has missed its objective since 2027-01-01 00:05:00 UTC: 70 % of the calls succeeded within 300 ms, instead of 90 %. It follows a deploy at 2027-01-01 00:05:00 UTC: the start of orders.',
+		'place has missed its SLO since 2027-01-01 00:05:00 UTC: 70 % of the calls succeeded within 300 ms, instead of 90 %. It follows a deploy at 2027-01-01 00:05:00 UTC: the start of orders.',
 	]);
 	assert.equal((await kept.ask('trace', { traceId: alert?.traceId ?? '' }))?.durationMs, 301);
 });

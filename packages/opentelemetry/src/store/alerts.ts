@@ -1,5 +1,5 @@
 import { limits } from '../limits.ts';
-import type { Alert, Input, Objective, Output } from '../queries.ts';
+import type { Alert, Input, Output } from '../queries.ts';
 import {
 	causeOf,
 	followsWithinMs,
@@ -12,6 +12,7 @@ import {
 import { marks } from './processes.ts';
 import { endless, pageOf, type Search } from './search.ts';
 import { steps } from './series.ts';
+import { fromStoredSlo, type StoredSlo } from './stored-slo.ts';
 import type { Tables } from './tables.ts';
 
 interface AlertRow {
@@ -21,9 +22,11 @@ interface AlertRow {
 	readonly alert: string;
 }
 
+type StoredAlert = StoredSlo & Pick<Alert, 'sinceMs' | 'reached' | 'follows' | 'traceId'>;
+
 const [{ stepMs }] = steps;
 
-/** The objectives with calls in the long window, by their JSON. */
+/** The SLOs with calls in the long window, by their JSON. */
 function recentSlots({
 	tables,
 	nowMs,
@@ -47,7 +50,7 @@ function recentSlots({
 /**
  * Raises and ends alerts. Returns those that it has raised.
  *
- * @param misses By series of an objective, the id of a trace that missed it.
+ * @param misses By series of an SLO, the id of a trace that missed it.
  */
 export function reviewAlerts(search: Search, misses: ReadonlyMap<number, string>): Alert[] {
 	const { tables, nowMs } = search;
@@ -59,11 +62,11 @@ export function reviewAlerts(search: Search, misses: ReadonlyMap<number, string>
 	);
 	const raised: Alert[] = [];
 	for (const key of new Set([...recent.keys(), ...open.keys()])) {
-		const objective: Objective = JSON.parse(key);
+		const slo: StoredSlo = JSON.parse(key);
 		// The bad calls of an alert that has ended do not count for the next one.
 		const endedMs = tables.number('select max(untilMs) from alerts where objective = ?', key);
 		const slots = (recent.get(key) ?? []).filter(({ atMs }) => atMs + stepMs > endedMs);
-		const verdict = judge(slots, objective.share, nowMs);
+		const verdict = judge(slots, slo.share, nowMs);
 		const id = open.get(key);
 		if (id !== undefined && verdict.is === 'met') {
 			tables.run('update alerts set untilMs = ?, isTold = 0 where id = ?', nowMs, id);
@@ -78,7 +81,7 @@ export function reviewAlerts(search: Search, misses: ReadonlyMap<number, string>
 		const sinceMs = Math.max(verdict.sinceMs, follows?.fromMs ?? 0);
 		const traceId = misses.get(slots[0]?.series ?? 0);
 		const alert = JSON.stringify({
-			...objective,
+			...slo,
 			sinceMs,
 			reached: verdict.reached,
 			follows,
@@ -130,15 +133,19 @@ export function alerts(search: Search, input: Input<'alerts'>): Output<'alerts'>
 	return { ...page, rows: page.rows.map(alertOf) };
 }
 
-export function objectives(search: Search, input: Input<'objectives'>): Output<'objectives'> {
+export function slos(search: Search, input: Input<'slos'>): Output<'slos'> {
 	const rows = [...recentSlots(search)].map(([key, slots]) => {
 		const { calls, reached } = totalOf(slots);
-		return { ...JSON.parse(key), calls, reached };
+		return { ...fromStoredSlo<StoredSlo>(JSON.parse(key)), calls, reached };
 	});
 	return pageOf(input, rows);
 }
 
 function alertOf({ id, untilMs, alert }: AlertRow): Alert {
-	const whole = { id, ...JSON.parse(alert), ...(untilMs !== null && { untilMs }) };
+	const whole = {
+		id,
+		...fromStoredSlo<StoredAlert>(JSON.parse(alert)),
+		...(untilMs !== null && { untilMs }),
+	};
 	return { ...whole, text: textOf(whole) };
 }

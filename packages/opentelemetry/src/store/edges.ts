@@ -1,5 +1,5 @@
 import { boundedName, type Shape } from '../batch.ts';
-import type { Objective, Output } from '../queries.ts';
+import type { Output, Slo } from '../queries.ts';
 
 export type Edge = Pick<Output<'map'>['edges'][number], 'from' | 'to' | 'kind'>;
 
@@ -33,13 +33,19 @@ export function edgeBetween(parent: Shape, child: Shape): Edge | undefined {
 	return { from: parent.service, to: child.service, kind: kindOf(child) };
 }
 
-/** The objective that a span carries in its attributes. */
-export function objectiveOf(shape: Shape): Objective | undefined {
-	const withinMs = Number(shape.attributes['flotilla.objective.within_ms']);
-	const share = Number(shape.attributes['flotilla.objective.share']);
-	if (!(Number.isFinite(withinMs) && share > 0 && share < 1)) return undefined;
+/** The SLO that a span carries in its attributes. */
+export function sloOf(shape: Shape): Slo | undefined {
+	const { attributes } = shape;
+	// Processes of earlier releases send `flotilla.objective.*`.
+	const latencyMs = Number(
+		attributes['flotilla.slo.latency_ms'] ?? attributes['flotilla.objective.within_ms'],
+	);
+	const target = Number(
+		attributes['flotilla.slo.target'] ?? attributes['flotilla.objective.share'],
+	);
+	if (!(Number.isFinite(latencyMs) && target > 0 && target < 1)) return undefined;
 	const service = isIncoming(shape) ? shape.service : (shape.peer ?? shape.service);
-	return { service, operation: shape.name, withinMs, share };
+	return { service, operation: shape.name, latencyMs, target };
 }
 
 function kindOf({ kind }: Shape): Edge['kind'] {

@@ -9,7 +9,7 @@ export interface Slot {
 
 export const longWindowMs = 300_000;
 const shortWindowMs = 60_000;
-/** Fewer bad calls raise no alert: on a quiet operation, one would miss any objective. */
+/** Fewer bad calls raise no alert: on a quiet operation, one would miss any SLO. */
 const badCallsMin = 5;
 /** An alert follows a deploy or a fault that ended at most this long before it. */
 export const followsWithinMs = 600_000;
@@ -19,18 +19,18 @@ export type Verdict =
 	| { readonly is: 'missed'; readonly sinceMs: number; readonly reached: number };
 
 /**
- * Judges an objective. It is missed if the long and the short window both miss it, and met again when the short one
+ * Judges an SLO. It is missed if the long and the short window both miss it, and met again when the short one
  * meets it. The miss began where the excess of bad calls up to now is largest.
  *
  * @param slots Those of the long window, oldest first.
  * @see Beyer et al., "The Site Reliability Workbook", 2018, chapter 5; Page, "Continuous Inspection Schemes", 1954.
  */
-export function judge(slots: readonly Slot[], share: number, nowMs: number): Verdict {
+export function judge(slots: readonly Slot[], target: number, nowMs: number): Verdict {
 	const since = (fromMs: number) => totalOf(slots.filter(({ atMs }) => atMs >= fromMs));
-	if (since(nowMs - shortWindowMs).reached >= share) return { is: 'met' };
+	if (since(nowMs - shortWindowMs).reached >= target) return { is: 'met' };
 	const long = totalOf(slots);
-	if (long.reached >= share || long.bad < badCallsMin) return { is: 'undecided' };
-	const excess = ({ atMs }: Slot): number => since(atMs).bad - since(atMs).calls * (1 - share);
+	if (long.reached >= target || long.bad < badCallsMin) return { is: 'undecided' };
+	const excess = ({ atMs }: Slot): number => since(atMs).bad - since(atMs).calls * (1 - target);
 	const { atMs } = slots.reduce((worst, slot) => (excess(slot) > excess(worst) ? slot : worst));
 	return { is: 'missed', sinceMs: atMs, reached: since(atMs).reached };
 }
@@ -48,8 +48,8 @@ export function causeOf(marks: readonly Mark[], sinceMs: number): Mark | undefin
 
 export function textOf({
 	operation,
-	share,
-	withinMs,
+	target,
+	latencyMs,
 	reached,
 	sinceMs,
 	untilMs,
@@ -60,11 +60,11 @@ export function textOf({
 	const percent = (part: number): string => `${Number((part * 100).toPrecision(5))} %`;
 	const when =
 		untilMs === undefined
-			? `has missed its objective since ${time(sinceMs)}`
-			: `missed its objective from ${time(sinceMs)} to ${time(untilMs)}`;
+			? `has missed its SLO since ${time(sinceMs)}`
+			: `missed its SLO from ${time(sinceMs)} to ${time(untilMs)}`;
 	const cause =
 		follows === undefined
 			? 'It follows no known deploy or fault'
 			: `It follows a ${follows.kind} at ${time(follows.fromMs)}: ${follows.text}`;
-	return `${operation} ${when}: ${percent(Math.floor(reached * 1_000) / 1_000)} of the calls succeeded within ${withinMs} ms, instead of ${percent(share)}. ${cause}.`;
+	return `${operation} ${when}: ${percent(Math.floor(reached * 1_000) / 1_000)} of the calls succeeded within ${latencyMs} ms, instead of ${percent(target)}. ${cause}.`;
 }

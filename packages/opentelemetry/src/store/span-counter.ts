@@ -1,24 +1,25 @@
 import { durationAt, hasParent, idOf, type Shape, shapeAt } from '../batch.ts';
 import { limits } from '../limits.ts';
-import { edgeOf, isIncoming, objectiveOf } from './edges.ts';
+import { edgeOf, isIncoming, sloOf } from './edges.ts';
 import { type Arrival, HeldSpans, type SpanPlace } from './held-spans.ts';
 import { ParentEdges } from './parent-edges.ts';
 import { Route, Sampler } from './sampler.ts';
 import type { SeriesWriter } from './series.ts';
+import { toStoredSlo } from './stored-slo.ts';
 import type { Tally } from './tally.ts';
 
 /** Where the spans of one shape count. */
 interface Role {
 	readonly operation: { readonly tally: Tally; readonly route: Route } | undefined;
 	readonly edge: Tally | undefined;
-	readonly objective:
-		| { readonly tally: Tally; readonly series: number; readonly withinMs: number }
+	readonly slo:
+		| { readonly tally: Tally; readonly series: number; readonly latencyMs: number }
 		| undefined;
 }
 
-/** Counts every span for its operation, edge and objective, and chooses those to keep. */
+/** Counts every span for its operation, edge and SLO, and chooses those to keep. */
 export class SpanCounter {
-	/** By series of an objective, the id of the last trace that missed it. */
+	/** By series of an SLO, the id of the last trace that missed it. */
 	readonly misses = new Map<number, string>();
 	readonly #series: SeriesWriter;
 	readonly #held = new HeldSpans();
@@ -44,15 +45,15 @@ export class SpanCounter {
 			const shape = shapeAt(spans, index);
 			const place = spans.shapeOf[index] as number;
 			roles[place] ??= this.#roleOf(shape, !hasParent(spans, index), nowMs);
-			const { operation, edge, objective } = roles[place];
+			const { operation, edge, slo } = roles[place];
 			const durationMs = durationAt(spans, index);
 			operation?.tally.record(durationMs, shape.failed);
 			edge?.record(durationMs, shape.failed);
-			if (objective === undefined) continue;
-			objective.tally.count++;
-			if (!shape.failed && durationMs <= objective.withinMs) continue;
-			objective.tally.failed++;
-			missed.set(objective.series, index);
+			if (slo === undefined) continue;
+			slo.tally.count++;
+			if (!shape.failed && durationMs <= slo.latencyMs) continue;
+			slo.tally.failed++;
+			missed.set(slo.series, index);
 		}
 		for (const [series, index] of missed) this.misses.set(series, idOf(spans, index, 'trace'));
 		const arrived = new Map(
@@ -73,16 +74,16 @@ export class SpanCounter {
 	#roleOf(shape: Shape, isRoot: boolean, nowMs: number): Role {
 		const all = this.#series;
 		const edge = edgeOf(shape);
-		const objective = objectiveOf(shape);
-		const promised = objective && all.derived('objectives', objective, nowMs);
+		const slo = sloOf(shape);
+		const promised = slo && all.derived('objectives', toStoredSlo(slo), nowMs);
 		const isOperation = isIncoming(shape) || (isRoot && edge === undefined);
 		return {
 			operation: isOperation ? this.#operationOf(shape, nowMs) : undefined,
 			edge: edge && all.tallyOf(all.derived('edges', edge, nowMs)),
-			objective: promised && {
+			slo: promised && {
 				tally: all.tallyOf(promised),
 				series: promised.id,
-				withinMs: objective.withinMs,
+				latencyMs: slo.latencyMs,
 			},
 		};
 	}

@@ -3,7 +3,7 @@ import type { Batch } from '../batch.ts';
 import { limits } from '../limits.ts';
 import type { Input, Mark, Output, QueryName } from '../queries.ts';
 import { repairedResult } from '../repair.ts';
-import { alerts, objectives, postAlerts, reviewAlerts } from './alerts.ts';
+import { alerts, postAlerts, reviewAlerts, slos } from './alerts.ts';
 import { gaps, history, map, metric, metrics, operations } from './figures.ts';
 import { logs } from './logs.ts';
 import { marks, processes, runs, writeMark } from './processes.ts';
@@ -55,7 +55,7 @@ export class SqliteStore {
 		processes,
 		runs,
 		marks,
-		objectives,
+		slos,
 		alerts,
 		status: async (search) => ({
 			nowMs: search.nowMs,
@@ -105,7 +105,7 @@ export class SqliteStore {
 		}
 	}
 
-	/** Removes old rows, judges objectives and calls the webhook. Call it every few seconds. */
+	/** Removes old rows, judges SLOs and calls the webhook. Call it every few seconds. */
 	async tend(): Promise<void> {
 		const { webhook, warn } = this.#parts;
 		this.#change(({ spans }, nowMs) => {

@@ -1,4 +1,4 @@
-import type { Alert, Objective } from '@flotilla/opentelemetry/queries';
+import type { Alert, Slo } from '@flotilla/opentelemetry/queries';
 import { useQuery } from '../state/api.ts';
 import { linkTo, parameters } from '../state/location.ts';
 import { nowMs } from '../state/time.ts';
@@ -8,22 +8,22 @@ import { Pager, Table } from '../view/table.tsx';
 
 const NOTICES_MAX = 3;
 
-const promised = ({ share, withinMs }: Objective): string =>
-	`${Number((share * 100).toFixed(4))} % within ${duration(withinMs)}`;
-const metricsOf = ({ service, operation }: Objective) => (
+const promised = ({ target, latencyMs }: Slo): string =>
+	`${Number((target * 100).toFixed(4))} % within ${duration(latencyMs)}`;
+const metricsOf = ({ service, operation }: Slo) => (
 	<a href={linkTo('metrics', { service, operation })}>{operation}</a>
 );
 const exampleOf = ({ traceId }: Alert) =>
 	traceId && <a href={linkTo('traces', { id: traceId })}>See a trace</a>;
 
-/** The objectives that are missed now. */
+/** The SLOs that are missed now. */
 export function OpenAlerts() {
 	const open = useQuery('alerts', {}).value?.rows.filter(({ untilMs }) => untilMs === undefined);
 	return (
 		<>
 			{open?.slice(0, NOTICES_MAX).map((alert) => (
 				<Notice key={alert.id} tone="bad">
-					<b>{alert.operation}</b> has missed its objective ({promised(alert)}) since{' '}
+					<b>{alert.operation}</b> has missed its SLO ({promised(alert)}) since{' '}
 					{time(alert.sinceMs)}
 					{alert.follows && (
 						<>
@@ -41,14 +41,14 @@ export function AlertsPage() {
 	const alerts = useQuery('alerts', { cursor: parameters.value.cursor }, { inRange: true });
 	return (
 		<>
-			<Card title="Missed objectives">
+			<Card title="Missed SLOs">
 				<Loaded from={alerts}>
 					{({ rows, next }) => (
 						<>
 							<Table
 								rows={rows}
 								keyOf={({ id }) => id}
-								empty="No objective was missed in this time."
+								empty="No SLO was missed in this time."
 								columns={[
 									['Operation', metricsOf],
 									[
@@ -61,7 +61,7 @@ export function AlertsPage() {
 										({ sinceMs, untilMs = nowMs() }) =>
 											`${time(sinceMs)}, for ${duration(untilMs - sinceMs)}`,
 									],
-									['Objective', promised],
+									['SLO', promised],
 									['Reached', ({ reached }) => percent(reached)],
 									[
 										'Follows',
@@ -80,36 +80,36 @@ export function AlertsPage() {
 					)}
 				</Loaded>
 			</Card>
-			<Objectives />
+			<Slos />
 		</>
 	);
 }
 
-function Objectives() {
+function Slos() {
 	return (
-		<Card title="Objectives" note="In the last 5 minutes">
-			<Loaded from={useQuery('objectives', {})}>
+		<Card title="SLOs" note="In the last 5 minutes">
+			<Loaded from={useQuery('slos', {})}>
 				{({ rows }) => (
 					<Table
 						rows={rows}
 						keyOf={({ service, operation }) => `${service} ${operation}`}
 						empty={
 							<>
-								No operation has an objective. Add one in its contract:{' '}
-								<code>{'objective: { within: 300, share: 0.99 }'}</code>
+								No operation has an SLO. Add one in its contract:{' '}
+								<code>{'slo: { latencyMs: 300, target: 0.99 }'}</code>
 							</>
 						}
 						columns={[
 							['Operation', metricsOf],
-							['Objective', promised],
+							['SLO', promised],
 							['Calls', ({ calls }) => count(calls), ({ calls }) => calls],
 							[
 								'Reached',
-								({ calls, reached, share }) =>
+								({ calls, reached, target }) =>
 									calls > 0 && (
 										<>
 											{percent(reached)}
-											<Meter share={reached} tone={reached < share ? 'bad' : 'good'} />
+											<Meter share={reached} tone={reached < target ? 'bad' : 'good'} />
 										</>
 									),
 								({ reached }) => reached,

@@ -199,7 +199,7 @@ function refusals(scenario: Register): void {
 /** Tests handlers whose result contradicts their transaction. */
 function contradictions(scenario: Register): void {
 	const answers = { id: 'a', run: 1 };
-	const done = { code: 'FLOTILLA_TX_ANSWER', effect: 'done' };
+	const done = { code: 'FLOTILLA_TX_RESULT_MISMATCH', effect: 'done' };
 
 	scenario('a response that the transaction did not return is an error, with effect', (engine) =>
 		withTestService(
@@ -258,7 +258,7 @@ function contradictions(scenario: Register): void {
 			},
 			async ({ act, failure, faults }) => {
 				faults.fail('tested', 'lost after commit');
-				const hidden = { code: 'FLOTILLA_TX_ANSWER', effect: 'unknown' };
+				const hidden = { code: 'FLOTILLA_TX_RESULT_MISMATCH', effect: 'unknown' };
 				assert.deepEqual(await failure({ id: 'a' }, key), hidden);
 				assert.deepEqual(await act({ id: 'a' }, key), answers);
 				faults.fail('tested', 'lost after commit');
@@ -276,7 +276,7 @@ function contradictions(scenario: Register): void {
 				return answers;
 			},
 			async ({ failure, faults }) => {
-				const early = { code: 'FLOTILLA_TX_ANSWER', effect: 'unknown' };
+				const early = { code: 'FLOTILLA_TX_RESULT_MISMATCH', effect: 'unknown' };
 				assert.deepEqual(await failure({ id: 'a' }), early);
 				// If that transaction fails, the service stays usable.
 				faults.fail('tested', 'refused');

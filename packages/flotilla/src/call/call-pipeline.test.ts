@@ -214,7 +214,7 @@ test('an unexpected error of a handler is in the log, and hidden from the caller
 
 test('only errors that tell every caller what to do pass through', async () => {
 	const passing = [
-		'FLOTILLA_COMMAND_VARIES',
+		'FLOTILLA_NONDETERMINISTIC_RETRY',
 		'FLOTILLA_UNAUTHENTICATED',
 		'FLOTILLA_UNAVAILABLE',
 		'FLOTILLA_OVERLOADED',

@@ -454,7 +454,7 @@ function nothing(): void {}
 const bugs: ReadonlySet<string> = new Set<ErrorCode>([
 	'FLOTILLA_HANDLER_FAILED',
 	'FLOTILLA_OUTPUT_INVALID',
-	'FLOTILLA_COMMAND_VARIES',
+	'FLOTILLA_NONDETERMINISTIC_RETRY',
 ]);
 
 /** The command as a part of the one whose handler calls it. With a key of its own it stands alone. */

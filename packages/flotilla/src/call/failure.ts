@@ -52,7 +52,7 @@ export function varyingOf({ inner, operation }: CallContext, error: unknown): un
 	if (error.details.operation !== address) return error;
 	const message = `${inner.calledBy} ran again, and now called ${address} with another input. The first call may have taken effect; this one did not run.`;
 	const details = { operation: inner.calledBy, called: address };
-	return new FlotillaError('FLOTILLA_COMMAND_VARIES', message, { details, cause: error });
+	return new FlotillaError('FLOTILLA_NONDETERMINISTIC_RETRY', message, { details, cause: error });
 }
 
 function handlerFailed(call: CallContext, thrown: unknown): FlotillaError {
@@ -104,7 +104,7 @@ export function describe(thrown: unknown): string {
 
 /** Whether an error means the same to every caller further up: retry later, with a token, or never. */
 function passesOn(code: ErrorCode): boolean {
-	if (code === 'FLOTILLA_COMMAND_VARIES' || code === 'FLOTILLA_CONFIGURATION') return true;
+	if (code === 'FLOTILLA_NONDETERMINISTIC_RETRY' || code === 'FLOTILLA_CONFIGURATION') return true;
 	// Tokens come from the caller.
 	if (code === 'FLOTILLA_POSITION_INVALID' || code === 'FLOTILLA_POSITION_EXPIRED') return true;
 	return [401, 499, 503, 504].includes(errorTable[code].status);

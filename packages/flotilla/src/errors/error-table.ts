@@ -136,7 +136,7 @@ export const errorTable = {
 		status: 422,
 		remedy: 'Use a new idempotency key for a new command, or send the original input.',
 	},
-	FLOTILLA_COMMAND_VARIES: {
+	FLOTILLA_NONDETERMINISTIC_RETRY: {
 		when: 'A command was tried again, and its handler called another command with a different input.',
 		effect: 'unknown',
 		status: 500,
@@ -186,7 +186,7 @@ export const errorTable = {
 		status: 500,
 		remedy: 'Merge both into one `tx`, or split the command into two. In a saga, use `s.tx`.',
 	},
-	FLOTILLA_TX_ANSWER: {
+	FLOTILLA_TX_RESULT_MISMATCH: {
 		when: 'A command returned something other than the result that its transaction recorded.',
 		effect: 'done',
 		status: 500,

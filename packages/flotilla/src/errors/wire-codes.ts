@@ -3,6 +3,8 @@ import type { ErrorCode } from './error-table.ts';
 /** Renamed codes keep their first spelling between processes, so that a rolling update preserves their meaning. */
 const wireCodes: Readonly<Partial<Record<ErrorCode, string>>> = {
 	FLOTILLA_SAGA_COMPENSATED: 'FLOTILLA_SAGA_UNDONE',
+	FLOTILLA_TX_RESULT_MISMATCH: 'FLOTILLA_TX_ANSWER',
+	FLOTILLA_NONDETERMINISTIC_RETRY: 'FLOTILLA_COMMAND_VARIES',
 };
 
 const codes = new Map(Object.entries(wireCodes).map(([code, wireCode]) => [wireCode, code]));

@@ -143,7 +143,7 @@ test('a second transaction is refused, and so is an answer that differs from the
 		await insert(input, environment, call);
 		return { count: 7 };
 	});
-	assert.equal(await codeOf(other.write({ id: 'a' })), 'FLOTILLA_TX_ANSWER done');
+	assert.equal(await codeOf(other.write({ id: 'a' })), 'FLOTILLA_TX_RESULT_MISMATCH done');
 });
 
 test('a transaction that returns no answer is refused with the cure, and changes nothing', async () => {

@@ -330,7 +330,7 @@ async function runHandler(handler: Handler, input: never, call: CallContext): Pr
 		if (!isAnswer || command?.transaction === 'none') throw error;
 		problem = `threw '${error.code}', but its transaction did not fail`;
 	}
-	throw new FlotillaError('FLOTILLA_TX_ANSWER', `${operation.address} ${problem}.`, {
+	throw new FlotillaError('FLOTILLA_TX_RESULT_MISMATCH', `${operation.address} ${problem}.`, {
 		effect: command?.transaction === 'committed' ? 'done' : 'unknown',
 		details: { operation: operation.address },
 	});
@@ -436,7 +436,7 @@ function sameAnswer(call: CallContext, result: unknown): unknown {
 	const { command, operation } = call;
 	if (operation.output === undefined || sameJson(result, command?.result)) return result;
 	throw new FlotillaError(
-		'FLOTILLA_TX_ANSWER',
+		'FLOTILLA_TX_RESULT_MISMATCH',
 		`${operation.address} returned something other than the result of its transaction.`,
 		{ details: { operation: operation.address } },
 	);
@@ -448,7 +448,7 @@ function noAnswer({ address }: Operation): FlotillaError {
 		`The transaction of ${address} returned nothing, but the command has an output: ` +
 		'return the answer from the function that `tx` gets, and write `return tx(…)`. Nothing was changed.';
 	const details = { operation: address };
-	return new FlotillaError('FLOTILLA_TX_ANSWER', message, { effect: 'none', details });
+	return new FlotillaError('FLOTILLA_TX_RESULT_MISMATCH', message, { effect: 'none', details });
 }
 
 function checkedLength(call: CallContext, result: unknown): unknown {

@@ -85,7 +85,7 @@ test('another input on a later try is refused, and the error names both operatio
 	await assert.rejects(buy(), { code: 'FLOTILLA_HANDLER_FAILED' });
 	for (let time = 0; time < 2; time++) {
 		const error: FlotillaError = await buy().then(assert.fail, (thrown) => thrown);
-		assert.deepEqual([error.code, error.effect], ['FLOTILLA_COMMAND_VARIES', 'unknown']);
+		assert.deepEqual([error.code, error.effect], ['FLOTILLA_NONDETERMINISTIC_RETRY', 'unknown']);
 		assert.match(error.message, /shop@1\/buy .*bank@1\/charge .*call\.commandId/);
 	}
 	assert.deepEqual(await charges(), [{ id: 'a', amountMinor: 10 }]);

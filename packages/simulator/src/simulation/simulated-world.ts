@@ -71,7 +71,7 @@ const hopeless: ReadonlySet<string> = new Set<ErrorCode>([
 	'FLOTILLA_UNAUTHENTICATED',
 	'FLOTILLA_FORBIDDEN',
 	'FLOTILLA_IDEMPOTENCY_KEY_REUSED',
-	'FLOTILLA_COMMAND_VARIES',
+	'FLOTILLA_NONDETERMINISTIC_RETRY',
 ]);
 
 /** The codes with which a version refuses the data of a newer one. */

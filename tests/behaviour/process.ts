@@ -9,7 +9,7 @@ const { serve, port, dataDir, ports } = options;
 const fleet = await run(app, {
 	serve,
 	dataDir,
-	fabric: {
+	transport: {
 		listen: { host: '127.0.0.1', port },
 		token: FLEET_TOKEN,
 		...(options.postgres === undefined && { registry: registryOf(ports) }),

@@ -95,7 +95,7 @@ test('a service in Python is a member of the fleet, and each event counts once a
 		opened.use(
 			await run(app('shop', [], { elsewhere: [Recommendations] }), {
 				dataDir: join(data, secret),
-				fabric: { registry: fileRegistry(registry), token: secret },
+				transport: { registry: fileRegistry(registry), token: secret },
 				logLevel: 'error',
 			}),
 		);

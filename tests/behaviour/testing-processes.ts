@@ -61,7 +61,7 @@ export async function openProcesses(
 			dataDir: join(folder, 'client'),
 			serve: [],
 			logLevel: 'error',
-			fabric: {
+			transport: {
 				token: FLEET_TOKEN,
 				...(server === undefined && { registry: registryOf(ports) }),
 			},

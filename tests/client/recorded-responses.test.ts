@@ -71,15 +71,15 @@ test('responses that were recorded before a deployment are returned as they were
 	const next = version(after);
 	const listen = { host: '127.0.0.1', port: 0 };
 	const token = 'a secret of the test';
-	const fabric = { registry: staticRegistry({}), listen, token };
-	const fleet = opened.use(await run(next.shop, { dataDir, logLevel, fabric }));
+	const transport = { registry: staticRegistry({}), listen, token };
+	const fleet = opened.use(await run(next.shop, { dataDir, logLevel, transport }));
 	const registry = staticRegistry({ orders: [fleet.address as NonNullable<typeof fleet.address>] });
 	const front = opened.use(
 		await run(next.shop, {
 			dataDir: join(folder, 'front'),
 			logLevel,
 			serve: [],
-			fabric: { registry, token },
+			transport: { registry, token },
 		}),
 	);
 	for (const one of [fleet, front]) {

@@ -43,12 +43,12 @@ test('the pages about a whole fleet', { skip: noBrowser }, async (t) => {
 		async () => {
 			await using opened = new AsyncDisposableStack();
 			const members = await freeAddresses(['a', 'b', 'c']);
-			const fabric = { token: 'the token of this test, which is long enough' };
+			const transport = { token: 'the token of this test, which is long enough' };
 			const start = async (member: string) =>
 				opened.use(
 					await run(office(), {
 						...watched(member),
-						fabric,
+						transport,
 						databases: replicated({ member, members }),
 					}),
 				);

@@ -62,7 +62,7 @@ for (const [moment, unheard] of Object.entries(deaf)) {
 				operations: false,
 				logLevel: 'error',
 				serve: names.filter((name) => name !== 'exchange'),
-				fabric: {
+				transport: {
 					token,
 					listen: { host: '127.0.0.1', port: 0 },
 					registry: {

@@ -100,7 +100,7 @@ if (process.send !== undefined && process.argv[2] !== undefined) {
 			operations: false,
 			logLevel: 'error',
 			databases: postgres({ url, layout: 'schema', prefix }),
-			fabric: {
+			transport: {
 				token,
 				listen: { host: '127.0.0.1', port: 0 },
 				registry: staticRegistry({ euros: others, dollars: others }),

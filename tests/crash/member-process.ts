@@ -3,6 +3,6 @@ import { replicated, run } from 'flotilla/run';
 import registers from './registers.ts';
 
 process.on('disconnect', () => process.exit());
-const { dataDir, fabric, ...group } = JSON.parse(process.argv[2] ?? '');
+const { dataDir, transport, ...group } = JSON.parse(process.argv[2] ?? '');
 const databases = replicated({ ...group, snapshotAfterEntries: 40 });
-await run(registers, { dataDir, fabric, databases, logLevel: 'warn' });
+await run(registers, { dataDir, transport, databases, logLevel: 'warn' });

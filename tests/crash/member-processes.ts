@@ -22,8 +22,8 @@ export class MemberProcesses implements AsyncDisposable {
 		return `127.0.0.1:${await this.#port(member)}`;
 	}
 
-	async fabricOf(member: string): Promise<Address> {
-		return { host: '127.0.0.1', port: await this.#port(`fabric of ${member}`) };
+	async transportOf(member: string): Promise<Address> {
+		return { host: '127.0.0.1', port: await this.#port(`transport of ${member}`) };
 	}
 
 	async start(member: string): Promise<void> {
@@ -33,11 +33,11 @@ export class MemberProcesses implements AsyncDisposable {
 			this.#links.set(member + other, link);
 			members[other] = `127.0.0.1:${link.port}`;
 		}
-		const fabric = { token, listen: await this.fabricOf(member) };
+		const transport = { token, listen: await this.transportOf(member) };
 		const options = JSON.stringify({
 			member,
 			members,
-			fabric,
+			transport,
 			dataDir: `${this.folder}/${member}`,
 		});
 		const child = fork(new URL('./member-process.ts', import.meta.url), [options], {

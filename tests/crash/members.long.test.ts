@@ -138,13 +138,13 @@ test(
 		});
 		const add = async (member: string) => {
 			await group.start(member);
-			const fabric = {
+			const transport = {
 				token,
-				registry: staticRegistry({ registers: [await group.fabricOf(member)] }),
+				registry: staticRegistry({ registers: [await group.transportOf(member)] }),
 			};
 			const dataDir = `${group.folder}/client-${member}`;
 			const fleet = opened.use(
-				await run(registers, { dataDir, serve: [], fabric, logLevel: 'error' }),
+				await run(registers, { dataDir, serve: [], transport, logLevel: 'error' }),
 			);
 			load.add(member, fleet.client(Registers));
 			return fleet.client(Registers);

@@ -52,13 +52,13 @@ test('a service whose process has ended is not serving, while the others are', a
 		}));
 	const band = app('band', [sounding('bell'), sounding('horn')]);
 	const token = 'the-token-of-this-test-0123456789abcdef';
-	const start = async (serve: string[], fabric: RunOptions['fabric']) =>
+	const start = async (serve: string[], transport: RunOptions['transport']) =>
 		opened.use(
 			await run(band, {
 				dataDir: join(folder, `of-${serve}`),
 				serve,
 				logLevel: 'error',
-				fabric: { token, registry: staticRegistry({}), ...fabric },
+				transport: { token, registry: staticRegistry({}), ...transport },
 			}),
 		);
 	const listen = { host: '127.0.0.1', port: 0 };

@@ -29,7 +29,7 @@ const fleet = await run(app('poll', [votes]), {
 	dataDir,
 	logLevel: 'error',
 	databases: replicated({ member, members }),
-	fabric: { listen: { host: '127.0.0.1', port: 0 }, token: 'the token of this test' },
+	transport: { listen: { host: '127.0.0.1', port: 0 }, token: 'the token of this test' },
 });
 const { url } = await gateway(fleet, { port: 0, grpc: true });
 

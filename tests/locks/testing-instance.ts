@@ -35,7 +35,7 @@ export interface Site {
 
 export function optionsOf(site: Site | ReplicatedOptions): Partial<RunOptions> {
 	if (!('members' in site)) return serversOf(site);
-	return { databases: replicated(site), fabric: { token: 'the token of this test' } };
+	return { databases: replicated(site), transport: { token: 'the token of this test' } };
 }
 
 export function serversOf({ engine, port, prefix }: Site) {

@@ -41,7 +41,7 @@ const policies = fc
 	.tuple(fc.array(rules, { maxLength: 5 }), fc.integer({ min: 0, max: 5 }))
 	.map(([allow, lot]): MeshPolicy => structuredClone({ ...policy, allow, enforce: lot !== 3 }));
 
-test('each export decides as the library does, and by service on the fabric', () => {
+test('each export decides as the library does, and by service on the transport', () => {
 	fc.assert(
 		fc.property(policies, fc.constantFrom('istio', 'linkerd', 'consul'), (given, to) => {
 			const { resources, notes } = exportMesh(given, { to, contracts, namespace: 'shop' });
@@ -73,7 +73,7 @@ test('the export for Istio matches its published schemas', () => {
 	assert.throws(() => new AuthorizationPolicy({ spec: { action: 'PERMIT' as never } }).validate());
 });
 
-test('the fabric and the gRPC server decide as `decide` does', async () => {
+test('the transport and the gRPC server decide as `decide` does', async () => {
 	await using mesh = await TestMesh.open();
 	await mesh.run('products');
 	const fleet = await mesh.run(callers.join());
@@ -100,7 +100,7 @@ test('the fabric and the gRPC server decide as `decide` does', async () => {
 		fc.asyncProperty(policies, async (given) => {
 			await mesh.change(given);
 			for (const { from, operation, path } of cases) {
-				const overFabric = await fleet
+				const overTransport = await fleet
 					.invoke(
 						Products.operations.get(operation) as Operation,
 						undefined,
@@ -121,7 +121,7 @@ test('the fabric and the gRPC server decide as `decide` does', async () => {
 				});
 				const isRefused = decide(given, from, 'products', operation) === 'refused';
 				assert.deepEqual(
-					[overFabric, overGrpc],
+					[overTransport, overGrpc],
 					isRefused ? ['FLOTILLA_FORBIDDEN', status.PERMISSION_DENIED] : [undefined, undefined],
 				);
 			}

@@ -95,7 +95,7 @@ test('calls follow the split, whatever the number of instances', async () => {
 	await using mesh = await TestMesh.open();
 	await mesh.change({ split: { products: { stable: 95, next: 5 } } });
 	for (const [index, release] of ['stable', 'next', 'next', 'old'].entries())
-		await mesh.run(`products-${release}${index}`, { fabric: { release } });
+		await mesh.run(`products-${release}${index}`, { transport: { release } });
 	const products = (await mesh.run('gateway')).client(Products);
 	await until(async () => /stable/.test(await outcome(products.where())));
 	await until(async () => /next/.test(await outcome(products.where())));
@@ -151,7 +151,7 @@ test('an expired certificate opens no connection, from its process or to it', as
 	const expired = await network.listen({ ...loopback, tls: { certificate, privateKey } }, () => {});
 	mesh.defer(() => expired.close());
 	const edge = await mesh.run('gateway', {
-		fabric: { registry: staticRegistry({ orders: [expired.address] }) },
+		transport: { registry: staticRegistry({ orders: [expired.address] }) },
 	});
 	const connected = (await mesh.run('gateway-2')).client(Products);
 	await connected.where();

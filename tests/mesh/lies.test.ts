@@ -8,7 +8,7 @@ import { type Address, staticRegistry } from 'flotilla/run';
 import { MemberNetwork } from '../../packages/flotilla/src/features/consensus/member-network.ts';
 import { frameKind } from '../../packages/flotilla/src/transport/frame.ts';
 import type { RequestHandler } from '../../packages/flotilla/src/transport/handlers.ts';
-import { FabricServer } from '../../packages/flotilla/src/transport/server.ts';
+import { TransportServer } from '../../packages/flotilla/src/transport/server.ts';
 import { RawPeer, rawNonce } from '../../packages/flotilla/src/transport/testing-raw-peer.ts';
 import { controlClient } from '../../packages/mesh/src/control/control-client.ts';
 import { PrincipalTokens } from '../../packages/mesh/src/identity/principal-tokens.ts';
@@ -61,10 +61,10 @@ async function impostor(
 	plane: Mesh,
 	serves: string[] = [],
 	onCall?: RequestHandler,
-): Promise<FabricServer> {
+): Promise<TransportServer> {
 	const handlers = new Map(onCall && [['call', onCall]]);
 	const parts = { host: mesh.host, instance: 'liar', handlers, refused: () => {} };
-	const server = await FabricServer.listen({
+	const server = await TransportServer.listen({
 		...parts,
 		serves,
 		listen: loopback,
@@ -277,7 +277,7 @@ test('members of a consensus group speak only with certificates for their servic
 test('a caller refuses an instance whose certificate lacks the service', async () => {
 	const { address } = await impostor(payments, ['orders', 'orders@1']);
 	const caller = await mesh.run('gateway', {
-		fabric: { registry: staticRegistry({ orders: [address] }) },
+		transport: { registry: staticRegistry({ orders: [address] }) },
 	});
 	await assert.rejects(caller.client(Orders).ask(), /can be reached: .* with FLOTILLA_FORBIDDEN/);
 	assert.equal((await caller.client(Products).where()).text, 'products');

@@ -141,7 +141,7 @@ export class TestMesh extends AsyncDisposableStack {
 				host: this.host,
 				...options,
 				mesh: options.mesh ?? (await this.joining(...services)),
-				fabric: { ...(serve.length > 0 && { listen: loopback }), ...options.fabric },
+				transport: { ...(serve.length > 0 && { listen: loopback }), ...options.transport },
 			}),
 		);
 	}

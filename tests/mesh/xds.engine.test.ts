@@ -25,8 +25,8 @@ describe('xDS', { concurrency: true }, () => {
 		}, async (t) => {
 			await using mesh = await TestMesh.open(60_000);
 			const start = (environment: object) => startClient(mesh, [program, script], environment);
-			const first = await mesh.run('products-a', { fabric: { release: 'stable' } });
-			await mesh.run('products-b', { fabric: { release: 'stable' } });
+			const first = await mesh.run('products-a', { transport: { release: 'stable' } });
+			await mesh.run('products-b', { transport: { release: 'stable' } });
 			const { environment } = mesh.use(await meshAgent('erp', await mesh.joining('erp')));
 			const ask = start(environment);
 			assert.deepEqual(await ask('products Quote 1'), { 'erp for undefined': 1 });
@@ -47,7 +47,7 @@ describe('xDS', { concurrency: true }, () => {
 			await mesh.change({ split: { products: { stable: 95, next: 5 } } });
 			assert.deepEqual(await ask('payments Quote 1'), { UNAVAILABLE: 1 });
 
-			await mesh.run('products-c', { fabric: { release: 'next' } });
+			await mesh.run('products-c', { transport: { release: 'next' } });
 			await until(async () => (await ask('products Where 20'))['products-c']);
 			await mesh.control.rotate();
 			const {
@@ -73,7 +73,7 @@ describe('xDS', { concurrency: true }, () => {
 
 			while (mesh.control.status().authorities.length > 1) await sleep(250).then(works);
 			await mesh.change({ split: { products: { stable: 100 } } });
-			await mesh.run('products-d', { fabric: { release: 'stable' } });
+			await mesh.run('products-d', { transport: { release: 'stable' } });
 			await timed('new endpoint', () =>
 				until(async () => (await ask('products Where 1'))['products-d']),
 			);

@@ -75,12 +75,12 @@ test('a quiet stream holds neither the probe of a circuit breaker nor a place in
 	await using replay = new Replay();
 	const [token, listen] = ['a secret of the test', { host: '127.0.0.1', port: 0 }];
 	const { address = assert.fail() } = await replay.start(app('news', [news]), 'callee', {
-		fabric: { registry: staticRegistry({}), listen, token },
+		transport: { registry: staticRegistry({}), listen, token },
 	});
 	const caller = await replay.start(app('news', [news]), 'caller', {
 		serve: [],
 		policies: { news: { concurrency: 20 } },
-		fabric: { registry: staticRegistry({ news: [address] }), token },
+		transport: { registry: staticRegistry({ news: [address] }), token },
 	});
 	const client = caller.client(News);
 	const hanging = Promise.allSettled(Array.from({ length: 20 }, () => client.latest()));

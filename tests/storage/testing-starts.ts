@@ -95,8 +95,8 @@ export class Project {
 			...options,
 			dataDir,
 			...(process && { appDir }),
-			...(options.serve && { fabric: { token, registry: staticRegistry({}) } }),
-			...(isMember && { fabric: { token } }),
+			...(options.serve && { transport: { token, registry: staticRegistry({}) } }),
+			...(isMember && { transport: { token } }),
 			operations: false,
 			logLevel: 'error',
 		});

@@ -24,7 +24,7 @@ await main(async ({ environment }) => {
 			serve,
 			dataDir: environment.STORE_DATA ?? '',
 			...(serve.length < services.length && {
-				fabric: {
+				transport: {
 					registry: staticRegistry(
 						Object.fromEntries(services.map((service) => [service, [addressOf(service)]])),
 					),

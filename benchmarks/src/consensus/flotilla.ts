@@ -35,7 +35,7 @@ export async function open(
 		const registry = staticRegistry({
 			store: servers.map(({ port }) => ({ host: '127.0.0.1', port })),
 		});
-		const options = { dataDir: `${folder}/${name}`, serve: [], fabric: { token, registry } };
+		const options = { dataDir: `${folder}/${name}`, serve: [], transport: { token, registry } };
 		return opened.use(await run(stores, { ...options, logLevel: 'error' })).client(Store);
 	};
 	const client = await clientOf('callers', group && isSpread ? group.servers : [leader]);

@@ -57,7 +57,7 @@ export async function serve(option: string): Promise<MeasuredServer> {
 	const fleet = await run(stores, {
 		dataDir,
 		logLevel: 'error',
-		fabric: { token, registry: staticRegistry({}), listen: { host: '127.0.0.1', port: 0 } },
+		transport: { token, registry: staticRegistry({}), listen: { host: '127.0.0.1', port: 0 } },
 		...(url && { databases: postgres({ url }) }),
 		...(group.member && { databases: replicated(group) }),
 	});

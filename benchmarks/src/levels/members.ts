@@ -20,7 +20,7 @@ export async function readsAt(
 		run(sums, {
 			dataDir: join(folder, member),
 			logLevel: 'error',
-			fabric: { token: 'the token of this benchmark' },
+			transport: { token: 'the token of this benchmark' },
 			databases: replicated({ member, members }),
 			middleware: (_, next) => {
 				runs++;

@@ -43,7 +43,7 @@ export async function serve(option: string): Promise<MeasuredServer> {
 		mesh,
 		dataDir: mesh.folder,
 		serve: ['echo'],
-		fabric: { listen },
+		transport: { listen },
 		logLevel: 'warn',
 	});
 	return { port: fleet.address?.port ?? 0, handlerRuns: () => echo.runs };

@@ -28,7 +28,7 @@ export const echoes = app('bench', [
 ]);
 
 /** Runs the app with default settings, and a data folder that lives as long as this process. */
-function runEchoes(options: Pick<RunOptions, 'serve' | 'fabric'>): Promise<Fleet> {
+function runEchoes(options: Pick<RunOptions, 'serve' | 'transport'>): Promise<Fleet> {
 	return run(echoes, { ...options, dataDir: processFolder(), logLevel: 'warn' });
 }
 
@@ -36,7 +36,7 @@ function runEchoes(options: Pick<RunOptions, 'serve' | 'fabric'>): Promise<Fleet
 export async function serve(delay: string): Promise<MeasuredServer> {
 	delayMs = Number(delay);
 	const listen = { host: '127.0.0.1', port: 0 };
-	const fleet = await runEchoes({ fabric: { registry: staticRegistry({}), listen } });
+	const fleet = await runEchoes({ transport: { registry: staticRegistry({}), listen } });
 	return {
 		port: fleet.address?.port ?? 0,
 		handlerRuns: () => echo.runs,
@@ -53,7 +53,7 @@ export async function connect(...ports: readonly number[]): Promise<EchoClient> 
 	const instances = ports.map((port) => ({ host: '127.0.0.1', port }));
 	const fleet = await runEchoes({
 		serve: [],
-		fabric: { registry: staticRegistry({ echo: instances }) },
+		transport: { registry: staticRegistry({ echo: instances }) },
 	});
 	const client = fleet.client(EchoService);
 	return { echo: (message) => client.echo(message), close: () => fleet.close() };

@@ -13,7 +13,7 @@ const fleet = await run(app('shop', [vouchers]), {
 	logLevel: 'warn',
 	settings: { vouchers: settings },
 	// Only the shop's own till knows this token.
-	fabric: { listen: { host: '127.0.0.1', port: 0 }, registry: staticRegistry({}), token },
+	transport: { listen: { host: '127.0.0.1', port: 0 }, registry: staticRegistry({}), token },
 	...(isLiar && { host: lyingHost(settings, () => process.send?.('lied')) }),
 });
 process.send?.(fleet.address);

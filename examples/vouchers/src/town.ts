@@ -30,12 +30,12 @@ export async function openTown(opened: AsyncDisposableStack, liars: number): Pro
 		if (address?.port === undefined) throw new Error(`The ${name} did not start.`);
 		let lies = 0;
 		child.on('message', () => lies++);
-		const fabric = { token, registry: staticRegistry({ vouchers: [address as Address] }) };
+		const transport = { token, registry: staticRegistry({ vouchers: [address as Address] }) };
 		const till = await run(app('shop', [vouchers]), {
 			dataDir: `${folder}/till-${name}`,
 			serve: [],
 			logLevel: 'warn',
-			fabric,
+			transport,
 		});
 		return { name, isLiar, till: opened.use(till).client(Vouchers), lies: () => lies };
 	};

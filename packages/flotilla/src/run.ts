@@ -31,5 +31,5 @@ export type {
 	OperationsRequest,
 	ServedCall,
 } from './service/feature.ts';
-export type { FabricOptions, PeerAddress, Peers } from './transport/discovery/peers.ts';
+export type { PeerAddress, Peers, TransportOptions } from './transport/discovery/peers.ts';
 export { checkingPeer } from './transport/handlers.ts';

@@ -121,7 +121,7 @@ export async function observe(): Promise<Observation> {
 			logLevel: 'debug',
 			dataDir: join(folder.path, name),
 			serve: [name],
-			fabric: {
+			transport: {
 				token: 'a secret of the reference',
 				listen: { host: '127.0.0.1', port: 0 },
 				registry: { instancesOf: (service) => staticRegistry(addresses).instancesOf(service) },

@@ -61,7 +61,7 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 	return {
 		...container,
 		// Only the container knows the name by which others reach it.
-		command: ['sh', '-c', `exec ${run} --listen $$HOSTNAME:${PORTS.fabric}`],
+		command: ['sh', '-c', `exec ${run} --listen $$HOSTNAME:${PORTS.transport}`],
 		environment: { ...container.environment, ...variablesOf(release, group) },
 		...(group.hasEdge && { ports: [`${PORTS.http}:${PORTS.http}`] }),
 		volumes: [

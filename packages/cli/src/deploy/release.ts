@@ -28,8 +28,8 @@ export interface Release {
 	readonly trustedProxies: readonly string[];
 }
 
-/** The ports in a container. Each further worker takes the next `fabric` and `operations` port. */
-export const PORTS = { http: 8080, fabric: 7400, members: 7500, operations: 9090 } as const;
+/** The ports in a container. Each further worker takes the next `transport` and `operations` port. */
+export const PORTS = { http: 8080, transport: 7400, members: 7500, operations: 9090 } as const;
 
 export const USER = 1000;
 const LAUNCHER = 'node_modules/flotilla/bin/flotilla.js';
@@ -141,7 +141,7 @@ export function portsFrom(first: number, { cpus }: ProcessGroup): readonly numbe
 export function registryOf(release: Release): string | undefined {
 	if (release.storage !== 'sqlite' || release.groups.length === 1) return undefined;
 	const own = release.groups.flatMap((group) => {
-		const addresses = portsFrom(PORTS.fabric, group).map((port) => ({
+		const addresses = portsFrom(PORTS.transport, group).map((port) => ({
 			host: hostOf(release, group),
 			port,
 		}));

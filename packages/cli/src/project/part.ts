@@ -3,7 +3,7 @@ import { addressOf, type Settings } from './settings.ts';
 
 /** The part of an app that one process runs. */
 export interface Part {
-	readonly options: Pick<RunOptions, 'serve' | 'fabric'>;
+	readonly options: Pick<RunOptions, 'serve' | 'transport'>;
 	/** Whether clients reach the app here. Processes that run some of the services have no edge. */
 	readonly hasEdge: boolean;
 }
@@ -21,7 +21,7 @@ export function partOf(settings: Settings): Part {
 	)
 		return { options: {}, hasEdge };
 	const listenAt = addressOf(listen);
-	const fabric = {
+	const transport = {
 		...(registry && { registry: typeof registry === 'string' ? fileRegistry(registry) : registry }),
 		...(services?.length !== 0 && listenAt && { listen: listenAt }),
 		...(fleetToken !== undefined && { token: fleetToken }),
@@ -29,7 +29,7 @@ export function partOf(settings: Settings): Part {
 		...(release !== undefined && { release }),
 		...(weight !== undefined && { weight }),
 	};
-	return { options: { ...serving, fabric }, hasEdge };
+	return { options: { ...serving, transport }, hasEdge };
 }
 
 function servicesOf(serve: Settings['serve']): readonly string[] | undefined {

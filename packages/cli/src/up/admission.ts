@@ -24,7 +24,7 @@ export async function admitFleet(app: App, settings: Settings, folder: string): 
 	await checkOptions(app, {
 		policies,
 		settings: ofServices,
-		fabric: { registry: staticRegistry({}) },
+		transport: { registry: staticRegistry({}) },
 	});
 	mkdirSync(folder, { recursive: true, mode: 0o700 });
 	if (!isOwn(folder)) {

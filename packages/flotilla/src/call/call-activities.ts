@@ -5,7 +5,7 @@ import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { InvokeOptions } from './call-context.ts';
 
 /** How a call has reached this process. */
-type Way = 'local' | 'fabric' | 'job';
+type Way = 'local' | 'transport' | 'job';
 
 /** The recorders of an operation: one for each caller and way, because spans name both. */
 export class CallActivities {
@@ -14,7 +14,7 @@ export class CallActivities {
 	readonly #isRemote: boolean;
 	readonly #known: Record<Way, Map<string | undefined, Activity>> = {
 		local: new Map(),
-		fabric: new Map(),
+		transport: new Map(),
 		job: new Map(),
 	};
 	#lastCaller: string | undefined = undefined;
@@ -34,7 +34,7 @@ export class CallActivities {
 	of(peer: string | undefined, options: InvokeOptions | undefined): Activity {
 		const caller = peer ?? (options?.isOutside ? 'edge' : undefined);
 		const remote = options?.remote;
-		const way = remote === undefined ? 'local' : remote.isJob ? 'job' : 'fabric';
+		const way = remote === undefined ? 'local' : remote.isJob ? 'job' : 'transport';
 		if (caller !== this.#lastCaller || way !== this.#lastWay) {
 			this.#last = this.#find(caller, way);
 			this.#lastCaller = caller;
@@ -78,7 +78,7 @@ export class CallActivities {
 			name: address,
 			labels: { 'rpc.service': `${service}@${version}`, 'rpc.method': name },
 			attributes: {
-				...(way === 'fabric' ? { 'flotilla.remote': true } : promised),
+				...(way === 'transport' ? { 'flotilla.remote': true } : promised),
 				...(way === 'job' && { 'flotilla.job': true }),
 				...(this.#operation.streaming && { 'flotilla.stream': true }),
 			},

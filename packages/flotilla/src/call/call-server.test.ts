@@ -7,7 +7,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { type FrameKind, frameKind } from '../transport/frame.ts';
 import type { IncomingRequest } from '../transport/incoming-request.ts';
-import { FabricServer } from '../transport/server.ts';
+import { TransportServer } from '../transport/server.ts';
 import { enterRaw, type RawPeer, rawToken } from '../transport/testing-raw-peer.ts';
 import { CallServer } from './call-server.ts';
 import { ItemFlow } from './item-flow.ts';
@@ -35,7 +35,7 @@ async function openCounter(
 		},
 	);
 	const calls = new CallServer(pipe.caller);
-	const server = await FabricServer.listen({
+	const server = await TransportServer.listen({
 		host: nodeHost(),
 		listen: { host: '127.0.0.1', port: 0 },
 		instance: 'tested',

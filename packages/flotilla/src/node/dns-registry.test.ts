@@ -46,7 +46,7 @@ test('instances come from address records, or from service records with their po
 	const name = Buffer.from('\x04node\x04test\x00', 'latin1');
 	const server = await openDns(opened, {
 		'A orders.test': [Buffer.from([10, 0, 0, 5]), Buffer.from([10, 0, 0, 4])],
-		'SRV _fabric.test': [Buffer.concat([Buffer.from([0, 0, 0, 9, 0x1c, 0xe8]), name])],
+		'SRV _transport.test': [Buffer.concat([Buffer.from([0, 0, 0, 9, 0x1c, 0xe8]), name])],
 	});
 	const found = async (service: string, port?: number) => {
 		const at = { servers: [server], ...(port !== undefined && { port }) };
@@ -61,7 +61,7 @@ test('instances come from address records, or from service records with their po
 		{ host: '10.0.0.4', port: 7400 },
 		{ host: '10.0.0.5', port: 7400 },
 	]);
-	assert.deepEqual(await found('_fabric'), [{ host: 'node.test', port: 7400, weight: 9 }]);
+	assert.deepEqual(await found('_transport'), [{ host: 'node.test', port: 7400, weight: 9 }]);
 });
 
 test('a name is resolved as the system does it, and not by its DNS server alone', async () => {

@@ -64,7 +64,7 @@ test('a feature brings members of the environment and answers other instances', 
 		const fleet = await run(app('tested', [clicks], { features: [counter] }), {
 			dataDir: join(folder, instance),
 			logLevel: 'error',
-			fabric: {
+			transport: {
 				registry: { instancesOf: () => clicksAt },
 				listen: { host: '127.0.0.1', port: 0 },
 				instance,
@@ -179,7 +179,7 @@ test('an app whose address is taken leaves no timer behind', async () => {
 	const starting = run(app('tested', [clicks]), {
 		dataDir: join(folder, 'data'),
 		host: { ...nodeHost(), clock, logs: { write: () => {}, flush: async () => {} } },
-		fabric: { registry: staticRegistry({}), listen: { host, port }, token: rawToken },
+		transport: { registry: staticRegistry({}), listen: { host, port }, token: rawToken },
 	});
 	await assert.rejects(meanwhile(clock, starting), (error) =>
 		isFlotillaError(error, 'FLOTILLA_ADDRESS_IN_USE'),

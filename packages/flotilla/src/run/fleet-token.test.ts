@@ -55,7 +55,7 @@ async function openPlace(opened: AsyncDisposableStack): Promise<Place> {
 					dataDir: join(folder, `data of ${name}`),
 					serve: name === 'caller' ? [] : [name],
 					logLevel: 'error',
-					fabric: {
+					transport: {
 						registry,
 						listen: { host: '127.0.0.1', port: 0 },
 						...(token !== undefined && { token }),
@@ -119,7 +119,7 @@ test('a generated token is for one machine only', async () => {
 	const { folder } = await openPlace(opened);
 	const starting = run(tested, {
 		dataDir: join(folder, 'data'),
-		fabric: { registry: staticRegistry({}), listen: { host: '0.0.0.0', port: 0 } },
+		transport: { registry: staticRegistry({}), listen: { host: '0.0.0.0', port: 0 } },
 	});
 	await assert.rejects(starting, (error) => isFlotillaError(error, 'FLOTILLA_CONFIGURATION'));
 });

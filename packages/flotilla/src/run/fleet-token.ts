@@ -1,31 +1,31 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
-import type { FabricOptions } from '../transport/discovery/peers.ts';
+import type { TransportOptions } from '../transport/discovery/peers.ts';
 import { freshNonce, loopbackTokenPrefix } from '../transport/handshake.ts';
 import { hasCredentials, isLoopback } from '../transport/trust.ts';
 
 const fileName = 'fleet-token';
 
 /**
- * Gives a fabric without credentials the token that all processes of this user on this machine share. It is
+ * Gives a transport without credentials the token that all processes of this user on this machine share. It is
  * made once for each app. Without it, every other user of the machine could call services and forge events.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: other machines are to connect, or the user has no folder
  *   for the token. Or an error of the disk.
  */
 export async function withToken(
-	fabric: FabricOptions | undefined,
+	transport: TransportOptions | undefined,
 	host: Host,
 	app: string,
-): Promise<FabricOptions | undefined> {
-	if (fabric === undefined || hasCredentials(fabric)) return fabric;
-	const { listen } = fabric;
+): Promise<TransportOptions | undefined> {
+	if (transport === undefined || hasCredentials(transport)) return transport;
+	const { listen } = transport;
 	if (listen !== undefined && !isLoopback(listen)) {
 		const { host: name, port } = listen;
 		refuse(`${name}:${port} is not a loopback address, so it needs a fleet token or mutual TLS`);
 	}
 	if (host.userFolder === undefined) refuse('This user has no home folder for a fleet token');
-	return { ...fabric, token: await sharedToken(host, `${host.userFolder}/${app}`) };
+	return { ...transport, token: await sharedToken(host, `${host.userFolder}/${app}`) };
 }
 
 /**
@@ -53,5 +53,5 @@ async function sharedToken({ disk, crypto }: Host, folder: string): Promise<stri
 }
 
 function refuse(reason: string): never {
-	throw new FlotillaError('FLOTILLA_CONFIGURATION', `${reason}: set \`fabric.token\`.`);
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', `${reason}: set \`transport.token\`.`);
 }

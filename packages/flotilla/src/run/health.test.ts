@@ -104,8 +104,8 @@ test('a needed service that cannot be reached makes a process unready, an edge o
 		const dataDir = await temporaryFolder(opened);
 		const listen = { host: '127.0.0.1', port: 0 };
 		const registry = { instancesOf: staticRegistry(known).instancesOf };
-		const fabric = { registry, listen, token: 'a secret of the test' };
-		const fleet = opened.use(await run(shop, { dataDir, serve, fabric, logLevel: 'error' }));
+		const transport = { registry, listen, token: 'a secret of the test' };
+		const fleet = opened.use(await run(shop, { dataDir, serve, transport, logLevel: 'error' }));
 		for (const name of serve) known[name]?.push(fleet.address as Address);
 		await fleet.ready();
 		return fleet;

@@ -49,7 +49,7 @@ export async function migrateApp(
 		databases: new Map(),
 		policies: {},
 		observers: [],
-		fabric: undefined,
+		transport: undefined,
 		broker: undefined,
 		registry: undefined,
 		member: undefined,

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { staticRegistry } from '../host/registry.ts';
-import type { FabricOptions } from '../transport/discovery/peers.ts';
+import type { TransportOptions } from '../transport/discovery/peers.ts';
 import { checkRegistry } from './open-registry.ts';
 
-function problemOf(fabric: FabricOptions, isEmbedded = false): string | undefined {
+function problemOf(transport: TransportOptions, isEmbedded = false): string | undefined {
 	try {
-		checkRegistry(fabric, isEmbedded);
+		checkRegistry(transport, isEmbedded);
 		return undefined;
 	} catch (error) {
 		return (error as Error).message;

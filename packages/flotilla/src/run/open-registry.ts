@@ -3,7 +3,7 @@ import {
 	DatabaseRegistry,
 	type DatabaseRegistryParts,
 } from '../transport/discovery/database-registry.ts';
-import type { FabricOptions } from '../transport/discovery/peers.ts';
+import type { TransportOptions } from '../transport/discovery/peers.ts';
 
 const UNSPECIFIED: ReadonlySet<string> = new Set(['0.0.0.0', '::', '[::]']);
 
@@ -13,38 +13,38 @@ const UNSPECIFIED: ReadonlySet<string> = new Set(['0.0.0.0', '::', '[::]']);
  * @param isEmbedded Whether no database server is given.
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`
  */
-export function checkRegistry(fabric: FabricOptions | undefined, isEmbedded: boolean): void {
-	if (fabric === undefined || fabric.registry !== undefined) return;
+export function checkRegistry(transport: TransportOptions | undefined, isEmbedded: boolean): void {
+	if (transport === undefined || transport.registry !== undefined) return;
 	if (isEmbedded) {
 		refuse(
 			"This process would not find the others: neither a 'registry' nor a database server lists them. Set either",
 		);
 	}
-	const { listen, weight = 1 } = fabric;
+	const { listen, weight = 1 } = transport;
 	if (listen !== undefined && UNSPECIFIED.has(listen.host)) {
 		refuse(
-			`'fabric.listen' is ${listen.host}, which the registry cannot tell to other processes. Set the address of this machine`,
+			`'transport.listen' is ${listen.host}, which the registry cannot tell to other processes. Set the address of this machine`,
 		);
 	}
-	if (!(weight > 0)) refuse(`'fabric.weight' is ${weight}, but must be above 0`);
+	if (!(weight > 0)) refuse(`'transport.weight' is ${weight}, but must be above 0`);
 }
 
 /**
- * Opens the registry on the database server, unless the fabric has another one that lists everything.
+ * Opens the registry on the database server, unless the transport has another one that lists everything.
  *
  * @param isMixed Whether that other one may list only the services that other programs run.
  */
 export async function openRegistry(
-	fabric: FabricOptions | undefined,
+	transport: TransportOptions | undefined,
 	isMixed: boolean,
-	parts: Omit<DatabaseRegistryParts, 'fabric'>,
+	parts: Omit<DatabaseRegistryParts, 'transport'>,
 ): Promise<DatabaseRegistry | undefined> {
-	if (fabric === undefined) return undefined;
-	if (fabric.registry !== undefined) {
-		const { listen } = fabric;
+	if (transport === undefined) return undefined;
+	if (transport.registry !== undefined) {
+		const { listen } = transport;
 		if (!isMixed || (listen !== undefined && UNSPECIFIED.has(listen.host))) return undefined;
 	}
-	return DatabaseRegistry.open({ ...parts, fabric });
+	return DatabaseRegistry.open({ ...parts, transport });
 }
 
 function refuse(reason: string): never {

@@ -55,9 +55,9 @@ test('services that call each other refuse calls when both are full, and do not 
 	const known: Record<string, readonly Endpoint[]> = { ping: [], pong: [] };
 	const registry = { instancesOf: (name: string) => known[name.split('@')[0] ?? ''] ?? [] };
 	const policies = { ping: { concurrency: 2 }, pong: { concurrency: 2 } };
-	const fabric = { registry, listen, token };
-	const ping = await start('ping', { serve: ['ping'], fabric, policies });
-	const pong = await start('pong', { serve: ['pong'], fabric, policies });
+	const transport = { registry, listen, token };
+	const ping = await start('ping', { serve: ['ping'], transport, policies });
+	const pong = await start('pong', { serve: ['pong'], transport, policies });
 	known.ping = [ping.address as Address];
 	known.pong = [pong.address as Address];
 	assert.deepEqual(await ping.client(Ping).hit({ depth: 2 }), { depth: 0 });
@@ -72,14 +72,16 @@ test('services that call each other refuse calls when both are full, and do not 
 test('a call that stays unanswered is sent to another instance, too: a query always, a command if told', async () => {
 	await using opened = new AsyncDisposableStack();
 	const start = await opening(opened);
-	const fabric = { registry: staticRegistry({}), listen, token };
-	const silent = await start('silent', { fabric }, true);
-	const lively = await start('lively', { fabric });
+	const transport = { registry: staticRegistry({}), listen, token };
+	const silent = await start('silent', { transport }, true);
+	const lively = await start('lively', { transport });
 	const addresses = [silent.address as Address, lively.address as Address];
 	const caller = async (name: string, attemptTimeoutMs?: number) => {
 		const policies = attemptTimeoutMs === undefined ? {} : { ping: { attemptTimeoutMs } };
 		const registry = staticRegistry({ ping: addresses });
-		return (await start(name, { serve: [], fabric: { registry, token }, policies })).client(Ping);
+		return (await start(name, { serve: [], transport: { registry, token }, policies })).client(
+			Ping,
+		);
 	};
 	const told = await caller('told', 20);
 	for (let call = 0; call < 5; call++) {
@@ -126,9 +128,9 @@ test('a call that reaches nobody says which instances were asked, and why each f
 	const start = await opening(opened);
 	const nobody = staticRegistry({});
 	const other = { registry: nobody, listen, token: 'the secret of another fleet' };
-	const { address } = await start('other', { fabric: other });
+	const { address } = await start('other', { transport: other });
 	const registry = staticRegistry({ ping: [address as Address, { host: '127.0.0.1', port: 1 }] });
-	const caller = await start('caller', { serve: [], fabric: { registry, token } });
+	const caller = await start('caller', { serve: [], transport: { registry, token } });
 	await assert.rejects(caller.client(Ping).hit({ depth: 0 }), ({ message, cause }: Error) => {
 		assert.match(message, new RegExp(`127.0.0.1:${address?.port} with FLOTILLA_UNAUTHENTICATED`));
 		assert.match(message, /127.0.0.1:1 with FLOTILLA_CONNECTION_FAILED/);
@@ -144,7 +146,7 @@ test('a process warns once of a registry that cannot be read', async () => {
 		write: (record: object) => lines.push(JSON.stringify(record)),
 		flush: async () => {},
 	};
-	const fabric = { registry: fileRegistry(join(import.meta.dirname, 'misspelt.json')), token };
-	await start('caller', { serve: [], fabric, host: { ...nodeHost(), logs }, logLevel: 'warn' });
+	const transport = { registry: fileRegistry(join(import.meta.dirname, 'misspelt.json')), token };
+	await start('caller', { serve: [], transport, host: { ...nodeHost(), logs }, logLevel: 'warn' });
 	assert.match(lines.join('\n'), /^.*the registry cannot be read.*misspelt.json does not exist.*$/);
 });

@@ -94,7 +94,7 @@ async function starter(opened: AsyncDisposableStack, tested: ReturnType<typeof a
 		const fleet = await run(tested, {
 			dataDir: join(folder, name ?? 'caller'),
 			serve: name === undefined ? [] : [name],
-			fabric: { registry, token: rawToken, ...(name !== undefined && { listen }) },
+			transport: { registry, token: rawToken, ...(name !== undefined && { listen }) },
 			host: { ...nodeHost(), logs: { write: () => {}, flush: async () => {} } },
 		});
 		return opened.use(fleet);
@@ -115,8 +115,8 @@ test('an app calls a service that another program runs, when a registry leads to
 	opened.defer(() => rm(folder, { recursive: true, force: true }));
 	const other = app('other', [], { elsewhere: [Bottom] });
 	const registry = staticRegistry({ bottom: [bottom.address as never] });
-	const fabric = { registry, token: rawToken };
-	const connected = opened.use(await run(other, { dataDir: join(folder, 'connected'), fabric }));
+	const transport = { registry, token: rawToken };
+	const connected = opened.use(await run(other, { dataDir: join(folder, 'connected'), transport }));
 	assert.deepEqual(connected.contracts, [Bottom]);
 	assert.deepEqual(await connected.client(Bottom).wait(), { number: 1 });
 	const alone = opened.use(await run(other, { dataDir: join(folder, 'alone') }));

@@ -28,7 +28,7 @@ test('a rolling restart of two instances fails no call', async () => {
 		run(echo, {
 			dataDir: join(folder, name),
 			logLevel: 'error',
-			fabric: { registry: staticRegistry({}), listen: { host: '127.0.0.1', port }, token },
+			transport: { registry: staticRegistry({}), listen: { host: '127.0.0.1', port }, token },
 		});
 	const names = ['one', 'two'];
 	const running = await Promise.all(names.map((name) => start(name, 0)));
@@ -39,7 +39,7 @@ test('a rolling restart of two instances fails no call', async () => {
 			dataDir: join(folder, 'caller'),
 			logLevel: 'error',
 			serve: [],
-			fabric: { registry: staticRegistry({ echo: addresses }), token },
+			transport: { registry: staticRegistry({ echo: addresses }), token },
 		}),
 	);
 	const client = caller.client(Echo);

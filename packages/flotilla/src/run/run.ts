@@ -2,7 +2,7 @@ import { hasSessionTables, sessionTableChanges } from '../authentication/session
 import { checkMigrations, type MigrationPlan, migrate } from '../database/migrate.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
-import { fabricOfMember, Member } from '../features/replication/member.ts';
+import { Member, transportOfMember } from '../features/replication/member.ts';
 import { isReplicated, type Replicated } from '../features/replication/replicated.ts';
 import type { Broker } from '../host/broker.ts';
 import type { Database, Databases } from '../host/database.ts';
@@ -17,7 +17,7 @@ import { type App, addressesServed, contractsOf } from '../service/app.ts';
 import type { Feature, FeatureFactory } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
-import type { FabricOptions } from '../transport/discovery/peers.ts';
+import type { TransportOptions } from '../transport/discovery/peers.ts';
 import { checkPolicies, type Policy } from '../transport/discovery/policy.ts';
 import type { Fleet } from './fleet.ts';
 import { withToken } from './fleet-token.ts';
@@ -44,7 +44,7 @@ export interface RunOptions {
 	 */
 	readonly serve?: readonly string[];
 	/** The connection to other processes. When absent, this process must run every service that is needed. */
-	readonly fabric?: FabricOptions;
+	readonly transport?: TransportOptions;
 	/**
 	 * Bounds for the calls to services in other processes, by name of the service:
 	 * `{ payments: { concurrency: 200, attemptTimeoutMs: 500 } }`. Services without an entry have the usual ones.
@@ -107,8 +107,8 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 	const [group, engine] = isReplicated(options.databases)
 		? [options.databases]
 		: [undefined, options.databases];
-	const fabric = await withToken(
-		group ? fabricOfMember(group, options.fabric) : options.fabric,
+	const transport = await withToken(
+		group ? transportOfMember(group, options.transport) : options.transport,
 		host,
 		app.name,
 	);
@@ -128,7 +128,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			(await Member.listen(group, {
 				host,
 				telemetry,
-				fabric: fabric ?? {},
+				transport: transport ?? {},
 				rerunShare,
 				folder: `${folder.path}/replicated`,
 			}));
@@ -137,7 +137,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		const databases = await openDatabases(services, { databases: server, storage, rerunShare });
 		close = () => closeDatabases(databases, { folder, member });
 		const isMixed = !isEmbedded && app.elsewhere.length > 0;
-		const registry = await openRegistry(member ? undefined : fabric, isMixed, {
+		const registry = await openRegistry(member ? undefined : transport, isMixed, {
 			databases: server,
 			folder,
 			host,
@@ -157,7 +157,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			app: middleware ? { ...app, features: [() => ({ middleware }), ...app.features] } : app,
 			services: poison?.services ?? services,
 			settings,
-			fabric,
+			transport,
 			registry,
 			member,
 			policies,
@@ -210,9 +210,9 @@ export async function checkData(
 
 async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Host) {
 	const services = servedServices(app, options);
-	if (options.fabric === undefined) checkNeeds(app.name, services);
+	if (options.transport === undefined) checkNeeds(app.name, services);
 	if (!isReplicated(options.databases))
-		checkRegistry(options.fabric, options.databases === undefined);
+		checkRegistry(options.transport, options.databases === undefined);
 	if (options.middleware !== undefined && typeof options.middleware !== 'function') {
 		throw new FlotillaError(
 			'FLOTILLA_CONFIGURATION',
@@ -261,7 +261,7 @@ export function servedServices(app: App, { serve }: Pick<RunOptions, 'serve'>): 
 	return app.services.filter(({ contract }) => serve.includes(contract.name));
 }
 
-/** Without a fabric, this process must run every service that its services need. */
+/** Without a transport, this process must run every service that its services need. */
 function checkNeeds(app: string, services: readonly Service[]): void {
 	const present = addressesServed(services);
 	for (const { contract, needs } of services) {

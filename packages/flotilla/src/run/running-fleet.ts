@@ -22,7 +22,7 @@ import { loggerOf, startService } from '../service/running-service.ts';
 import type { Service } from '../service/service.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { DatabaseRegistry } from '../transport/discovery/database-registry.ts';
-import { type FabricOptions, Peers } from '../transport/discovery/peers.ts';
+import { Peers, type TransportOptions } from '../transport/discovery/peers.ts';
 import type { Policy } from '../transport/discovery/policy.ts';
 import { checkingPeer } from '../transport/handlers.ts';
 import type { IncomingRequest } from '../transport/incoming-request.ts';
@@ -40,7 +40,7 @@ interface RunningFleetParts {
 	readonly services: readonly Service[];
 	/** The settings of services, by name of the service. */
 	readonly settings: ReadonlyMap<string, unknown>;
-	readonly fabric: FabricOptions | undefined;
+	readonly transport: TransportOptions | undefined;
 	readonly broker: Broker | undefined;
 	/** Features that start first and close last, so that they see all others. */
 	readonly observers: readonly FeatureFactory[];
@@ -81,23 +81,23 @@ export class RunningFleet implements Fleet {
 
 	/** Creates all services, without using a database. */
 	constructor(parts: RunningFleetParts) {
-		const { app, services, fabric, policies, host, telemetry, folder, databases } = parts;
+		const { app, services, transport, policies, host, telemetry, folder, databases } = parts;
 		this.name = app.name;
-		this.contracts = fabric === undefined ? contractsServed(services) : contractsOf(app);
+		this.contracts = transport === undefined ? contractsServed(services) : contractsOf(app);
 		this.host = host;
 		this.telemetry = telemetry;
 		this.#folder = folder;
 		this.#databases = databases;
-		this.#calls = new CallPipeline(host, telemetry, fabric?.mesh);
+		this.#calls = new CallPipeline(host, telemetry, transport?.mesh);
 		this.#registry = parts.registry;
 		this.#member = parts.member;
-		const registry = eitherRegistry(fabric?.registry, parts.registry ?? parts.member?.roster);
+		const registry = eitherRegistry(transport?.registry, parts.registry ?? parts.member?.roster);
 		this.#peers = new Peers({
 			host,
 			telemetry,
 			policies,
-			fabric: registry && { ...fabric, registry },
-			instance: fabric?.instance ?? folder.instance,
+			transport: registry && { ...transport, registry },
+			instance: transport?.instance ?? folder.instance,
 			serves: addressesServed(services),
 		});
 		this.#health = new HealthCheck({

@@ -65,7 +65,7 @@ async function openFleet() {
 				serve: [name],
 				host: { ...nodeHost(), logs },
 				broker: { open: () => ({ publish, follow, close: async () => {} }) },
-				fabric: {
+				transport: {
 					listen: { host: '127.0.0.1', port: 0 },
 					registry: { instancesOf },
 					token: 'the token of this test',

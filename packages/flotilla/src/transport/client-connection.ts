@@ -317,7 +317,7 @@ export class ClientConnection {
 		if (!isProved(opening.expectedProof, welcome.proof, this.#parts.host.crypto)) {
 			throw new FlotillaError(
 				'FLOTILLA_UNAUTHENTICATED',
-				`${this.#where} did not prove that it knows the fleet token: all processes need the same \`fabric.token\`.`,
+				`${this.#where} did not prove that it knows the fleet token: all processes need the same \`transport.token\`.`,
 			);
 		}
 		const { mesh, isToReplica } = this.#parts;

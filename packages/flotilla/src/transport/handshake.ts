@@ -103,6 +103,7 @@ export function proofOf(
 		client,
 		...bound.flatMap((end) => [end?.host, end?.port]),
 	];
+	// The prefix is part of the wire format.
 	return hex(crypto.hmac(key, `flotilla fabric ${words.join(' ')}`));
 }
 

@@ -222,7 +222,7 @@ export class ServerConnection implements AnswerSink {
 			const agreed = { offered: wireVersions.wire, wire, server: this.#nonce, client, ends };
 			const expected = proofOf('client', token, agreed, host.crypto);
 			if (!isProved(expected, hello.proof, host.crypto)) {
-				const message = `The instance '${hello.instance}' did not prove that it knows the fleet token: all processes need the same \`fabric.token\`.`;
+				const message = `The instance '${hello.instance}' did not prove that it knows the fleet token: all processes need the same \`transport.token\`.`;
 				throw new FlotillaError('FLOTILLA_UNAUTHENTICATED', message);
 			}
 			proof = proofOf('server', token, agreed, host.crypto);

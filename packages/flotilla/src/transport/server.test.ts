@@ -9,7 +9,7 @@ import { nodeHost } from '../node/node-host.ts';
 import { frameKind, parseBody } from './frame.ts';
 import { proofOf } from './handshake.ts';
 import type { IncomingRequest } from './incoming-request.ts';
-import { FabricServer, type FabricServerParts } from './server.ts';
+import { TransportServer, type TransportServerParts } from './server.ts';
 import {
 	connectRaw,
 	enterRaw,
@@ -29,13 +29,13 @@ interface Taken {
 /** An instance that keeps its requests, so that the test can answer them. */
 async function openServer(
 	opened: AsyncDisposableStack,
-	parts: Partial<FabricServerParts> = {},
-): Promise<{ server: FabricServer; taken: Taken[]; refusals: string[] }> {
+	parts: Partial<TransportServerParts> = {},
+): Promise<{ server: TransportServer; taken: Taken[]; refusals: string[] }> {
 	const taken: Taken[] = [];
 	const refusals: string[] = [];
 	const take = (body: Uint8Array, request: IncomingRequest): void =>
 		void taken.push({ body: parseBody(body), request });
-	const server = await FabricServer.listen({
+	const server = await TransportServer.listen({
 		host: nodeHost(),
 		listen: { host: '127.0.0.1', port: 0 },
 		instance: 'tested',

@@ -4,7 +4,7 @@ import { limits } from '../limits.ts';
 import { ServerConnection, type ServerParts } from './server-connection.ts';
 import { checkTrust } from './trust.ts';
 
-export interface FabricServerParts extends Omit<ServerParts, 'entered' | 'ended'> {
+export interface TransportServerParts extends Omit<ServerParts, 'entered' | 'ended'> {
 	readonly listen: Address;
 	readonly tls: TlsOptions | undefined;
 	/** Beyond so many authenticated connections, the address with the most loses its oldest. */
@@ -12,8 +12,8 @@ export interface FabricServerParts extends Omit<ServerParts, 'entered' | 'ended'
 }
 
 /** Accepts connections from other instances. */
-export class FabricServer {
-	readonly #parts: FabricServerParts;
+export class TransportServer {
+	readonly #parts: TransportServerParts;
 	readonly #connections = new Set<ServerConnection>();
 	/** Those before the end of their handshake, the oldest first. */
 	readonly #entering = new Set<ServerConnection>();
@@ -29,17 +29,17 @@ export class FabricServer {
 	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_ADDRESS_IN_USE`,
 	 *   `FLOTILLA_ADDRESS_UNAVAILABLE`
 	 */
-	static async listen(parts: FabricServerParts): Promise<FabricServer> {
+	static async listen(parts: TransportServerParts): Promise<TransportServer> {
 		const { host, listen } = parts;
 		const tls = parts.mesh?.tls ?? parts.tls;
 		checkTrust(listen, parts);
-		const server = new FabricServer(parts);
+		const server = new TransportServer(parts);
 		const options = { host: listen.host, port: listen.port, ...(tls !== undefined && { tls }) };
 		server.#listener = await host.network.listen(options, (stream) => server.#accept(stream));
 		return server;
 	}
 
-	private constructor(parts: FabricServerParts) {
+	private constructor(parts: TransportServerParts) {
 		this.#parts = parts;
 	}
 

@@ -29,7 +29,7 @@ export function checkTrust({ host, port }: Address, trust: Trust): void {
 	if (hasCredentials(trust)) return;
 	throw new FlotillaError(
 		'FLOTILLA_CONFIGURATION',
-		`Connections at ${host}:${port} need a fleet token or mutual TLS: set \`fabric.token\`.`,
+		`Connections at ${host}:${port} need a fleet token or mutual TLS: set \`transport.token\`.`,
 	);
 }
 

@@ -7,7 +7,7 @@ export interface MeshInstance {
 	readonly serves: readonly string[];
 	/** Its IP address. */
 	readonly host: string;
-	/** The port of its fabric. */
+	/** The port of its transport. */
 	readonly port?: number | undefined;
 	/** The port for gRPC and HTTP. */
 	readonly httpsPort?: number | undefined;

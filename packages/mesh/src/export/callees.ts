@@ -2,12 +2,12 @@ import { covers, mayConnect, rulesBetween } from '../policy/decide.ts';
 import { edgeName, type MeshPolicy } from '../policy/policy.ts';
 
 /** The ports that exports assume. */
-export const ports = { fabric: 7400, grpc: 7402 } as const;
+export const ports = { transport: 7400, grpc: 7402 } as const;
 
 /** The rules for one service, without wildcards: in another mesh they would also match the services of other apps. */
 export interface Callee {
 	readonly name: string;
-	/** The services that may connect to its fabric. */
+	/** The services that may connect to its transport. */
 	readonly peers: readonly string[];
 	/** The services that may call it over gRPC or HTTP. Without `methods` they may call all. */
 	readonly callers: readonly { readonly name: string; readonly methods?: readonly string[] }[];
@@ -19,7 +19,7 @@ export interface Target {
 	readonly enforce: boolean;
 }
 
-export const fabricNote = `The mesh sees only bytes on port ${ports.fabric}, so it allows by service there, in both directions of each rule. Operations count only on port ${ports.grpc} (gRPC and HTTP).`;
+export const transportNote = `The mesh sees only bytes on port ${ports.transport}, so it allows by service there, in both directions of each rule. Operations count only on port ${ports.grpc} (gRPC and HTTP).`;
 
 export function calleesOf(policy: MeshPolicy, services: readonly string[]): Callee[] {
 	return services

@@ -1,7 +1,7 @@
 import { type Contract, FlotillaError } from 'flotilla';
 import { checkedServices } from '../policy/names.ts';
 import type { MeshPolicy } from '../policy/policy.ts';
-import { calleesOf, fabricNote } from './callees.ts';
+import { calleesOf, transportNote } from './callees.ts';
 import { consul } from './consul.ts';
 import { istio } from './istio.ts';
 import { linkerd } from './linkerd.ts';
@@ -52,7 +52,7 @@ export function exportMesh(
 			exporter(callee, { namespace, enforce }),
 		),
 		notes: [
-			fabricNote,
+			transportNote,
 			'The mesh does not check principals, and the processes still need a fleet token.',
 			...(split
 				? [

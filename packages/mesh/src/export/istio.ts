@@ -1,4 +1,4 @@
-import { type Callee, fabricNote, podsOf, ports, type Target } from './callees.ts';
+import { type Callee, podsOf, ports, type Target, transportNote } from './callees.ts';
 
 /** Strict mutual TLS and an AuthorizationPolicy for a service. */
 export function istio({ name, peers, callers }: Callee, { namespace, enforce }: Target): object[] {
@@ -19,11 +19,11 @@ export function istio({ name, peers, callers }: Callee, { namespace, enforce }: 
 		],
 	});
 	const rules = [
-		rule(peers, ports.fabric),
+		rule(peers, ports.transport),
 		...callers.map((one) => rule([one.name], ports.grpc, one.methods)),
 	];
 	const annotations = {
-		'kubernetes.io/description': fabricNote,
+		'kubernetes.io/description': transportNote,
 		...(!enforce && { 'istio.io/dry-run': 'true' }),
 	};
 	return [

@@ -38,7 +38,7 @@ export function linkerd(
 		callers.filter(({ methods }) => methods?.includes(method) ?? true).map((one) => one.name);
 	const methods = [...new Set(callers.flatMap((one) => one.methods ?? []))];
 	return [
-		...opened(server('fabric', 'opaque'), peers),
+		...opened(server('transport', 'opaque'), peers),
 		grpc,
 		...methods.flatMap((method) => {
 			const part = `call${method.replace(/[A-Z]/g, '-$&').toLowerCase()}`;

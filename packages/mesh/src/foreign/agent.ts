@@ -13,7 +13,7 @@ import { XdsServer } from '../xds/xds-server.ts';
 export interface AgentOptions extends JoinOptions {
 	/** The folder for the certificates and the socket. Only its owner can read it. */
 	readonly folder: string;
-	/** Where the program serves the protocol of the fabric; absent if it only calls. */
+	/** Where the program serves the protocol of the transport; absent if it only calls. */
 	readonly listen?: Address | undefined;
 	readonly release?: string | undefined;
 }

@@ -20,7 +20,7 @@ import { checkListed, isReachable, meshRegistry } from './registry.ts';
 /** The options of a process in a mesh. */
 export interface MeshRunOptions extends RunOptions {
 	readonly mesh: JoinOptions & {
-		/** The port for gRPC and proxies, beside `fabric.listen`; a free one when absent. */
+		/** The port for gRPC and proxies, beside `transport.listen`; a free one when absent. */
 		readonly grpcPort?: number | undefined;
 		/** The content of `contracts.lock.json`, which keeps the numbers of fields in gRPC. */
 		readonly lock?: ContractsLock | undefined;
@@ -35,11 +35,14 @@ export interface MeshRunOptions extends RunOptions {
  *   start needs the control plane; `FLOTILLA_IDENTITY_EXPIRED`
  */
 export async function runInMesh(app: App, { mesh, ...options }: MeshRunOptions): Promise<Fleet> {
-	const { fabric = {}, serve, dataDir, host = nodeHost() } = options;
-	const { listen, release, zone, weight } = fabric;
+	const { transport = {}, serve, dataDir, host = nodeHost() } = options;
+	const { listen, release, zone, weight } = transport;
 	// A mistake must not use up the join token.
-	await checkOptions(app, { ...options, fabric: { ...fabric, registry: staticRegistry({}) } });
-	checkListed(fabric.registry === undefined ? listen?.host : undefined, release);
+	await checkOptions(app, {
+		...options,
+		transport: { ...transport, registry: staticRegistry({}) },
+	});
+	checkListed(transport.registry === undefined ? listen?.host : undefined, release);
 	const here = app.services
 		.map(({ contract }) => contract.name)
 		.filter((name) => serve?.includes(name) ?? true);
@@ -57,11 +60,11 @@ export async function runInMesh(app: App, { mesh, ...options }: MeshRunOptions):
 			close: () => member[Symbol.asyncDispose](),
 		};
 	};
-	const registry = meshRegistry(plane, fabric.registry);
+	const registry = meshRegistry(plane, transport.registry);
 	const fleet = opened.use(
 		await run(
 			{ ...app, features: [...app.features, feature] },
-			{ ...options, fabric: { ...fabric, registry, mesh: plane } },
+			{ ...options, transport: { ...transport, registry, mesh: plane } },
 		),
 	);
 	const { address } = fleet;

@@ -18,7 +18,7 @@ export interface Program {
 	readonly isStateless: boolean;
 	/** Present if the process is a member of a group. */
 	readonly group: ReplicatedOptions | undefined;
-	readonly fabric: NonNullable<RunOptions['fabric']>;
+	readonly transport: NonNullable<RunOptions['transport']>;
 	readonly load: LoadOptions;
 	/** Wraps the handlers of the app for monitoring. */
 	readonly watched: (app: App) => App;
@@ -35,7 +35,7 @@ let lastIncarnation = 0;
 
 /** Starts a process: loads its own copies of the modules, and runs the app with them. */
 export async function start(program: Program): Promise<Fleet> {
-	const { appUrl, serve, settings, hostWith, isStateless, fabric, load, watched } = program;
+	const { appUrl, serve, settings, hostWith, isStateless, transport, load, watched } = program;
 	const incarnation = ++lastIncarnation;
 	const own = (url: string) => loadIncarnation(url, incarnation, load);
 	const { run, replicated } = (await own(runUrl)) as typeof import('flotilla/run');
@@ -43,7 +43,7 @@ export async function start(program: Program): Promise<Fleet> {
 	return run(watched(appOf(appUrl, await own(appUrl))), {
 		dataDir: DATA_FOLDER,
 		host,
-		fabric,
+		transport,
 		broker: program.brokerWith(host),
 		logLevel: 'warn',
 		rerunTransactions: RERUN_SHARE,

@@ -53,7 +53,7 @@ export interface WorldParts {
 }
 
 /** The port of every instance. Each is on a separate machine. */
-const fabricPort = 7_400;
+const transportPort = 7_400;
 const memberPort = 7_500;
 
 /** The fleet refuses connections without this token. */
@@ -229,13 +229,13 @@ export class SimulatedWorld implements World {
 			group: options.replicated && role === 'instance' ? this.#groupOf(machine, serve) : undefined,
 			hostWith: (engine) => this.#hardware.hostOf(process, role, engine),
 			brokerWith: ({ clock }) => this.broker.of(process, clock),
-			fabric: {
+			transport: {
 				...(options.registry === undefined && {
 					registry: registryViewOf(this.#kernel, process, this.#registry),
 				}),
 				token: FLEET_TOKEN,
 				instance: machine,
-				...(role === 'instance' && { listen: { host: machine, port: fabricPort } }),
+				...(role === 'instance' && { listen: { host: machine, port: transportPort } }),
 			},
 		});
 		this.#fleets.set(machine, fleet);
@@ -426,7 +426,7 @@ export class SimulatedWorld implements World {
 		const endpoints = this.#parts.app.services.map(
 			({ contract: { name } }): readonly [string, readonly Endpoint[]] => [
 				name,
-				this.instances(name).map((host) => ({ host, port: fabricPort })),
+				this.instances(name).map((host) => ({ host, port: transportPort })),
 			],
 		);
 		return staticRegistry(Object.fromEntries(endpoints));

@@ -90,7 +90,7 @@ function peersOf({ release, cluster: { mesh }, group }: Placed): readonly object
 
 function peerPorts({ release, group }: Placed): readonly number[] {
 	return [
-		...portsFrom(PORTS.fabric, group),
+		...portsFrom(PORTS.transport, group),
 		...(release.storage === 'replicated' ? [PORTS.members] : []),
 	];
 }

@@ -163,11 +163,11 @@ function processOf(placed: Placed): object {
 }
 
 function addressesOf({ release, group }: Placed): Readonly<Record<string, string>> {
-	if (release.storage !== 'replicated') return { FLOTILLA_LISTEN: `$(POD_IP):${PORTS.fabric}` };
+	if (release.storage !== 'replicated') return { FLOTILLA_LISTEN: `$(POD_IP):${PORTS.transport}` };
 	const host = hostOf(release, group);
 	const pods = Array.from({ length: group.min }, (_, index) => `${host}-${index}`);
 	return {
-		FLOTILLA_LISTEN: `0.0.0.0:${PORTS.fabric}`,
+		FLOTILLA_LISTEN: `0.0.0.0:${PORTS.transport}`,
 		FLOTILLA_MEMBER: '$(POD_NAME)',
 		FLOTILLA_MEMBERS: pods.map((pod) => `${pod}=${pod}.${host}:${PORTS.members}`).join(','),
 	};

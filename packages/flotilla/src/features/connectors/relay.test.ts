@@ -65,7 +65,7 @@ for (const older of ['emitter', 'relay']) {
 				serve: [name],
 				logLevel: 'error',
 				broker: { open: () => client as BrokerClient },
-				fabric: {
+				transport: {
 					listen: { host: '127.0.0.1', port: 0 },
 					registry: { instancesOf: () => endpoints },
 					token: 'the token of this test',
@@ -101,18 +101,18 @@ test('a renamed personal field never reaches a broker under its old name', async
 		publish: async (_, { json }) => published.resolve(json),
 		close: async () => {},
 	};
-	const fabric = { listen: { host: '127.0.0.1', port: 0 }, token: 'the token of this test' };
+	const transport = { listen: { host: '127.0.0.1', port: 0 }, token: 'the token of this test' };
 	let endpoints: readonly Endpoint[] = [];
 	await using emitter = await run(app('shop', [users]), {
 		dataDir: join(folder.path, 'users'),
 		logLevel: 'error',
-		fabric: { ...fabric, registry: { instancesOf: () => endpoints } },
+		transport: { ...transport, registry: { instancesOf: () => endpoints } },
 	});
 	await using relaying = await run(app('shop', [out], { elsewhere: [Renamed] }), {
 		dataDir: join(folder.path, 'out'),
 		logLevel: 'error',
 		broker: { open: () => client as BrokerClient },
-		fabric: { ...fabric, registry: { instancesOf: () => [emitter.address as Endpoint] } },
+		transport: { ...transport, registry: { instancesOf: () => [emitter.address as Endpoint] } },
 	});
 	endpoints = [relaying.address as Endpoint];
 	await relaying.ready();

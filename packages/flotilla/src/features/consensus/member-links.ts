@@ -19,7 +19,7 @@ interface Link {
 
 type LinksParts = Trust & { readonly host: Host; readonly member: string };
 
-/** Connections of the fabric to members, by `host:port`. Each opens when it is needed. */
+/** Connections of the transport to members, by `host:port`. Each opens when it is needed. */
 export class MemberLinks {
 	readonly #parts: LinksParts;
 	readonly #links = new Map<string, Link>();

@@ -10,14 +10,14 @@ import {
 	type PeerHandler,
 	type RequestHandler,
 } from '../../transport/handlers.ts';
-import { FabricServer } from '../../transport/server.ts';
+import { TransportServer } from '../../transport/server.ts';
 import { firstAddressOf, nameOf } from './identity.ts';
 import { MemberLinks } from './member-links.ts';
 import { checkMembers, parseAddress } from './member-list.ts';
 import type { MemberOptions } from './replica.ts';
 
 /**
- * The fabric between members. It has its own port and connections: databases open before a process takes
+ * The transport between members. It has its own port and connections: databases open before a process takes
  * calls and close after it, and no heartbeat waits behind a call.
  */
 export class MemberNetwork {
@@ -27,7 +27,7 @@ export class MemberNetwork {
 	readonly #handlers = new Map<string, RequestHandler>();
 	readonly #links: MemberLinks;
 	readonly #telemetry: Pick<Telemetry, 'log'>;
-	#server: FabricServer | undefined;
+	#server: TransportServer | undefined;
 
 	/**
 	 * @param sizes The allowed numbers of members; 3, 5 and 7 when absent.
@@ -39,7 +39,7 @@ export class MemberNetwork {
 		const network = new MemberNetwork(options);
 		const own = parseAddress(network.addressOf(member));
 		try {
-			network.#server = await FabricServer.listen({
+			network.#server = await TransportServer.listen({
 				host,
 				token,
 				tls,

@@ -57,7 +57,7 @@ async function boards() {
 			dataDir: join(path, instance),
 			logLevel: 'error',
 			operations: false,
-			fabric: { registry, listen, instance, token: rawToken },
+			transport: { registry, listen, instance, token: rawToken },
 		});
 		addresses = [...addresses, fleet.address as Endpoint];
 		return {

@@ -27,7 +27,7 @@ const orders = service(Orders, { migrations: [] }, ({ tx }) => ({
 
 test('a subscriber that does not answer holds up the end of an emitter for so long only', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'fabric-'));
+	const folder = await mkdtemp(join(tmpdir(), 'transport-'));
 	opened.defer(() => rm(folder, { recursive: true, force: true }));
 	const clock = new ManualClock();
 	const mail = await listenRaw(opened);
@@ -36,7 +36,7 @@ test('a subscriber that does not answer holds up the end of an emitter for so lo
 		run(app('tested', [orders]), {
 			dataDir: join(folder, 'data'),
 			host: { ...nodeHost(), clock, logs: { write: () => {}, flush: async () => {} } },
-			fabric: {
+			transport: {
 				registry: staticRegistry({ mail: [mail] }),
 				listen: { host: '127.0.0.1', port: 0 },
 				token: rawToken,
@@ -70,7 +70,7 @@ test('a subscription to a service that does not run here, or in another version,
 		await run(app('tested', [orders]), {
 			dataDir: join(folder, 'data'),
 			logLevel: 'error',
-			fabric: {
+			transport: {
 				registry: staticRegistry({}),
 				listen: { host: '127.0.0.1', port: 0 },
 				token: rawToken,
@@ -107,7 +107,7 @@ test('an instance forges neither the events nor the subscriptions of a service t
 		await run(app('tested', [orders, mail]), {
 			dataDir: join(folder, 'data'),
 			logLevel: 'error',
-			fabric: {
+			transport: {
 				registry: staticRegistry({}),
 				listen: { host: '127.0.0.1', port: 0 },
 				token: rawToken,

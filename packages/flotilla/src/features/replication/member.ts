@@ -5,7 +5,7 @@ import type { Host } from '../../host/host.ts';
 import { addressesServed } from '../../service/app.ts';
 import type { FeatureFactory } from '../../service/feature.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
-import type { FabricOptions } from '../../transport/discovery/peers.ts';
+import type { TransportOptions } from '../../transport/discovery/peers.ts';
 import { isLoopback } from '../../transport/trust.ts';
 import { parseAddress } from '../consensus/member-list.ts';
 import { MemberNetwork } from '../consensus/member-network.ts';
@@ -17,22 +17,22 @@ import { Roster } from './roster.ts';
 export interface MemberParts {
 	readonly host: Host;
 	readonly telemetry?: Telemetry;
-	readonly fabric: FabricOptions;
+	readonly transport: TransportOptions;
 	/** Holds the databases, and the log in `log`. The caller keeps other processes out. */
 	readonly folder: string;
 	readonly rerunShare: number;
 }
 
-/** Completes the fabric of a member. It listens where the others reach it, on a free port unless one is given. */
-export function fabricOfMember(
+/** Completes the transport of a member. It listens where the others reach it, on a free port unless one is given. */
+export function transportOfMember(
 	{ member, members }: Replicated,
-	fabric: FabricOptions = {},
-): FabricOptions {
+	transport: TransportOptions = {},
+): TransportOptions {
 	const own = { host: parseAddress(members[member] as string).host, port: 0 };
-	const { listen = own } = fabric;
+	const { listen = own } = transport;
 	return {
 		instance: member,
-		...fabric,
+		...transport,
 		listen: isLoopback(listen) ? { ...listen, host: own.host } : listen,
 	};
 }
@@ -46,7 +46,7 @@ export class Member implements Databases {
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_ADDRESS_UNAVAILABLE` */
 	static async listen(options: Replicated, parts: MemberParts): Promise<Member> {
-		const { host, fabric, folder, rerunShare } = parts;
+		const { host, transport, folder, rerunShare } = parts;
 		if (!('openFile' in host.databases)) {
 			throw new FlotillaError(
 				'FLOTILLA_CONFIGURATION',
@@ -55,11 +55,11 @@ export class Member implements Databases {
 		}
 		const files = host.databases as EmbeddedDatabases;
 		const network = await MemberNetwork.open({
-			...fabric,
+			...transport,
 			...options,
 			host,
 			telemetry: parts.telemetry,
-			listenHost: fabric.listen?.host,
+			listenHost: transport.listen?.host,
 		});
 		const group = new Group(network, (name) => files.openFile(name, { folder, rerunShare }));
 		return new Member(options, parts, group);
@@ -90,7 +90,7 @@ export class Member implements Databases {
 	/** Lists the process in the roster while it takes calls, and describes the group to operators. */
 	readonly feature: FeatureFactory = ({ peers, services }) => {
 		const { member, protocol } = this.#options;
-		const { zone, release, weight } = this.#parts.fabric;
+		const { zone, release, weight } = this.#parts.transport;
 		const traits = {
 			...(zone && { zone }),
 			...(release && { release }),

@@ -46,7 +46,7 @@ test('members find each other without a registry, show their group, and refuse f
 			dataDir: `${folder}/${data}`,
 			logLevel: 'error',
 			serve: member === 'c' ? [] : ['bell'],
-			fabric: { token: 'the token of this test' },
+			transport: { token: 'the token of this test' },
 			databases: replicated({ member, members }),
 		});
 	const [a, b, c] = await Promise.all([start('a'), start('b'), start('c')]);

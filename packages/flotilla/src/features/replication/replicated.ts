@@ -7,7 +7,7 @@ export interface ReplicatedOptions {
 	readonly member: string;
 	/**
 	 * The `host:port` of each of the 3, 5 or 7 members, the same at all; or as text, `a=host:port,b=…`. These ports
-	 * serve only members, with the token or the certificates of the fabric.
+	 * serve only members, with the token or the certificates of the transport.
 	 */
 	readonly members: Readonly<Record<string, string>> | string;
 	/** `raft` when absent. A group keeps its protocol for all time. */
@@ -32,7 +32,7 @@ export interface Replicated extends ReplicatedOptions {
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`
  * @example
  * const members = { a: 'a.internal:7500', b: 'b.internal:7500', c: 'c.internal:7500' };
- * await run(shop, { dataDir, fabric: { token }, databases: replicated({ member: 'a', members }) });
+ * await run(shop, { dataDir, transport: { token }, databases: replicated({ member: 'a', members }) });
  */
 export function replicated(options: ReplicatedOptions): Replicated {
 	const { member, protocol = 'raft', snapshotAfterEntries: entries = 1 } = options;

@@ -27,7 +27,7 @@ export class TestMembers implements AsyncDisposable {
 
 	async start(name: string): Promise<void> {
 		const { host, token, members } = this;
-		const parts = { host, fabric: { token }, folder: `${this.folder}/${name}`, rerunShare: 0 };
+		const parts = { host, transport: { token }, folder: `${this.folder}/${name}`, rerunShare: 0 };
 		const member = await Member.listen(
 			replicated({ ...this.#options, member: name, members }),
 			parts,

@@ -10,7 +10,7 @@ import { type Endpoint, type Registry, staticRegistry } from '../../host/registr
 import { RegistryListeners } from '../../host/registry-listeners.ts';
 import { limits } from '../../limits.ts';
 import { fieldsOf, number, optional, text, texts, whole } from '../fields.ts';
-import type { FabricOptions } from './peers.ts';
+import type { TransportOptions } from './peers.ts';
 
 /** The name of its database. */
 const NAME = 'flotilla-registry';
@@ -31,7 +31,7 @@ export interface DatabaseRegistryParts {
 	/** The data folder of this process, and the name that it keeps. */
 	readonly folder: { readonly path: string; readonly instance: string };
 	readonly host: Host;
-	readonly fabric: Omit<FabricOptions, 'registry'>;
+	readonly transport: Omit<TransportOptions, 'registry'>;
 	/** The services of this process, with their major versions: `orders@1`. */
 	readonly serves: readonly string[];
 }
@@ -76,12 +76,12 @@ export class DatabaseRegistry implements Registry {
 	}
 
 	private constructor(parts: DatabaseRegistryParts, database: Database) {
-		const { folder, fabric, host } = parts;
+		const { folder, transport, host } = parts;
 		const { clock, random } = host;
 		this.#parts = parts;
 		this.#database = database;
 		// A process that starts again is another member: its former address may be gone.
-		const name = `${fabric.instance ?? folder.instance}/${uuidV7(clock, random)}`;
+		const name = `${transport.instance ?? folder.instance}/${uuidV7(clock, random)}`;
 		this.#membership = new Membership({ database, clock, group: 'instances', name });
 		database.onNotify(() => this.#lookIn(SOON_MS));
 	}
@@ -104,8 +104,8 @@ export class DatabaseRegistry implements Registry {
 
 	/** Lists this process, which accepts calls on the port from now on. */
 	async enter({ host, port }: Address): Promise<void> {
-		const { fabric, serves } = this.#parts;
-		const { listen, zone, release, weight } = fabric;
+		const { transport, serves } = this.#parts;
+		const { listen, zone, release, weight } = transport;
 		// The name that it was told to listen on may be the one in its certificate.
 		const entry = { host: listen?.host ?? host, port, zone, release, weight, serves };
 		await this.#membership.enter(JSON.stringify(entry));

@@ -6,7 +6,7 @@ import { type Endpoint, type Registry, staticRegistry } from '../../host/registr
 import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
 import type { ClientConnection } from '../client-connection.ts';
-import { FabricServer } from '../server.ts';
+import { TransportServer } from '../server.ts';
 import type { CalledService } from './called-service.ts';
 import { Instances } from './instances.ts';
 import type { Target } from './target.ts';
@@ -29,8 +29,8 @@ async function openInstances(
 ) {
 	const time = { nowMs: 1_000_000 };
 	const host = hostWith(time);
-	const listen = async (instance: string, port: number): Promise<FabricServer> => {
-		const server = await FabricServer.listen({
+	const listen = async (instance: string, port: number): Promise<TransportServer> => {
+		const server = await TransportServer.listen({
 			host,
 			listen: { host: '127.0.0.1', port },
 			instance,
@@ -75,7 +75,7 @@ async function openInstances(
 	});
 	opened.defer(() => instances.close());
 	const service = instances.service('orders@1');
-	const again = (index: number): Promise<FabricServer> =>
+	const again = (index: number): Promise<TransportServer> =>
 		listen(names[index] as string, (addresses[index] as Endpoint).port);
 	/** Chooses until all instances are connected. */
 	const connected = async (): Promise<void> => {
@@ -240,7 +240,7 @@ test('instances of the same zone get the calls while they are not much busier th
 test('an instance that has just failed is tried when no other is left', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { instances, service, servers, again } = await openInstances(opened, 1);
-	const [server] = servers as [FabricServer];
+	const [server] = servers as [TransportServer];
 	assert.ok((await service.choose()).connection?.isOpen);
 	await server.drain();
 	server.close();

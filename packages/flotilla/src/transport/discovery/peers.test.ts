@@ -37,8 +37,8 @@ function peersOf(
 	const host: Host = { ...nodeHost(), clock, logs };
 	const telemetry = new Telemetry({ clock, logs });
 	const listen = { host: '127.0.0.1', port: 0 };
-	const fabric = { registry, listen, token: rawToken };
-	const peers = new Peers({ host, telemetry, instance, serves, fabric, policies: {} });
+	const transport = { registry, listen, token: rawToken };
+	const peers = new Peers({ host, telemetry, instance, serves, transport, policies: {} });
 	opened.defer(async () => {
 		await peers.drain();
 		peers.close();

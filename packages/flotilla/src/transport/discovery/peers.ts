@@ -17,12 +17,12 @@ import {
 } from '../handlers.ts';
 import { type AnswerSink, IncomingRequest } from '../incoming-request.ts';
 import type { Mesh } from '../mesh.ts';
-import { FabricServer } from '../server.ts';
+import { TransportServer } from '../server.ts';
 import { Instances } from './instances.ts';
 import type { Policy } from './policy.ts';
 
 /** How a process connects to the others of its fleet. */
-export interface FabricOptions {
+export interface TransportOptions {
 	/** The address for other processes; when absent, this process only calls. */
 	readonly listen?: Address;
 	/**
@@ -61,7 +61,7 @@ export interface PeersParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	/** `undefined` when this process is alone. */
-	readonly fabric: (FabricOptions & { readonly registry: Registry }) | undefined;
+	readonly transport: (TransportOptions & { readonly registry: Registry }) | undefined;
 	/** The name of this instance. */
 	readonly instance: string;
 	/** The services of this process, with their major versions: `orders@1`. */
@@ -83,13 +83,13 @@ export class Peers {
 	readonly instances: Instances | undefined;
 	readonly #parts: PeersParts;
 	readonly #handlers = new Map<string, RequestHandler>();
-	#server: FabricServer | undefined;
+	#server: TransportServer | undefined;
 
 	constructor(parts: PeersParts) {
 		this.#parts = parts;
-		const { host, telemetry, fabric, instance, serves, policies } = parts;
-		if (fabric === undefined) return;
-		const { registry, token, tls, mesh, zone } = fabric;
+		const { host, telemetry, transport, instance, serves, policies } = parts;
+		if (transport === undefined) return;
+		const { registry, token, tls, mesh, zone } = transport;
 		this.instances = new Instances({
 			host,
 			telemetry,
@@ -115,7 +115,7 @@ export class Peers {
 
 	/** `undefined` when this process is in no mesh. */
 	get mesh(): Mesh | undefined {
-		return this.#parts.fabric?.mesh;
+		return this.#parts.transport?.mesh;
 	}
 
 	/** Whether a service runs in this process. */
@@ -147,10 +147,10 @@ export class Peers {
 
 	/** Starts to accept connections from other processes. */
 	async listen(): Promise<void> {
-		const { host, telemetry, fabric, instance, serves } = this.#parts;
-		if (fabric?.listen === undefined) return;
-		const { listen, token, tls, mesh } = fabric;
-		this.#server = await FabricServer.listen({
+		const { host, telemetry, transport, instance, serves } = this.#parts;
+		if (transport?.listen === undefined) return;
+		const { listen, token, tls, mesh } = transport;
+		this.#server = await TransportServer.listen({
 			host,
 			listen,
 			token,
@@ -263,7 +263,7 @@ export class Peers {
 
 	async #connectionTo({ service, instance }: PeerAddress): Promise<ClientConnection> {
 		if (this.instances === undefined) {
-			const message = `${service} does not run in this process, which has no \`fabric\` to reach others.`;
+			const message = `${service} does not run in this process, which has no \`transport\` to reach others.`;
 			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 		}
 		if (instance !== undefined) return this.instances.named(service, instance);

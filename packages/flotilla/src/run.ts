@@ -6,6 +6,11 @@ export {
 	type ReplicatedOptions,
 	replicated,
 } from './features/replication/replicated.ts';
+export {
+	BackgroundTask,
+	type BackgroundTaskOptions,
+	type TaskLease,
+} from './host/background-task.ts';
 export type { Address, TlsOptions } from './host/network.ts';
 export { type Endpoint, type Registry, staticRegistry } from './host/registry.ts';
 export { readWhole, writeWhole } from './host/whole-file.ts';

@@ -246,7 +246,7 @@ export const bank: readonly Mutant[] = [
 		story: 'Every instance keeps the times by itself, so that none depends on another one.',
 		file: 'packages/flotilla/src/features/jobs/job-dispatcher.ts',
 		changes: [
-			['		if (!database.shared) return;\n', "		if (instance !== '') return;\n"],
+			["lease: taskLease('jobs', parts),", ''],
 			[
 				'await this.#parts.call(job);',
 				'await this.#parts.call({ ...job, idempotencyKey: job.idempotencyKey + (isScheduled(job) ? this.#parts.instance : "") });',
@@ -345,10 +345,7 @@ export const bank: readonly Mutant[] = [
 		story: 'Who does not get the lease when it starts sets no timer to look again.',
 		file: 'packages/flotilla/src/database/lease.ts',
 		changes: [
-			[
-				'	start(): void {\n		this.#turning = this.#turn().then(() => this.#schedule());',
-				'	start(): void {\n		this.#turning = this.#turn().then(() => this.#held && this.#schedule());',
-			],
+			['		this.#task.wakeIn(this.#held ?', '		if (this.#held) this.#task.wakeIn(this.#held ?'],
 		],
 		simulations: [choreography],
 	},
@@ -805,7 +802,12 @@ export const bank: readonly Mutant[] = [
 		name: 'forgotten process does not come back',
 		story: 'Others have declared this process dead, so it must not enter again.',
 		file: 'packages/flotilla/src/database/membership.ts',
-		changes: [['			lost: () => {},\n', '			lost: () => void this.#lease?.close(),\n']],
+		changes: [
+			[
+				'() => this.#entered.resolve()',
+				'(isHeld) => (isHeld ? this.#entered.resolve() : void this.#lease?.close())',
+			],
+		],
 		simulations: [registry],
 	},
 	{

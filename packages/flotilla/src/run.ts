@@ -1,5 +1,6 @@
 // Runs apps, and the programs around them.
 
+export { type TaskLeaseParts, taskLease } from './database/lease.ts';
 export type { PendingMigration } from './database/migrate.ts';
 export {
 	type Replicated,
@@ -11,6 +12,7 @@ export {
 	type BackgroundTaskOptions,
 	type TaskLease,
 } from './host/background-task.ts';
+export { backoffMs } from './host/backoff.ts';
 export type { Address, TlsOptions } from './host/network.ts';
 export { type Endpoint, type Registry, staticRegistry } from './host/registry.ts';
 export { readWhole, writeWhole } from './host/whole-file.ts';

@@ -1,3 +1,5 @@
+import { backoffMs } from 'flotilla/run';
+
 const PAUSE_FIRST_MS = 100;
 const PAUSE_MAX_MS = 10_000;
 const PERIOD_MS = 60_000;
@@ -17,6 +19,6 @@ export class Restarts {
 		this.#endsMs = [...this.#endsMs.filter((endMs) => nowMs - endMs < PERIOD_MS), nowMs];
 		const count = this.#endsMs.length;
 		if (count >= ENDS_MAX) return undefined;
-		return Math.min(PAUSE_FIRST_MS * 2 ** (count - 1), PAUSE_MAX_MS);
+		return backoffMs(count, PAUSE_FIRST_MS, PAUSE_MAX_MS);
 	}
 }

@@ -1,6 +1,7 @@
 import type { Operation } from '../contract/compile-operations.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import { backoffMs } from '../host/backoff.ts';
 import type { Timer } from '../host/clock.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
@@ -12,7 +13,7 @@ import { bareMessage } from '../transport/error-body.ts';
 import { type CallEnd, isImpatience } from '../transport/resilience/circuit-breaker.ts';
 import type { CallContext } from './call-context.ts';
 import { pause } from './pause.ts';
-import { isRetried, maxPauseMs, mayRetry } from './retry.ts';
+import { isRetried, mayRetry } from './retry.ts';
 
 const retryFirstMs = 20;
 const always = (): boolean => true;
@@ -77,8 +78,7 @@ export class Attempts {
 			throw error;
 		}
 		const tries = failed.push({ target, error });
-		const waitMs =
-			this.#host.random.next() * maxPauseMs(tries, retryFirstMs, limits.callRetryMaxMs);
+		const waitMs = this.#host.random.next() * backoffMs(tries, retryFirstMs, limits.callRetryMaxMs);
 		const again =
 			// A participant that may have prepared its changes must not do it again.
 			(call.branch === undefined || error.effect === 'none') &&

@@ -4,6 +4,7 @@ import { currentContext } from '../context/current.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
 import { stringOf } from '../errors/error-text.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { backoffMs } from '../host/backoff.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import type { Metrics } from '../telemetry/metrics.ts';
@@ -18,7 +19,6 @@ import { RetryBudget } from '../transport/resilience/retry-budget.ts';
 import type { Logger } from './logger.ts';
 import { pause } from './pause.ts';
 import type { ResilienceOptions, ResilientCaller } from './resilient.ts';
-import { maxPauseMs } from './retry.ts';
 
 /** The longest pause before the first retry, and before any. */
 const PAUSE_FIRST_MS = 200;
@@ -122,7 +122,7 @@ class ExternalCaller implements ResilientCaller {
 	/** Waits for the next attempt. Throws the error if there is none. */
 	#beforeRetry(error: unknown, tries: number, context: Context | undefined): Promise<void> {
 		const { clock, random } = this.#parts.host;
-		const waitMs = random.next() * maxPauseMs(tries, PAUSE_FIRST_MS, PAUSE_MAX_MS);
+		const waitMs = random.next() * backoffMs(tries, PAUSE_FIRST_MS, PAUSE_MAX_MS);
 		const remainingMs = (context?.deadlineMs ?? Number.POSITIVE_INFINITY) - this.#nowMs();
 		const isLast = tries > this.#options.retries || isDeclaredError(error);
 		const isLeft = context?.cancellation.reason !== undefined || waitMs >= remainingMs;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type FailedTry, maxPauseMs, mayRetry } from './retry.ts';
+import { type FailedTry, mayRetry } from './retry.ts';
 
 const first: FailedTry = {
 	code: 'FLOTILLA_UNAVAILABLE',
@@ -31,16 +31,4 @@ test('a call without an answer is retried as long as its caller waits', () => {
 	for (const [change, expected] of table) {
 		assert.equal(mayRetry({ ...first, ...change }), expected, JSON.stringify(change));
 	}
-});
-
-test('waits double up to their limit', () => {
-	const waits = [1, 2, 3, 4, 5, 6, 100].map((tries) => maxPauseMs(tries, 10, 250));
-	assert.deepEqual(waits, [10, 20, 40, 80, 160, 250, 250]);
-});
-
-test('without jitter, the three retries of the textbook wait 1, 2 and 4 s', () => {
-	assert.deepEqual(
-		[1, 2, 3].map((tries) => maxPauseMs(tries, 1_000, 30_000)),
-		[1_000, 2_000, 4_000],
-	);
 });

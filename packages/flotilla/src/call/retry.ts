@@ -43,8 +43,3 @@ const retried: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 	'FLOTILLA_COMMIT_UNKNOWN',
 	'FLOTILLA_ATOMIC_ABORTED',
 ]);
-
-/** The longest pause before the next attempt. It doubles each time; the caller picks a random part of it (full jitter). */
-export function maxPauseMs(tries: number, firstMs: number, maxMs: number): number {
-	return Math.min(firstMs * 2 ** Math.min(tries - 1, 20), maxMs);
-}

@@ -1,10 +1,11 @@
 import type { Invoker } from '../call/client.ts';
-import { isRetried, maxPauseMs } from '../call/retry.ts';
+import { isRetried } from '../call/retry.ts';
 import type { CallOptions } from '../contract/client.ts';
 import type { HttpOperation, Operation } from '../contract/compile-operations.ts';
 import type { WireSchema } from '../contract/schema.ts';
 import type { CodedError } from '../errors/coded-error.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
+import { backoffMs } from '../host/backoff.ts';
 import { ClientCall } from './client-call.ts';
 import { serverEvents } from './event-stream.ts';
 import { failure, isPlatformError, lost, tooLarge, uncertain } from './failure.ts';
@@ -177,7 +178,7 @@ export class Edge implements Invoker<HttpCallOptions> {
 	}
 
 	#waitMs(tries: number, retryAfterMs: number): number {
-		const longestMs = maxPauseMs(tries, RETRY_FIRST_MS, RETRY_MAX_MS);
+		const longestMs = backoffMs(tries, RETRY_FIRST_MS, RETRY_MAX_MS);
 		const jitteredMs = longestMs * (0.5 + this.#web.random() / 2);
 		return retryAfterMs > jitteredMs && retryAfterMs <= RETRY_MAX_MS ? retryAfterMs : jitteredMs;
 	}

@@ -36,15 +36,13 @@ async function compete(opened: AsyncDisposableStack, count: number): Promise<rea
 			clock,
 			name: 'delivery',
 			holder: `instance ${number}`,
-			gained: () => told.push('gained'),
-			lost: () => told.push('lost'),
 		});
 		const pass = async (ms: number): Promise<void> => {
 			clock.advance(ms);
 			// It sets the next timer when it has looked.
 			while (clock.timers === 0) await turn();
 		};
-		lease.start();
+		lease.start((isHeld) => told.push(isHeld ? 'gained' : 'lost'));
 		opened.defer(() => lease.close());
 		await pass(0);
 		instances.push({ lease, told, pass });

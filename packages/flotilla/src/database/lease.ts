@@ -1,5 +1,8 @@
-import type { Clock, Timer } from '../host/clock.ts';
+import { uuidV7 } from '../context/identifiers.ts';
+import { BackgroundTask, type TaskLease } from '../host/background-task.ts';
+import type { Clock } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
+import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import {
 	changeGrant,
@@ -18,8 +21,29 @@ export interface LeaseParts {
 	readonly name: string;
 	/** The unique name of the instance. */
 	readonly holder: string;
-	readonly gained: () => void;
-	readonly lost: () => void;
+}
+
+/** The process that competes for a lease. */
+export interface TaskLeaseParts {
+	/** The database of the service whose instances compete. */
+	readonly database: Database;
+	readonly host: Pick<Host, 'clock' | 'random'>;
+	/** The name of this instance. */
+	readonly instance: string;
+}
+
+/**
+ * Makes a `BackgroundTask` run in only one of the instances that share a database.
+ *
+ * @param name The name of the task, unique within the database.
+ * @returns `undefined` for an embedded database, which has only one process.
+ */
+export function taskLease(name: string, parts: TaskLeaseParts): TaskLease | undefined {
+	const { database, host, instance } = parts;
+	if (!database.shared) return undefined;
+	// A restarted process is another holder, even if it keeps its name.
+	const holder = `${instance}/${uuidV7(host.clock, host.random)}`;
+	return new Lease({ database, clock: host.clock, name, holder });
 }
 
 /**
@@ -30,58 +54,41 @@ export interface LeaseParts {
  * It shares its table and its rule of expiry with locks, but has no queue: a waiter in a queue must write to keep its
  * place, and the other instances here only read.
  */
-export class Lease {
+export class Lease implements TaskLease {
 	readonly #parts: LeaseParts;
+	readonly #task: BackgroundTask;
 	#held = false;
 	#seen: ObservedGrant | undefined;
-	#timer: Timer | undefined;
-	#turning: Promise<void> | undefined;
-	#closed = false;
+	#onChange: (isHeld: boolean) => void = () => {};
 
 	constructor(parts: LeaseParts) {
 		this.#parts = parts;
+		this.#task = new BackgroundTask({ clock: parts.clock, run: () => this.#renewOrAcquire() });
 	}
 
 	get held(): boolean {
 		return this.#held;
 	}
 
-	/** Starts to compete for the lease. */
-	start(): void {
-		this.#turning = this.#turn().then(() => this.#schedule());
+	start(onChange: (isHeld: boolean) => void): void {
+		this.#onChange = onChange;
+		this.#task.start();
 	}
 
-	/** Releases the lease, so that another instance can take it immediately. */
 	async close(): Promise<void> {
-		this.#closed = true;
-		this.#timer?.cancel();
-		await this.#turning;
+		await this.#task.close();
 		if (!this.#held) return;
 		this.#held = false;
 		// If the release fails, the lease simply expires.
 		await this.#write(releaseOf(this.#parts)).catch(() => {});
 	}
 
-	#schedule(): void {
-		if (this.#closed) return;
-		const waitMs = this.#held ? limits.deliveryLeaseMs / 3 : limits.pollEveryMs;
-		this.#timer = this.#parts.clock.setTimer(waitMs, () => {
-			this.#turning = this.#turn().then(() => this.#schedule());
-		});
-		this.#timer.keepAlive(false);
-	}
-
-	/** Renews the lease, or tries to take it. Errors are ignored until the next attempt. */
-	async #turn(): Promise<void> {
-		try {
-			const held = this.#held ? await this.#renew() : await this.#tryFor();
-			if (held === this.#held || this.#closed) return;
-			this.#held = held;
-			if (held) this.#parts.gained();
-			else this.#parts.lost();
-		} catch {
-			// The database is unreachable, for the other instances too.
-		}
+	async #renewOrAcquire(): Promise<void> {
+		const wasHeld = this.#held;
+		// If the database is unavailable, it is for the other instances too.
+		this.#held = await (wasHeld ? this.#renew() : this.#tryFor()).catch(() => wasHeld);
+		if (this.#held !== wasHeld && this.#task.isActive) this.#onChange(this.#held);
+		this.#task.wakeIn(this.#held ? limits.deliveryLeaseMs / 3 : limits.pollEveryMs);
 	}
 
 	#renew(): Promise<boolean> {

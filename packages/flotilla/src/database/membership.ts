@@ -54,10 +54,8 @@ export class Membership {
 			clock,
 			name: `${this.#prefix}${name}`,
 			holder: description ?? name,
-			gained: () => this.#entered.resolve(),
-			lost: () => {},
 		});
-		this.#lease.start();
+		this.#lease.start(() => this.#entered.resolve());
 		return this.#entered.promise;
 	}
 

@@ -64,6 +64,23 @@ test('the earliest request for a run counts, also if it comes during a run', asy
 	assert.equal(runs.length, 2);
 });
 
+test('runNow waits for a run that starts after it, and not for later ones', async () => {
+	const { task, finish } = controlled();
+	let hasRun = false;
+	task.start();
+	void task.runNow().then(() => {
+		hasRun = true;
+	});
+	await finish();
+	assert.equal(hasRun, false);
+	task.wake();
+	await finish();
+	assert.equal(hasRun, true);
+	const waiting = task.runNow();
+	task.stop();
+	await waiting;
+});
+
 test('a failed run is reported and retried', async () => {
 	const errors: unknown[] = [];
 	const { task, runs, clock } = controlled({ retryDelayMs: 7, onError: (e) => errors.push(e) });

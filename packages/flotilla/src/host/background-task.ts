@@ -15,7 +15,7 @@ export interface BackgroundTaskOptions {
 	readonly run: () => unknown;
 	/** The delay between the end of a run and the next one. By default the task waits for `wake`. */
 	readonly intervalMs?: number;
-	/** Reports the error of a run. Without it, an error is an unhandled rejection. */
+	/** Reports the error of a run. Without it, an error is an unhandled rejection. Must not throw. */
 	readonly onError?: (error: unknown) => void;
 	/** The delay after a failed run; `intervalMs` by default. */
 	readonly retryDelayMs?: number;
@@ -53,6 +53,8 @@ export class BackgroundTask {
 	/** Whether `wake` was called during the current run. */
 	#isWanted = false;
 	#running: Promise<void> | undefined;
+	/** Resolved by the end of the next run. */
+	#nextRun: PromiseWithResolvers<void> | undefined;
 	#deactivating: Promise<unknown> | undefined;
 	#timer: Timer | undefined;
 	/** When the timer fires, on the monotonic clock. */
@@ -91,6 +93,15 @@ export class BackgroundTask {
 		if (this.#isRunning) return;
 		this.#isRunning = true;
 		this.#running = this.#options.clock.detach(() => this.#runWhileWanted());
+	}
+
+	/** Like `wake`, and resolves when that run has ended or the task is no longer active. Never rejects. */
+	runNow(): Promise<void> {
+		if (!this.#isActive) return Promise.resolve();
+		this.#nextRun ??= Promise.withResolvers();
+		const { promise } = this.#nextRun;
+		this.wake();
+		return promise;
 	}
 
 	/** Wakes the task after `delayMs`, unless a run starts earlier. */
@@ -134,29 +145,31 @@ export class BackgroundTask {
 		if (!this.#isActive) return;
 		this.#isActive = false;
 		this.#cancelTimer();
+		this.#nextRun?.resolve();
+		this.#nextRun = undefined;
 		this.#deactivating = Promise.all([this.#deactivating, this.#options.onInactive?.()]);
 	}
 
 	async #runWhileWanted(): Promise<void> {
 		const { run, intervalMs = Infinity, retryDelayMs = intervalMs, onError } = this.#options;
 		let delayMs = intervalMs;
-		try {
-			while (this.#isWanted && this.#isActive) {
-				this.#isWanted = false;
-				this.#cancelTimer();
-				try {
-					await run();
-					delayMs = intervalMs;
-				} catch (error) {
-					delayMs = retryDelayMs;
-					if (onError === undefined) throw error;
-					onError(error);
-				}
+		while (this.#isWanted && this.#isActive) {
+			const thisRun = this.#nextRun;
+			this.#nextRun = undefined;
+			this.#isWanted = false;
+			this.#cancelTimer();
+			try {
+				await run();
+				delayMs = intervalMs;
+			} catch (error) {
+				delayMs = retryDelayMs;
+				if (onError === undefined) void Promise.reject(error);
+				else onError(error);
 			}
-		} finally {
-			this.#isRunning = false;
-			this.wakeIn(delayMs);
+			thisRun?.resolve();
 		}
+		this.#isRunning = false;
+		this.wakeIn(delayMs);
 	}
 
 	#cancelTimer(): void {

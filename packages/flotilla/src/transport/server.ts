@@ -1,4 +1,4 @@
-import type { Timer } from '../host/clock.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import type { Address, ByteStream, Listener, TlsOptions } from '../host/network.ts';
 import { limits } from '../limits.ts';
 import { ServerConnection, type ServerParts } from './server-connection.ts';
@@ -18,7 +18,8 @@ export class TransportServer {
 	/** Those before the end of their handshake, the oldest first. */
 	readonly #entering = new Set<ServerConnection>();
 	#listener: Listener | undefined;
-	#timer: Timer | undefined;
+	/** Serves all connections, and rests while there are none. */
+	readonly #heartbeat: BackgroundTask;
 	#closed = false;
 	/** Called when the last connection has ended. */
 	#emptied = (): void => {};
@@ -41,6 +42,8 @@ export class TransportServer {
 
 	private constructor(parts: TransportServerParts) {
 		this.#parts = parts;
+		this.#heartbeat = new BackgroundTask({ clock: parts.host.clock, run: () => this.#keepAlive() });
+		this.#heartbeat.start(Infinity);
 	}
 
 	/** The actual address. */
@@ -72,7 +75,7 @@ export class TransportServer {
 
 	/** Ends all connections after sending their queued frames. */
 	close(): void {
-		this.#timer?.cancel();
+		this.#heartbeat.stop();
 		for (const connection of [...this.#connections]) connection.close();
 	}
 
@@ -95,7 +98,7 @@ export class TransportServer {
 		// Strangers that hold many connections must not keep out instances, which need only a moment.
 		const [oldest] = this.#entering;
 		if (this.#entering.size > limits.handshakesAtOnce) oldest?.abort();
-		this.#watch();
+		this.#heartbeat.wakeIn(limits.pingIdleEveryMs);
 	}
 
 	#entered(connection: ServerConnection): void {
@@ -110,16 +113,9 @@ export class TransportServer {
 		this.#entering.delete(connection);
 	}
 
-	/** Starts the timer that all connections share, and stops it when there are none. */
-	#watch(): void {
-		if (this.#timer !== undefined) return;
-		const { clock } = this.#parts.host;
-		this.#timer = clock.setTimer(limits.pingIdleEveryMs, () => {
-			this.#timer = undefined;
-			const nowMs = clock.monotonicMs();
-			for (const connection of [...this.#connections]) connection.keepAlive(nowMs);
-			if (this.#connections.size > 0) this.#watch();
-		});
-		this.#timer.keepAlive(false);
+	#keepAlive(): void {
+		const nowMs = this.#parts.host.clock.monotonicMs();
+		for (const connection of [...this.#connections]) connection.keepAlive(nowMs);
+		if (this.#connections.size > 0) this.#heartbeat.wakeIn(limits.pingIdleEveryMs);
 	}
 }

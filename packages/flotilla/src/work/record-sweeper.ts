@@ -1,5 +1,5 @@
 import type { Migration } from '../database/migration.ts';
-import type { Timer } from '../host/clock.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import type { Host } from '../host/host.ts';
 import { limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
@@ -20,28 +20,24 @@ export interface RecordSweeperParts {
 export class RecordSweeper {
 	readonly migrations: readonly Migration[] = idempotencyMigrations;
 	readonly #parts: RecordSweeperParts;
-	#timer: Timer | undefined;
-	#closed = false;
+	readonly #task: BackgroundTask;
 
 	constructor(parts: RecordSweeperParts) {
 		this.#parts = parts;
+		this.#task = new BackgroundTask({
+			clock: parts.host.clock,
+			intervalMs: limits.recordsSweepEveryMs,
+			run: () => this.#sweep(),
+		});
 	}
 
 	async start(): Promise<void> {
-		this.#schedule();
+		this.#task.start(limits.recordsSweepEveryMs);
 	}
 
 	async close(): Promise<void> {
-		this.#closed = true;
-		this.#timer?.cancel();
-	}
-
-	#schedule(): void {
-		if (this.#closed) return;
-		this.#timer = this.#parts.host.clock.setTimer(limits.recordsSweepEveryMs, () => {
-			void this.#sweep().finally(() => this.#schedule());
-		});
-		this.#timer.keepAlive(false);
+		// A sweep may wait for another process, which must not delay the shutdown.
+		this.#task.stop();
 	}
 
 	async #sweep(): Promise<void> {
@@ -55,10 +51,10 @@ export class RecordSweeper {
 				let swept: number;
 				do {
 					swept = await database.transaction((session) => sweepRecords(session, nowMs));
-				} while (swept === limits.recordsSweptAtOnce && !this.#closed);
+				} while (swept === limits.recordsSweptAtOnce && this.#task.isActive);
 				do {
 					swept = await sweepSagaRecords(database, nowMs, peers);
-				} while (swept === limits.recordsSweptAtOnce && !this.#closed);
+				} while (swept === limits.recordsSweptAtOnce && this.#task.isActive);
 			} catch (error) {
 				const fields = { service, error: String(error) };
 				telemetry.log('warn', 'expired idempotency records could not be deleted', fields);

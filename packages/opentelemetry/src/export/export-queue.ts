@@ -1,4 +1,5 @@
 import type { Clock } from 'flotilla/engine';
+import { backoffMs } from 'flotilla/run';
 import { limits } from '../limits.ts';
 
 /** Telemetry that is sent at once. */
@@ -76,7 +77,7 @@ export class ExportQueue {
 			}
 		} catch (error) {
 			this.#failed(String((error as Error).cause ?? error));
-			const pauseMs = Math.min(pauseMaxMs, limits.exportMs * 2 ** this.#failures);
+			const pauseMs = backoffMs(this.#failures + 1, limits.exportMs, pauseMaxMs);
 			this.#pausedUntilMs = clock.monotonicMs() + pauseMs * Math.random();
 		}
 	}

@@ -1,3 +1,4 @@
+import { backoffMs } from '../../host/backoff.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import { limits } from '../../limits.ts';
 import { isConflict } from '../retry-on-conflict.ts';
@@ -95,5 +96,5 @@ export class Contention {
  * @param random 0 inclusive to 1 exclusive.
  */
 export function pauseMs(losses: number, random: number): number {
-	return random * Math.min(PAUSE_MAX_MS, PAUSE_FIRST_MS * 2 ** (losses - 1));
+	return random * backoffMs(losses, PAUSE_FIRST_MS, PAUSE_MAX_MS);
 }

@@ -1,3 +1,4 @@
+import { backoffMs } from '../../host/backoff.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import { limits } from '../../limits.ts';
 import type { ServerConnection } from './server-connection.ts';
@@ -92,15 +93,15 @@ export class Notifications {
 			return;
 		}
 		this.#connection = connection;
-		connection.onLost(() => this.#listenAgain(AGAIN_FIRST_MS));
+		connection.onLost(() => this.#listenAgain(1));
 	}
 
-	#listenAgain(waitMs: number): void {
+	#listenAgain(failures: number): void {
 		if (this.#isClosed) return;
-		this.#again = this.#clock.setTimer(waitMs, () => {
+		this.#again = this.#clock.setTimer(backoffMs(failures, AGAIN_FIRST_MS, AGAIN_MAX_MS), () => {
 			this.#listen().then(
 				() => this.#heard(''),
-				() => this.#listenAgain(Math.min(AGAIN_MAX_MS, waitMs * 2)),
+				() => this.#listenAgain(failures + 1),
 			);
 		});
 	}

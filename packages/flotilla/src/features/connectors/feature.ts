@@ -30,10 +30,14 @@ export class Brokers implements Feature {
 	constructor(parts: FeatureParts) {
 		this.#parts = parts;
 		const { services, units, host, telemetry } = parts;
+		const { instance } = parts.peers;
 		const client = (): BrokerClient => this.#client();
 		for (const { contract, feed } of services.filter((one): one is FeedService => 'feed' in one)) {
 			const unit = requireDatabase(units.get(contract.name), contract.name);
-			this.#feeds.set(contract.name, new FeedReader({ feed, unit, host, telemetry, client }));
+			this.#feeds.set(
+				contract.name,
+				new FeedReader({ feed, unit, host, telemetry, client, instance }),
+			);
 		}
 	}
 

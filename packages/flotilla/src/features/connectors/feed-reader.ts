@@ -1,13 +1,14 @@
-import { uuidV7 } from '../../context/identifiers.ts';
-import { Lease } from '../../database/lease.ts';
+import { taskLease } from '../../database/lease.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import type { BrokerClient } from '../../host/broker.ts';
-import type { Timer } from '../../host/clock.ts';
 import { limits } from '../../limits.ts';
 import { Inbox, type InboxParts } from './inbox.ts';
 import { Outage } from './outage.ts';
 
 export interface FeedReaderParts extends InboxParts {
 	readonly client: () => BrokerClient;
+	/** The name of this instance. */
+	readonly instance: string;
 }
 
 /**
@@ -18,73 +19,47 @@ export class FeedReader {
 	readonly inbox: Inbox;
 	readonly #parts: FeedReaderParts;
 	readonly #outage: Outage;
-	readonly #lease: Lease | undefined;
-	#following: Promise<void> | undefined;
-	#timer: Timer | undefined;
-	#closed = false;
+	readonly #task: BackgroundTask;
 
 	constructor(parts: FeedReaderParts) {
-		const { database } = parts.unit;
-		const { clock, random } = parts.host;
+		const { unit, host, instance } = parts;
+		const { database } = unit;
 		this.#parts = parts;
 		this.inbox = new Inbox(parts);
 		this.#outage = new Outage(database.name, parts.telemetry);
-		if (!database.shared) return;
-		this.#lease = new Lease({
-			database,
-			clock,
-			name: 'feed',
-			holder: uuidV7(clock, random),
-			gained: () => this.#resume(),
-			lost: () => this.#outage.ended(),
+		this.#task = new BackgroundTask({
+			clock: host.clock,
+			lease: taskLease('feed', { database, host, instance }),
+			run: () =>
+				this.#follow().finally(() => {
+					this.#task.wakeIn(limits.pollEveryMs * (0.5 + host.random.next()));
+				}),
+			onError: (error) => {
+				if (this.#task.isActive) this.#outage.failed(error);
+			},
+			onInactive: () => this.#outage.ended(),
 		});
 	}
 
 	start(): void {
-		if (this.#lease === undefined) this.#resume();
-		else this.#lease.start();
+		this.#task.start();
 	}
 
-	/** Resolves when the transaction in progress has ended. Close the client meanwhile: that ends a wait for messages. */
-	async close(): Promise<void> {
-		this.#closed = true;
-		this.#timer?.cancel();
-		await this.#following;
-		await this.#lease?.close();
-	}
-
-	get #reads(): boolean {
-		return !this.#closed && this.#lease?.held !== false;
-	}
-
-	#resume(): void {
-		const { clock, random } = this.#parts.host;
-		this.#timer?.cancel();
-		if (!this.#reads) return;
-		this.#following ??= this.#follow().then(() => {
-			this.#following = undefined;
-			if (!this.#reads) return;
-			this.#timer = clock.setTimer(limits.pollEveryMs * (0.5 + random.next()), () =>
-				this.#resume(),
-			);
-			this.#timer.keepAlive(false);
-		});
+	/** Resolves when the transaction in progress has ended. Close the client too: that ends a wait for messages. */
+	close(): Promise<void> {
+		return this.#task.close();
 	}
 
 	async #follow(): Promise<void> {
 		const { client, feed } = this.#parts;
 		const count = limits.feedMessagesAtOnce;
-		try {
-			let after = await this.inbox.cursor();
-			if (!this.#reads) return;
-			for await (const messages of client().follow(feed.topic, { after, count })) {
-				if (!this.#reads) return;
-				if (messages.length > 0 && !(await this.inbox.take(after, messages))) return;
-				after = messages.at(-1)?.cursor ?? after;
-				this.#outage.ended();
-			}
-		} catch (error) {
-			if (this.#reads) this.#outage.failed(error);
+		let after = await this.inbox.cursor();
+		if (!this.#task.isActive) return;
+		for await (const messages of client().follow(feed.topic, { after, count })) {
+			if (!this.#task.isActive) return;
+			if (messages.length > 0 && !(await this.inbox.take(after, messages))) return;
+			after = messages.at(-1)?.cursor ?? after;
+			this.#outage.ended();
 		}
 	}
 }

@@ -1,6 +1,6 @@
 import { pause } from '../../call/pause.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import type { Host } from '../../host/host.ts';
 import { limits } from '../../limits.ts';
 import { ask } from '../../transport/ask.ts';
@@ -23,12 +23,17 @@ type LinksParts = Trust & { readonly host: Host; readonly member: string };
 export class MemberLinks {
 	readonly #parts: LinksParts;
 	readonly #links = new Map<string, Link>();
-	#timer: Timer | undefined;
+	readonly #heartbeat: BackgroundTask;
 	#isClosed = false;
 
 	constructor(parts: LinksParts) {
 		this.#parts = parts;
-		this.#watch();
+		this.#heartbeat = new BackgroundTask({
+			clock: parts.host.clock,
+			intervalMs: limits.pingEveryMs,
+			run: () => this.#keepAlive(),
+		});
+		this.#heartbeat.start();
 	}
 
 	/** Sends a message, which may get lost. */
@@ -51,7 +56,7 @@ export class MemberLinks {
 
 	close(): void {
 		this.#isClosed = true;
-		this.#timer?.cancel();
+		this.#heartbeat.stop();
 		for (const { connection } of this.#links.values()) connection?.close();
 	}
 
@@ -88,10 +93,8 @@ export class MemberLinks {
 		return link;
 	}
 
-	#watch(): void {
+	#keepAlive(): void {
 		const { clock } = this.#parts.host;
 		for (const { connection } of this.#links.values()) connection?.keepAlive(clock.monotonicMs());
-		this.#timer = clock.setTimer(limits.pingEveryMs, () => this.#watch());
-		this.#timer.keepAlive(false);
 	}
 }

@@ -1,4 +1,5 @@
-import type { Timer } from '../../host/clock.ts';
+import { within } from '../../call/pause.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import { limits } from '../../limits.ts';
 import type { FeatureParts } from '../../service/feature.ts';
 import { type Fields, fieldsOf, isObject, whole } from '../../transport/fields.ts';
@@ -19,7 +20,7 @@ export class Exchange {
 	readonly #service: string;
 	/** The instances from which a repair is under way. */
 	readonly #asked = new Set<string>();
-	#timer: Timer | undefined;
+	readonly #task: BackgroundTask;
 
 	constructor(parts: FeatureParts, service: string) {
 		this.#parts = parts;
@@ -29,17 +30,20 @@ export class Exchange {
 			void parts.peers.tellAll({ service, mayWait: true }, differenceHandler, body);
 		};
 		this.store = new SharedStore({ ...parts, service, written });
+		this.#task = new BackgroundTask({
+			clock: parts.host.clock,
+			intervalMs: limits.sharedDigestsEveryMs,
+			// Does not wait, so that a slow instance does not delay the repairs from others.
+			run: () => void this.#repair(),
+		});
 	}
 
 	/** Reads the journal. Waits a little for the others, so that a new instance does not begin empty. */
 	async start(): Promise<void> {
 		await this.store.open();
-		const waited = Promise.withResolvers<unknown>();
-		const late = this.#parts.host.clock.setTimer(limits.sharedStartMs, () =>
-			waited.resolve(undefined),
-		);
-		await Promise.race([this.#repair(), waited.promise]);
-		late.cancel();
+		if (this.#parts.peers.instances === undefined) return;
+		this.#task.start(limits.sharedDigestsEveryMs);
+		await within(this.#parts.host.clock, limits.sharedStartMs, this.#repair());
 	}
 
 	/** Merges the states of a message or an answer. */
@@ -56,15 +60,13 @@ export class Exchange {
 	}
 
 	close(): Promise<void> {
-		this.#timer?.cancel();
+		this.#task.stop();
 		return this.store.close();
 	}
 
 	async #repair(): Promise<void> {
-		const { host, peers } = this.#parts;
+		const { peers } = this.#parts;
 		if (peers.instances === undefined) return;
-		this.#timer = host.clock.setTimer(limits.sharedDigestsEveryMs, () => void this.#repair());
-		this.#timer.keepAlive(false);
 		const repairs = peers.instances.all(this.#service, true).map(async (opening) => {
 			const instance = (await opening)?.peer ?? peers.instance;
 			if (instance !== peers.instance && !this.#asked.has(instance)) await this.#pull(instance);

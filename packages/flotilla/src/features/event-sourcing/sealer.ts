@@ -1,5 +1,5 @@
 import { sql } from '../../database/sql.ts';
-import type { Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import { limits } from '../../limits.ts';
@@ -12,49 +12,37 @@ import { extended, toChainHead } from './hash-chain.ts';
  * hash at a position depends only on the log, so several instances may seal at once.
  */
 export class Sealer {
-	readonly #database: Database;
-	readonly #parts: Pick<FeatureParts, 'host' | 'telemetry'>;
-	#timer: Timer | undefined;
-	#working: Promise<void> = Promise.resolve();
-	#isClosed = false;
+	readonly #task: BackgroundTask;
 
-	constructor(database: Database, parts: Pick<FeatureParts, 'host' | 'telemetry'>) {
-		this.#database = database;
-		this.#parts = parts;
+	constructor(database: Database, { host, telemetry }: Pick<FeatureParts, 'host' | 'telemetry'>) {
+		const seal = async (session: SqlSession): Promise<boolean> => {
+			if (await hasUnnumbered(session)) this.wake();
+			return sealNext(session, host.crypto);
+		};
+		this.#task = new BackgroundTask({
+			clock: host.clock,
+			run: async () => {
+				let hasMore = true;
+				while (hasMore && this.#task.isActive) {
+					hasMore = await database.transaction(seal, 'read-committed');
+				}
+			},
+			retryDelayMs: limits.sealAfterMs,
+			onError: (error) => {
+				const fields = { service: database.name, error: String(error) };
+				telemetry.log('warn', 'events could not be sealed', fields);
+			},
+		});
+		this.#task.start(Infinity);
 	}
 
 	/** Called when events may have been committed. */
 	wake(): void {
-		if (this.#timer !== undefined || this.#isClosed) return;
-		this.#timer = this.#parts.host.clock.setTimer(limits.sealAfterMs, () => {
-			this.#working = this.#working.then(() => this.#sealAll());
-		});
-		this.#timer.keepAlive(false);
+		this.#task.wakeIn(limits.sealAfterMs);
 	}
 
-	async close(): Promise<void> {
-		this.#isClosed = true;
-		this.#timer?.cancel();
-		await this.#working;
-	}
-
-	async #sealAll(): Promise<void> {
-		const { host, telemetry } = this.#parts;
-		this.#timer = undefined;
-		try {
-			for (let isMore = true; isMore && !this.#isClosed; ) {
-				isMore = await this.#database.transaction(async (session) => {
-					if (await hasUnnumbered(session)) this.wake();
-					return sealNext(session, host.crypto);
-				}, 'read-committed');
-			}
-		} catch (error) {
-			telemetry.log('warn', 'events could not be sealed', {
-				service: this.#database.name,
-				error: String(error),
-			});
-			this.wake();
-		}
+	close(): Promise<void> {
+		return this.#task.close();
 	}
 }
 

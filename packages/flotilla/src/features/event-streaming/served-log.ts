@@ -1,6 +1,6 @@
-import { maxPauseMs } from '../../call/retry.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { backoffMs } from '../../host/backoff.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import { limits } from '../../limits.ts';
@@ -104,7 +104,7 @@ export class ServedLog {
 			if ((await isDone(found)) || clock.monotonicMs() >= endMs) return found;
 			// Positions follow a commit within moments, and nothing announces them.
 			const isSoon = found.unnumbered !== undefined;
-			await commits.idle(isSoon ? maxPauseMs(++tries, 2, pollMs) : pollMs);
+			await commits.idle(isSoon ? backoffMs(++tries, 2, pollMs) : pollMs);
 		}
 		const message = `This instance of ${this.#database.name} is stopping.`;
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);

@@ -1,5 +1,5 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import type { Host } from '../../host/host.ts';
 import { limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
@@ -20,7 +20,8 @@ const againAfterMs = 250;
  */
 export class Announcements {
 	readonly #parts: AnnouncementsParts;
-	readonly #renewals = new Set<Timer>();
+	/** One for each subscription, so that an unreachable emitter delays no other. */
+	readonly #tasks: BackgroundTask[] = [];
 	#closed = false;
 
 	constructor(parts: AnnouncementsParts) {
@@ -32,45 +33,46 @@ export class Announcements {
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`: this process stopped before.
 	 */
-	async announce(subscription: SubscribeMessage): Promise<void> {
-		const { telemetry, tell } = this.#parts;
+	announce(subscription: SubscribeMessage): Promise<void> {
 		const { subscriber, emitter } = subscription;
-		while (!this.#closed) {
-			try {
-				await tell(subscription);
-				this.renewLater(subscription);
-				return;
-			} catch (error) {
-				const fields = { service: subscriber, emitter, error: (error as Error).message };
-				telemetry.log('debug', 'an emitter has not recorded its subscriber yet', fields);
-				await this.#pause();
-			}
-		}
-		const message = `This process stopped before ${emitter} had recorded its subscriber ${subscriber}.`;
-		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
+		return new Promise((recorded, reject) => {
+			const stopped = (): void => {
+				const message = `This process stopped before ${emitter} had recorded its subscriber ${subscriber}.`;
+				reject(new FlotillaError('FLOTILLA_UNAVAILABLE', message));
+			};
+			if (this.#closed) stopped();
+			else this.#taskOf(subscription, { recorded, stopped }).start();
+		});
 	}
 
-	/** Renews a subscription later. Each has its own timer, so that an unreachable emitter delays no other. */
+	/** Renews a subscription that its emitter has just recorded. */
 	renewLater(subscription: SubscribeMessage): void {
-		if (this.#closed) return;
-		const renewal = this.#parts.host.clock.setTimer(limits.subscriptionRenewEveryMs, () => {
-			this.#renewals.delete(renewal);
-			// It rejects only when this process stops.
-			this.announce(subscription).catch(() => {});
-		});
-		renewal.keepAlive(false);
-		this.#renewals.add(renewal);
+		if (!this.#closed) this.#taskOf(subscription, {}).start(limits.subscriptionRenewEveryMs);
 	}
 
 	close(): void {
 		this.#closed = true;
-		for (const renewal of this.#renewals) renewal.cancel();
+		for (const task of this.#tasks) task.stop();
 	}
 
-	#pause(): Promise<void> {
-		const { clock, random } = this.#parts.host;
-		return new Promise((resolve) => {
-			clock.setTimer(againAfterMs * (0.5 + random.next()), resolve).keepAlive(false);
+	#taskOf(
+		subscription: SubscribeMessage,
+		{ recorded, stopped }: { readonly recorded?: () => void; readonly stopped?: () => void },
+	): BackgroundTask {
+		const { host, telemetry, tell } = this.#parts;
+		const { subscriber, emitter } = subscription;
+		const task = new BackgroundTask({
+			clock: host.clock,
+			intervalMs: limits.subscriptionRenewEveryMs,
+			run: () => tell(subscription).then(recorded),
+			onError: (error) => {
+				const fields = { service: subscriber, emitter, error: (error as Error).message };
+				telemetry.log('debug', 'an emitter has not recorded its subscriber yet', fields);
+				task.wakeIn(againAfterMs * (0.5 + host.random.next()));
+			},
+			onInactive: () => stopped?.(),
 		});
+		this.#tasks.push(task);
+		return task;
 	}
 }

@@ -1,4 +1,5 @@
-import type { Clock, Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
+import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import { serviceName } from '../../host/registry.ts';
 import { limits } from '../../limits.ts';
@@ -24,17 +25,21 @@ export interface BroadcasterParts {
 export class Broadcaster {
 	readonly #parts: BroadcasterParts;
 	#readers: readonly Reader[] = [];
-	#reading: Promise<void> = Promise.resolve();
-	#isQueued = false;
+	readonly #task: BackgroundTask;
 	/** Characters of the events that wait for a connection. */
 	#waitingLength = 0;
-	#timer: Timer | undefined;
-	#closed = false;
 
 	constructor(parts: BroadcasterParts) {
 		this.#parts = parts;
+		this.#task = new BackgroundTask({
+			clock: parts.clock,
+			// A notification may be lost.
+			intervalMs: limits.subscriptionsReadEveryMs,
+			run: () => this.#read(),
+		});
+		this.#task.start(Infinity);
 		parts.database.onNotify((message) => {
-			if (message === '') void this.readSubscribers();
+			if (message === '') this.#task.wake();
 		});
 	}
 
@@ -46,29 +51,17 @@ export class Broadcaster {
 		}
 	}
 
-	/** Reads the subscribers now, and again at intervals, because a notification may be lost. */
+	/** Reads the subscribers now, and at intervals from then on. */
 	readSubscribers(): Promise<void> {
-		if (!this.#isQueued) this.#reading = this.#reading.then(() => this.#read());
-		this.#isQueued = true;
-		return this.#reading;
+		return this.#task.runNow();
 	}
 
-	async close(): Promise<void> {
-		this.#closed = true;
-		this.#timer?.cancel();
-		await this.#reading;
+	close(): Promise<void> {
+		return this.#task.close();
 	}
 
 	async #read(): Promise<void> {
-		const { database, clock, peers } = this.#parts;
-		this.#isQueued = false;
-		if (this.#closed) return;
-		this.#timer?.cancel();
-		this.#timer = clock.setTimer(
-			limits.subscriptionsReadEveryMs,
-			() => void this.readSubscribers(),
-		);
-		this.#timer.keepAlive(false);
+		const { database, peers } = this.#parts;
 		// While the database is away, nothing commits either.
 		this.#readers = await database
 			.snapshot(listReaders, 'read-committed')

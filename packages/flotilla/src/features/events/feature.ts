@@ -1,4 +1,3 @@
-import { uuidV7 } from '../../context/identifiers.ts';
 import type { Contract } from '../../contract/contract.ts';
 import type { Migration } from '../../database/migration.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -253,7 +252,7 @@ export class Messaging implements Feature {
 				relays.includes(name)
 					? this.#subscriberOf(name)
 					: revealingTo(this.#subscriberOf(name), this.#databaseOf(service), host.crypto),
-			instance: `${peers.instance}/${uuidV7(host.clock, host.random)}`,
+			instance: peers.instance,
 		});
 	}
 

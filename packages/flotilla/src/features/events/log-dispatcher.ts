@@ -1,6 +1,6 @@
-import { Lease } from '../../database/lease.ts';
+import { taskLease } from '../../database/lease.ts';
 import { singleStatement } from '../../database/single-statement.ts';
-import type { Clock, Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import type { Database } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import { limits } from '../../limits.ts';
@@ -18,7 +18,7 @@ export interface LogDispatcherParts {
 	readonly subscriberOf: (service: string) => Subscriber;
 	/** See `ServiceOptions.keepEventsMs`. */
 	readonly keptMs?: number | undefined;
-	/** The unique name of this instance. */
+	/** The name of this instance. */
 	readonly instance: string;
 	readonly host: Pick<Host, 'clock' | 'random' | 'faults'>;
 	readonly telemetry: Telemetry;
@@ -31,47 +31,52 @@ export interface LogDispatcherParts {
  */
 export class LogDispatcher {
 	readonly #parts: LogDispatcherParts;
-	readonly #clock: Clock;
 	readonly #queues = new Map<string, ReaderQueue>();
 	/** The readers whose queues are being opened or replaced. */
 	readonly #replacing = new Map<string, Promise<void>>();
 	readonly #retention: Retention;
-	readonly #lease: Lease | undefined;
-	#looking: Promise<void> | undefined;
-	#lookAgain = false;
-	#lookAtMs = Infinity;
-	#numbering: Promise<void> | undefined;
-	#numberAgain = false;
-	#timer: Timer | undefined;
-	#numberTimer: Timer | undefined;
-	#ending: Promise<unknown> = Promise.resolve();
-	#closed = false;
+	/** Keeps a queue for each reader. It holds the lease, and so decides whether this instance delivers. */
+	readonly #readers: BackgroundTask;
+	/** Assigns positions to the committed events of a shared database. */
+	readonly #numbering: BackgroundTask;
+	/** Whether events are known to wait for their positions. */
+	#hasUnnumbered = false;
 
 	constructor(parts: LogDispatcherParts) {
-		const { database, host, instance, telemetry } = parts;
+		const { database, host, telemetry } = parts;
+		const { clock } = host;
 		this.#parts = parts;
-		this.#clock = host.clock;
 		this.#retention = new Retention({
 			database,
-			clock: host.clock,
+			clock,
 			telemetry,
 			keptMs: parts.keptMs,
+			isInCharge: () => this.#delivers,
 			dropped: (reader) => void this.#closeQueue(reader),
 		});
-		if (!database.shared) return;
-		this.#lease = new Lease({
-			database,
-			clock: host.clock,
-			name: 'delivery',
-			holder: instance,
-			gained: () => this.#open(),
-			lost: () => this.#stop(),
+		this.#readers = new BackgroundTask({
+			clock,
+			lease: taskLease('delivery', parts),
+			// Another instance may have added a reader.
+			intervalMs: limits.subscriptionsReadEveryMs,
+			run: () => this.#findReaders(),
+			onError: (error) =>
+				this.#log('the readers of the log could not be read', { error: String(error) }),
+			onActive: () => this.wake(),
+			onInactive: () => this.#closeQueues(),
+		});
+		this.#numbering = new BackgroundTask({
+			clock,
+			run: () => this.#number(),
+			retryDelayMs: limits.pollEveryMs,
+			onError: (error) => this.#log('events could not be numbered', { error: String(error) }),
 		});
 	}
 
 	start(): void {
-		if (this.#lease === undefined) this.#open();
-		else this.#lease.start();
+		this.#retention.start();
+		this.#numbering.start(Infinity);
+		this.#readers.start();
 	}
 
 	/**
@@ -81,8 +86,12 @@ export class LogDispatcher {
 	 */
 	wake(events: readonly StoredEvent[] = []): void {
 		if (!this.#delivers) return;
-		if (this.#lease === undefined) this.#offer(events);
-		else this.#number();
+		if (!this.#parts.database.shared) {
+			this.#offer(events);
+			return;
+		}
+		this.#hasUnnumbered = true;
+		this.#numbering.wake();
 	}
 
 	/** Called when parked keys may have become due. Another instance that delivers notices within 30 s. */
@@ -92,37 +101,25 @@ export class LogDispatcher {
 
 	/** Called when a service may have subscribed. */
 	readersChanged(): void {
-		if (!this.#delivers) return;
-		this.#look();
+		this.#readers.wake();
 		this.retryParked();
 	}
 
 	/** Waits for the deliveries in progress, and saves the cursors. */
 	async close(): Promise<void> {
-		this.#closed = true;
-		this.#stop();
-		await Promise.all([this.#looking, this.#numbering]);
-		await Promise.all([this.#ending, ...this.#replacing.values()]);
-		await this.#lease?.close();
+		this.#readers.stop();
+		await Promise.all([this.#numbering.close(), this.#retention.close()]);
+		await this.#readers.close();
 	}
 
 	get #delivers(): boolean {
-		return !this.#closed && (this.#lease === undefined || this.#lease.held);
+		return this.#readers.isActive;
 	}
 
-	#open(): void {
-		this.#retention.start();
-		this.#look();
-		this.wake();
-	}
-
-	/** Stops delivering, because the lease is lost. Deliveries in progress end by themselves. */
-	#stop(): void {
-		this.#timer?.cancel();
-		this.#lookAtMs = Infinity;
-		this.#numberTimer?.cancel();
+	/** Deliveries in flight end by themselves. */
+	#closeQueues(): Promise<unknown> {
 		const closing = [...this.#queues.keys()].map((reader) => this.#closeQueue(reader));
-		this.#ending = Promise.all([this.#ending, this.#retention.stop(), ...closing]);
+		return Promise.all([...closing, ...this.#replacing.values()]);
 	}
 
 	async #closeQueue(reader: string): Promise<void> {
@@ -136,79 +133,27 @@ export class LogDispatcher {
 	}
 
 	/** Assigns positions to committed events, and hands them to the readers. */
-	#number(): void {
-		this.#numberAgain = true;
-		this.#numbering ??= this.#numberAll().finally(() => {
-			this.#numbering = undefined;
-			this.#pollLater();
-		});
-	}
-
-	/** Polls too, because a notification of another instance may be lost. */
-	#pollLater(): void {
-		if (!this.#delivers) return;
-		this.#numberTimer?.cancel();
-		this.#numberTimer = this.#clock.setTimer(limits.pollEveryMs, () => void this.#poll());
-		this.#numberTimer.keepAlive(false);
-	}
-
-	async #poll(): Promise<void> {
-		const look = singleStatement(this.#parts.database, 'snapshot', hasUnnumbered);
-		// Without an answer, the attempt to number them reports why.
-		if (await look.catch(() => true)) this.#number();
-		else this.#pollLater();
-	}
-
-	async #numberAll(): Promise<void> {
+	async #number(): Promise<void> {
 		const { database } = this.#parts;
-		try {
-			while (this.#numberAgain && this.#delivers) {
-				this.#numberAgain = false;
-				const numbered = await singleStatement(database, 'transaction', numberEvents);
-				if (numbered.length === 0) continue;
-				this.#offer(numbered);
-				if (numbered.length === limits.eventsNumberedAtOnce) this.#numberAgain = true;
-			}
-		} catch (error) {
-			this.#log('events could not be numbered', { error: String(error) });
+		if (!this.#delivers) return;
+		const isKnown = this.#hasUnnumbered;
+		this.#hasUnnumbered = false;
+		if (isKnown || (await singleStatement(database, 'snapshot', hasUnnumbered))) {
+			const numbered = await singleStatement(database, 'transaction', numberEvents);
+			if (numbered.length > 0) this.#offer(numbered);
+			if (numbered.length === limits.eventsNumberedAtOnce) this.wake();
 		}
-	}
-
-	/** Reads the readers, and again at intervals, because another instance may have added one. */
-	#look(): void {
-		this.#lookAgain = true;
-		this.#looking ??= this.#findReaders().finally(() => {
-			this.#looking = undefined;
-			if (this.#lookAgain && this.#delivers) this.#look();
-			else this.#lookIn(limits.subscriptionsReadEveryMs);
-		});
-	}
-
-	/** Plans the next look, unless an earlier one is planned. */
-	#lookIn(pauseMs: number): void {
-		const atMs = this.#clock.monotonicMs() + pauseMs;
-		if (!this.#delivers || atMs >= this.#lookAtMs) return;
-		this.#timer?.cancel();
-		this.#lookAtMs = atMs;
-		this.#timer = this.#clock.setTimer(pauseMs, () => {
-			this.#lookAtMs = Infinity;
-			this.#look();
-		});
-		this.#timer.keepAlive(false);
+		// A notification of another instance may be lost.
+		this.#numbering.wakeIn(limits.pollEveryMs);
 	}
 
 	async #findReaders(): Promise<void> {
-		const { database } = this.#parts;
-		this.#lookAgain = false;
-		try {
-			const readers = await database.snapshot(listReaders, 'read-committed');
-			for (const { reader, events = [] } of readers) {
-				const current = this.#queues.get(reader)?.events ?? [];
-				if (current.join() === events.join() || this.#replacing.has(reader)) continue;
-				this.#replacing.set(reader, this.#replaceQueue(reader));
-			}
-		} catch (error) {
-			this.#log('the readers of the log could not be read', { error: String(error) });
+		const readers = await this.#parts.database.snapshot(listReaders, 'read-committed');
+		if (!this.#delivers) return;
+		for (const { reader, events = [] } of readers) {
+			const current = this.#queues.get(reader)?.events ?? [];
+			if (current.join() === events.join() || this.#replacing.has(reader)) continue;
+			this.#replacing.set(reader, this.#replaceQueue(reader));
 		}
 	}
 
@@ -231,14 +176,14 @@ export class LogDispatcher {
 			const parts = { database, subscriber, events, position, clock, random, telemetry, faults };
 			const queue = new ReaderQueue(parts);
 			this.#queues.set(reader, queue);
-			queue.wake();
+			queue.start();
 		} catch (error) {
 			this.#log('the readers of the log could not be read', { error: String(error) });
 			pauseMs = limits.pollEveryMs;
 		} finally {
 			this.#replacing.delete(reader);
 			// The subscriptions may have changed again meanwhile.
-			this.#lookIn(pauseMs);
+			this.#readers.wakeIn(pauseMs);
 		}
 	}
 

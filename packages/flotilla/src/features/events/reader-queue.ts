@@ -2,6 +2,8 @@ import { singleStatement } from '../../database/single-statement.ts';
 import { errorTable } from '../../errors/error-table.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
+import { backoffMs } from '../../host/backoff.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { FaultPoints } from '../../host/faults.ts';
@@ -93,10 +95,7 @@ export class ReaderQueue {
 	#parkedDueMs = 0;
 	#savedPosition: number;
 	#savedAtMs: number;
-	#running: Promise<void> | undefined;
-	#again = false;
-	#timer: Timer | undefined;
-	#closed = false;
+	readonly #task: BackgroundTask;
 	#idle: (() => void) | undefined;
 	#countedMs = Number.NEGATIVE_INFINITY;
 	readonly #waiting: Gauge;
@@ -123,31 +122,16 @@ export class ReaderQueue {
 		this.#progress = new Progress(parts.position);
 		this.#savedPosition = parts.position;
 		this.#savedAtMs = parts.clock.monotonicMs();
+		this.#task = new BackgroundTask({
+			clock: parts.clock,
+			run: () => this.#round(),
+			retryDelayMs: limits.pollEveryMs,
+			onError: (error) => this.#log('events could not be read', { error: String(error) }),
+		});
 	}
 
-	/** Called when there may be work. */
-	wake(): void {
-		this.#again = true;
-		if (this.#closed || this.#running !== undefined) return;
-		this.#timer?.cancel();
-		this.#running = this.#loop()
-			.then(
-				() => this.#idleMs(),
-				(error: unknown) => {
-					this.#log('events could not be read', { error: String(error) });
-					return limits.pollEveryMs;
-				},
-			)
-			.then((pauseMs) => {
-				this.#running = undefined;
-				if (!this.#closed) this.#wakeLater(pauseMs);
-			});
-	}
-
-	#wakeLater(pauseMs: number): void {
-		this.#timer?.cancel();
-		this.#timer = this.#parts.clock.setTimer(pauseMs, () => this.wake());
-		this.#timer.keepAlive(false);
+	start(): void {
+		this.#task.start();
 	}
 
 	/**
@@ -157,7 +141,7 @@ export class ReaderQueue {
 	offer(events: readonly StoredEvent[]): void {
 		const last = events.at(-1)?.position ?? 0;
 		if (!this.#canTake(events)) {
-			this.wake();
+			this.#task.wake();
 			return;
 		}
 		const wasIdle = !this.#isBusy;
@@ -165,11 +149,11 @@ export class ReaderQueue {
 			last,
 			events.filter(({ event }) => this.events.includes(event)),
 		);
-		if (wasIdle) this.#wakeLater(this.#idleMs());
+		if (wasIdle) this.#task.wakeIn(this.#idleMs());
 	}
 
 	#canTake(events: readonly StoredEvent[]): boolean {
-		if (this.#closed || this.#running !== undefined || this.#mayHaveParked) return false;
+		if (!this.#task.isActive || this.#task.isRunning || this.#mayHaveParked) return false;
 		if (this.#held + events.length > limits.eventsReadAhead) return false;
 		if (this.#parts.faults?.strikes('point.small-batch') === true) return false;
 		const { read } = this.#progress;
@@ -179,16 +163,15 @@ export class ReaderQueue {
 	/** Called when parked keys may have become due. */
 	retryParked(): void {
 		this.#parkedDueMs = 0;
-		this.wake();
+		this.#task.wake();
 	}
 
 	/** Stops reading, waits for the deliveries in progress, and saves the cursor. */
 	async close(): Promise<void> {
-		this.#closed = true;
-		this.#timer?.cancel();
+		this.#task.stop();
 		this.#ready.length = 0;
 		for (const { timer } of this.#queues.values()) timer?.cancel();
-		await this.#running;
+		await this.#task.close();
 		if (this.#underWay > 0) await new Promise<void>((resolve) => (this.#idle = resolve));
 		await this.#savePosition().catch(() => {});
 	}
@@ -205,19 +188,17 @@ export class ReaderQueue {
 		return Math.min(Math.max(parkedMs, 0), limits.eventsCountedEveryMs);
 	}
 
-	async #loop(): Promise<void> {
-		while (this.#again && !this.#closed) {
-			this.#again = false;
-			for (let next = this.#unsettled[0]; next !== undefined; next = this.#unsettled[0]) {
-				await this.#settle(next);
-				this.#unsettled.shift();
-			}
-			await this.#takeParked();
-			await this.#readLog();
-			await this.#count();
-			const sinceMs = this.#parts.clock.monotonicMs() - this.#savedAtMs;
-			if (sinceMs >= limits.cursorSavedEveryMs) await this.#savePosition();
+	async #round(): Promise<void> {
+		for (let next = this.#unsettled[0]; next !== undefined; next = this.#unsettled[0]) {
+			await this.#settle(next);
+			this.#unsettled.shift();
 		}
+		await this.#takeParked();
+		await this.#readLog();
+		await this.#count();
+		const sinceMs = this.#parts.clock.monotonicMs() - this.#savedAtMs;
+		if (sinceMs >= limits.cursorSavedEveryMs) await this.#savePosition();
+		this.#task.wakeIn(this.#idleMs());
 	}
 
 	async #readLog(): Promise<void> {
@@ -235,7 +216,7 @@ export class ReaderQueue {
 			readEvents(session, range),
 		);
 		this.#take(position, events);
-		if (events.length === count) this.#again = true;
+		if (events.length === count) this.#task.wake();
 	}
 
 	/** Takes the wanted events of the log up to `position`. */
@@ -266,7 +247,7 @@ export class ReaderQueue {
 	}
 
 	#run(): void {
-		while (this.#underWay < limits.deliveriesUnderWay && !this.#closed) {
+		while (this.#underWay < limits.deliveriesUnderWay && this.#task.isActive) {
 			const queue = this.#ready.shift();
 			if (queue === undefined) return;
 			void this.#deliverFirst(queue, queue.waiting[0] as StoredEvent);
@@ -303,7 +284,7 @@ export class ReaderQueue {
 		if (queue.waiting.length > 0) this.#ready.push(queue);
 		else if (queue.isParked || queue.left.length > 0) this.#settleSoon(queue);
 		else this.#queues.delete(queue.key);
-		if (wasFull) this.wake();
+		if (wasFull) this.#task.wake();
 	}
 
 	/**
@@ -322,7 +303,7 @@ export class ReaderQueue {
 	}
 
 	#retryAfter(pauseMs: number, queue: KeyQueue): void {
-		if (this.#closed) return;
+		if (!this.#task.isActive) return;
 		queue.timer = this.#parts.clock.setTimer(pauseMs, () => {
 			this.#ready.push(queue);
 			this.#run();
@@ -331,16 +312,13 @@ export class ReaderQueue {
 	}
 
 	#pauseMs(attempts: number): number {
-		const ceilingMs = Math.min(
-			retryFirstMs * 2 ** Math.min(attempts, 20),
-			limits.deliveryRetryMaxMs,
-		);
+		const ceilingMs = backoffMs(attempts + 1, retryFirstMs, limits.deliveryRetryMaxMs);
 		return Math.ceil(ceilingMs * this.#parts.random.next());
 	}
 
 	#settleSoon(queue: KeyQueue): void {
 		this.#unsettled.push(queue);
-		this.wake();
+		this.#task.wake();
 	}
 
 	/** Parks a key that fails or has too many events; refills or releases a parked one. */

@@ -40,10 +40,11 @@ test('a reader that no longer runs is dropped, and one that runs survives a jump
 		database,
 		clock,
 		telemetry: new Telemetry({ clock, logs }),
+		isInCharge: () => true,
 		dropped: (reader) => dropped.push(reader),
 	});
 	retention.start();
-	opened.defer(() => retention.stop());
+	opened.defer(() => retention.close());
 	/** Lets time pass until the next sweep has ended. */
 	const sweep = async (): Promise<void> => {
 		clock.advance(limits.logSweepEveryMs);

@@ -1,5 +1,6 @@
 import { ExpiryClock } from '../../database/expiry-clock.ts';
-import type { Clock, Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
+import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import { limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
@@ -14,6 +15,8 @@ export interface RetentionParts {
 	readonly telemetry: Telemetry;
 	/** How long events are kept that every reader has passed; `limits.eventsKeptMs` when absent. */
 	readonly keptMs?: number | undefined;
+	/** Whether this instance delivers the log. The others do not sweep it. */
+	readonly isInCharge: () => boolean;
 	/** Called after a reader has been dropped. */
 	readonly dropped: (reader: string) => void;
 }
@@ -27,47 +30,44 @@ const dayMs = 86_400_000;
 export class Retention {
 	readonly #parts: RetentionParts;
 	readonly #expiry: ExpiryClock;
-	#timer: Timer | undefined;
+	readonly #task: BackgroundTask;
 	#warnedMs = Number.NEGATIVE_INFINITY;
-	#working: Promise<void> | undefined;
 	/** The readers that had not renewed for too long at the last look. */
 	#silent: ReadonlySet<string> = new Set();
 
 	constructor(parts: RetentionParts) {
 		this.#parts = parts;
 		this.#expiry = new ExpiryClock(parts.clock);
+		this.#task = new BackgroundTask({
+			clock: parts.clock,
+			intervalMs: limits.logSweepEveryMs,
+			run: () => this.#sweep(),
+			onError: (error) => {
+				const fields = { service: parts.database.name, error: String(error) };
+				parts.telemetry.log('warn', 'old events could not be deleted', fields);
+			},
+		});
 	}
 
 	start(): void {
-		this.#timer = this.#parts.clock.setTimer(limits.logSweepEveryMs, () => {
-			this.#working = this.#sweep().then(() => {
-				if (this.#timer !== undefined) this.start();
-			});
-		});
-		this.#timer.keepAlive(false);
+		this.#task.start(limits.logSweepEveryMs);
 	}
 
-	async stop(): Promise<void> {
-		this.#timer?.cancel();
-		this.#timer = undefined;
-		await this.#working;
+	close(): Promise<void> {
+		return this.#task.close();
 	}
 
 	async #sweep(): Promise<void> {
-		const { database, telemetry, keptMs = limits.eventsKeptMs } = this.#parts;
+		const { database, isInCharge, keptMs = limits.eventsKeptMs } = this.#parts;
 		const nowMs = this.#expiry.nowMs();
-		try {
-			await this.#checkReaders(await database.snapshot(listReaders), nowMs);
-			await database.transaction((session) => expireStartPoints(session, nowMs));
-			if (keptMs === Number.POSITIVE_INFINITY) return;
-			let deleted: number;
-			do {
-				deleted = await database.transaction((session) => deleteOldEvents(session, nowMs - keptMs));
-			} while (deleted === limits.eventsDeletedAtOnce && this.#timer !== undefined);
-		} catch (error) {
-			const fields = { service: database.name, error: String(error) };
-			telemetry.log('warn', 'old events could not be deleted', fields);
-		}
+		if (!isInCharge()) return;
+		await this.#checkReaders(await database.snapshot(listReaders), nowMs);
+		await database.transaction((session) => expireStartPoints(session, nowMs));
+		if (keptMs === Number.POSITIVE_INFINITY) return;
+		let deleted: number;
+		do {
+			deleted = await database.transaction((session) => deleteOldEvents(session, nowMs - keptMs));
+		} while (deleted === limits.eventsDeletedAtOnce && isInCharge());
 	}
 
 	async #checkReaders(readers: readonly Reader[], nowMs: number): Promise<void> {

@@ -185,10 +185,10 @@ test('a job that cannot run is refused when it is sent, and the transaction fail
 
 test('a command runs at its times; those at which the app was closed are made up for once', async () => {
 	await using world = await openWorld(() => {});
-	await world.until(() => world.collected.length === 2, 5_000);
+	await world.until(() => world.collected.length === 2, 500);
 	assert.deepEqual(world.collected, [1, 2]);
 	await world.restart(32 * 60_000);
-	await world.until(() => world.collected.length === 4, 5_000);
+	await world.until(() => world.collected.length === 4, 500);
 	assert.deepEqual(world.collected.slice(2), [5, 6]);
 });
 

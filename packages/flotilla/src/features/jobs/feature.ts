@@ -1,4 +1,3 @@
-import { uuidV7 } from '../../context/identifiers.ts';
 import { readOrigin } from '../../context/origin.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import type { Contract } from '../../contract/contract.ts';
@@ -112,7 +111,7 @@ export class Jobs implements Feature {
 			schedules,
 			host,
 			telemetry,
-			instance: `${peers.instance}/${uuidV7(host.clock, host.random)}`,
+			instance: peers.instance,
 			paceOf: (operation) => commands.get(operation) ?? { concurrency: 1, perSecond: undefined },
 			call: (job) => this.#call(contract.name, job),
 		});

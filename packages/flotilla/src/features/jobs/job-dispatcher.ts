@@ -1,6 +1,8 @@
-import { Lease } from '../../database/lease.ts';
+import { pause } from '../../call/pause.ts';
+import { taskLease } from '../../database/lease.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
-import type { Clock, Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
+import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import { limits } from '../../limits.ts';
@@ -16,14 +18,14 @@ export interface JobDispatcherParts {
 	/** The database of the sending service. */
 	readonly database: Database;
 	readonly count: JobCount;
-	/** The unique name of this instance. */
+	/** The name of this instance. */
 	readonly instance: string;
 	readonly paceOf: (operation: string) => JobLimits;
 	/** The schedules of the service, by the ids of their jobs. */
 	readonly schedules: ReadonlyMap<string, Schedule>;
 	/** Calls the command of a job. Never rejects. */
 	readonly call: (job: Job) => Promise<Outcome>;
-	readonly host: Pick<Host, 'clock'>;
+	readonly host: Pick<Host, 'clock' | 'random'>;
 	readonly telemetry: Telemetry;
 }
 
@@ -35,11 +37,8 @@ export class JobDispatcher {
 	readonly #parts: JobDispatcherParts;
 	readonly #clock: Clock;
 	readonly #queue: JobQueue;
-	readonly #lease: Lease | undefined;
+	readonly #task: BackgroundTask;
 	readonly #underWay = new Set<Promise<void>>();
-	#looking: Promise<void> | undefined;
-	#again = false;
-	#timer: Timer | undefined;
 	/**
 	 * The time of the last reading, on the clock of the database. An earlier one next means that the clock was
 	 * set back. Then, and when this instance begins, jobs that have failed run again at once, and schedules are
@@ -48,84 +47,62 @@ export class JobDispatcher {
 	#readAtMs = Infinity;
 	/** The difference between that clock and the monotonic one at the last reading. */
 	#offsetMs: number | undefined;
-	#isOpen = false;
 	#isClosed = false;
 
 	constructor(parts: JobDispatcherParts) {
-		const { database, host, instance, paceOf } = parts;
+		const { database, host, telemetry, paceOf } = parts;
 		this.#parts = parts;
 		this.#clock = host.clock;
 		this.#queue = new JobQueue(paceOf);
-		if (!database.shared) return;
-		this.#lease = new Lease({
-			database,
+		this.#task = new BackgroundTask({
 			clock: host.clock,
-			name: 'jobs',
-			holder: instance,
-			gained: () => this.#open(),
-			lost: () => this.#stop(),
+			lease: taskLease('jobs', parts),
+			run: () => this.#dispatch(),
+			retryDelayMs: limits.pollEveryMs,
+			onError: (error) => {
+				const fields = { service: database.name, error: String(error) };
+				telemetry.log('warn', 'jobs could not be read', fields);
+			},
+			onActive: () => {
+				this.#readAtMs = Infinity;
+			},
+			onInactive: () => {
+				this.#queue.clear();
+				return Promise.all(this.#underWay);
+			},
 		});
 	}
 
 	start(): void {
-		if (this.#lease === undefined) this.#open();
-		else this.#lease.start();
+		this.#task.start();
 	}
 
 	/** Called when there may be jobs to run. */
 	wake(): void {
-		if (!this.#isOpen) return;
-		this.#again = true;
-		this.#looking ??= this.#look().finally(() => {
-			this.#looking = undefined;
-			if (this.#again) this.wake();
-		});
+		this.#task.wake();
 	}
 
 	/** Starts no more jobs. */
 	drain(): void {
 		this.#isClosed = true;
-		this.#stop();
+		this.#task.stop();
 	}
 
-	/** Records the outcomes of the jobs under way, whose calls have ended. */
+	/** Records the outcomes of the jobs in flight, whose calls have ended. */
 	async close(): Promise<void> {
 		this.drain();
-		await this.#looking;
-		await Promise.all(this.#underWay);
-		await this.#lease?.close();
+		await this.#task.close();
 	}
 
-	#open(): void {
-		if (this.#isClosed) return;
-		this.#isOpen = true;
-		this.#readAtMs = Infinity;
-		this.wake();
-	}
-
-	/** Jobs under way end by themselves. */
-	#stop(): void {
-		this.#isOpen = false;
-		this.#timer?.cancel();
-		this.#queue.clear();
-	}
-
-	async #look(): Promise<void> {
-		this.#timer?.cancel();
-		let waitMs: number = limits.pollEveryMs;
+	async #dispatch(): Promise<void> {
 		try {
-			while (this.#again && this.#isOpen) {
-				this.#again = false;
-				waitMs = await this.#read();
-			}
+			const waitMs = await this.#read();
 			await this.#parts.count.refresh();
-		} catch (error) {
-			const { database, telemetry } = this.#parts;
-			const fields = { service: database.name, error: String(error) };
-			telemetry.log('warn', 'jobs could not be read', fields);
+			this.#task.wakeIn(waitMs);
+		} finally {
+			// Jobs in memory may be waiting for a rate limit.
+			if (this.#task.isActive) this.#task.wakeIn(this.#run());
 		}
-		if (!this.#isOpen) return;
-		this.#wakeIn(Math.min(waitMs, this.#run()));
 	}
 
 	/** Reads due jobs until there are no more, or enough of each command. Returns the time until the next one is due. */
@@ -138,7 +115,7 @@ export class JobDispatcher {
 				(session) => readDueJobs(session, { now, without, count }),
 				'read-committed',
 			);
-			if (!this.#isOpen) return 0;
+			if (!this.#task.isActive) return 0;
 			this.#tellJump(nowMs - this.#clock.monotonicMs());
 			if (nowMs < this.#readAtMs) {
 				await this.#begin(nowMs);
@@ -193,12 +170,6 @@ export class JobDispatcher {
 		}
 	}
 
-	#wakeIn(waitMs: number): void {
-		this.#timer?.cancel();
-		this.#timer = this.#clock.setTimer(waitMs, () => this.wake());
-		this.#timer.keepAlive(false);
-	}
-
 	async #finish(job: Job): Promise<void> {
 		const outcome = await this.#parts.call(job);
 		const decided = decide(job, outcome);
@@ -208,7 +179,7 @@ export class JobDispatcher {
 		this.#tell(job, decision);
 		await this.#record(job, decision);
 		this.#queue.ended(job);
-		if (!this.#isOpen) return;
+		if (!this.#task.isActive) return;
 		const hasChanged =
 			job.orderingKey !== undefined || decision.state === 'waiting' || isScheduled(job);
 		// The next job of its key can be read only now.
@@ -234,7 +205,7 @@ export class JobDispatcher {
 				if (this.#isClosed) return;
 				this.#log('the outcome of a job could not be recorded', job, { error: String(error) });
 			}
-			await new Promise<void>((resolve) => this.#clock.setTimer(limits.pollEveryMs, resolve));
+			await pause(this.#clock, limits.pollEveryMs, undefined);
 		}
 	}
 

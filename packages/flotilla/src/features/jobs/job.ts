@@ -1,5 +1,5 @@
-import { maxPauseMs } from '../../call/retry.ts';
 import type { Priority } from '../../context/context.ts';
+import { backoffMs } from '../../host/backoff.ts';
 import { limits } from '../../limits.ts';
 
 /** A command that is called later, as its sender committed it. */
@@ -68,6 +68,6 @@ export function decide(job: Pick<Job, 'attempts'>, outcome: Outcome): Decision {
 	const attempts = job.attempts + 1;
 	if (isRefusal) return { state: 'refused', pauseMs: 0, attempts, error };
 	if (attempts >= limits.jobAttempts) return { state: 'parked', pauseMs: 0, attempts, error };
-	const pauseMs = maxPauseMs(attempts, retryFirstMs, limits.jobRetryMaxMs);
+	const pauseMs = backoffMs(attempts, retryFirstMs, limits.jobRetryMaxMs);
 	return { state: 'waiting', pauseMs, attempts, error };
 }

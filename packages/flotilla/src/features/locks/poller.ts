@@ -1,38 +1,29 @@
-import type { Clock, Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
+import type { Clock } from '../../host/clock.ts';
 
-/** Repeats a look for as long as it is needed, one at a time. It has no timer in between such periods. */
+/** A background task that polls on request, and keeps polling for as long as that is needed. */
 export class Poller {
-	readonly #clock: Clock;
-	readonly #everyMs: number;
-	readonly #look: () => Promise<boolean>;
-	#timer: Timer | undefined;
-	#isWanted = false;
-	#isClosed = false;
+	readonly #task: BackgroundTask;
+	readonly #intervalMs: number;
 
-	/** @param look Says whether another look is needed. One follows a failure, too. */
-	constructor(clock: Clock, everyMs: number, look: () => Promise<boolean>) {
-		this.#clock = clock;
-		this.#everyMs = everyMs;
-		this.#look = look;
+	/** @param poll Returns whether another poll is needed. One follows a failure, too. */
+	constructor(clock: Clock, intervalMs: number, poll: () => Promise<boolean>) {
+		this.#intervalMs = intervalMs;
+		this.#task = new BackgroundTask({
+			clock,
+			run: async () => {
+				if (await poll().catch(() => true)) this.want();
+			},
+		});
+		this.#task.start(Infinity);
 	}
 
-	/** Asks for a look that begins after this call. */
+	/** Requests a poll that starts after this call. */
 	want(): void {
-		this.#isWanted = true;
-		if (this.#timer !== undefined || this.#isClosed) return;
-		this.#timer = this.#clock.setTimer(this.#everyMs, () => void this.#turn());
-		this.#timer.keepAlive(false);
+		this.#task.wakeIn(this.#intervalMs);
 	}
 
 	close(): void {
-		this.#isClosed = true;
-		this.#timer?.cancel();
-	}
-
-	async #turn(): Promise<void> {
-		this.#isWanted = false;
-		const isNeeded = await this.#look().catch(() => true);
-		this.#timer = undefined;
-		if (isNeeded || this.#isWanted) this.want();
+		this.#task.stop();
 	}
 }

@@ -1,9 +1,9 @@
-import { maxPauseMs } from '../../call/retry.ts';
 import { backgroundContext } from '../../context/background.ts';
 import { runInContext } from '../../context/current.ts';
 import { TraceContext } from '../../context/trace-context.ts';
 import { writer } from '../../database/reading.ts';
 import { errorText } from '../../errors/error-text.ts';
+import { backoffMs } from '../../host/backoff.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { limits } from '../../limits.ts';
 import type { Projecting, ProjectionHandler } from '../../service/projection.ts';
@@ -144,7 +144,7 @@ export class GenerationWriter {
 		const handler = `the view ${this.generation.view}${event ? ` on ${event.event}` : ''}`;
 		this.#view.host.onHandlerError?.(handler, error);
 		const pauseMaxMs = isTransient(error) ? limits.pollEveryMs : limits.deliveryRetryMaxMs;
-		const pauseMs = maxPauseMs(++pace.failures, retryFirstMs, pauseMaxMs);
+		const pauseMs = backoffMs(++pace.failures, retryFirstMs, pauseMaxMs);
 		pace.dueMs = this.#view.host.clock.monotonicMs() + pauseMs;
 		if (isTransient(error)) return;
 		pace.error = event === undefined ? errorText(error) : this.#describe(event, error);

@@ -1,6 +1,6 @@
-import { Lease } from '../../database/lease.ts';
+import { taskLease } from '../../database/lease.ts';
+import { BackgroundTask, type TaskLease } from '../../host/background-task.ts';
 import { limits } from '../../limits.ts';
-import { Watcher } from '../events/change-signal.ts';
 import { GenerationWriter } from './generation-writer.ts';
 import { hasReached, maintained } from './generations.ts';
 import type { Source, View } from './view.ts';
@@ -14,8 +14,9 @@ import type { Source, View } from './view.ts';
  */
 export class Projector {
 	readonly #view: View;
-	readonly #lease: Lease | undefined;
-	readonly #work: Watcher;
+	readonly #lease: TaskLease | undefined;
+	/** Has no lease itself, because an instance may stand in for the holder. */
+	readonly #task: BackgroundTask;
 	readonly #watched = new Set<Source>();
 	/** When each log was last told to keep its events, on the monotonic clock. */
 	readonly #heldAtMs = new Map<Source, number>();
@@ -23,34 +24,42 @@ export class Projector {
 	#loadedAtMs = Number.NEGATIVE_INFINITY;
 	/** Until when it works without the lease, on the monotonic clock. */
 	#standsInUntilMs = Number.NEGATIVE_INFINITY;
-	#running: Promise<void> | undefined;
-	#isClosed = false;
+	#holdsLease = false;
 
-	/** @param holder The unique name of this instance. */
-	constructor(view: View, holder: string) {
-		const { store, host, projection } = view;
+	/** @param instance The name of this instance. */
+	constructor(view: View, instance: string) {
+		const { store, host, projection, logger } = view;
+		const { name, version } = projection;
 		this.#view = view;
-		this.#work = new Watcher(host.clock);
-		if (!store.database.shared) return;
-		this.#lease = new Lease({
+		this.#lease = taskLease(`view ${name}@${version}`, {
 			database: store.database,
+			host,
+			instance,
+		});
+		this.#task = new BackgroundTask({
 			clock: host.clock,
-			holder,
-			name: `view ${projection.name}@${projection.version}`,
-			gained: () => this.reload(),
-			lost: () => this.reload(),
+			intervalMs: limits.viewsReadEveryMs,
+			run: () => this.#run(),
+			retryDelayMs: limits.pollEveryMs,
+			onError: (error) => {
+				logger.warn('a view could not be updated', { view: name, error: String(error) });
+				this.#loadedAtMs = Number.NEGATIVE_INFINITY;
+			},
 		});
 	}
 
 	start(): void {
-		this.#lease?.start();
-		this.#running = this.#run();
+		this.#lease?.start((isHeld) => {
+			this.#holdsLease = isHeld;
+			this.reload();
+		});
+		this.#task.start();
 	}
 
 	/** Called when the generations may have changed. */
 	reload(): void {
 		this.#loadedAtMs = Number.NEGATIVE_INFINITY;
-		this.#work.wake();
+		this.#task.wake();
 	}
 
 	/** Works without the lease for as long as a lease lasts, because its holder seems to have stopped. */
@@ -62,32 +71,28 @@ export class Projector {
 
 	get #isInCharge(): boolean {
 		return (
-			this.#lease?.held !== false || this.#view.host.clock.monotonicMs() < this.#standsInUntilMs
+			this.#lease === undefined ||
+			this.#holdsLease ||
+			this.#view.host.clock.monotonicMs() < this.#standsInUntilMs
 		);
 	}
 
 	/** Waits for the batch in progress. */
 	async close(): Promise<void> {
-		this.#isClosed = true;
-		this.#work.wake();
-		await this.#running;
+		await this.#task.close();
 		await this.#lease?.close();
 	}
 
 	async #run(): Promise<void> {
-		const { logger, projection } = this.#view;
-		while (!this.#isClosed) {
-			try {
-				if (this.#isInCharge) await this.#round();
-				else this.#writers = [];
-				this.#measure();
-				await this.#idle();
-			} catch (error) {
-				logger.warn('a view could not be updated', { view: projection.name, error: String(error) });
-				this.#loadedAtMs = Number.NEGATIVE_INFINITY;
-				await this.#work.idle(limits.pollEveryMs);
-			}
-		}
+		if (this.#isInCharge) await this.#round();
+		else this.#writers = [];
+		this.#measure();
+		const { sources } = this.#view;
+		const delayMs = Math.min(
+			...this.#writers.flatMap((writer) => sources.map((source) => writer.dueInMs(source))),
+		);
+		if (delayMs > 0) this.#task.wakeIn(Math.ceil(delayMs));
+		else this.#task.wake();
 	}
 
 	async #round(): Promise<void> {
@@ -117,14 +122,6 @@ export class Projector {
 		await this.#load();
 	}
 
-	async #idle(): Promise<void> {
-		const due = this.#writers.flatMap((one) =>
-			this.#view.sources.map((source) => one.dueInMs(source)),
-		);
-		const pauseMs = Math.min(limits.viewsReadEveryMs, ...due);
-		if (pauseMs > 0) await this.#work.idle(Math.ceil(pauseMs));
-	}
-
 	async #load(): Promise<void> {
 		const { store, projection, host } = this.#view;
 		this.#loadedAtMs = host.clock.monotonicMs();
@@ -145,7 +142,7 @@ export class Projector {
 		const { view, version, positionsRead: positions } = generation;
 		logger.info('a view was built', { view, version, positions });
 		moved();
-		this.#work.wake();
+		this.#task.wake();
 	}
 
 	/** Wakes the loop when a log has grown. A log that is away holds up no other. */
@@ -159,7 +156,7 @@ export class Projector {
 			.then(() => (log.head === head ? log.changed() : undefined))
 			.then(() => {
 				this.#watched.delete(source);
-				this.#work.wake();
+				this.#task.wake();
 			});
 	}
 

@@ -1,5 +1,5 @@
-import { uuidV7 } from '../../context/identifiers.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import { limits } from '../../limits.ts';
 import type { FeatureParts } from '../../service/feature.ts';
 import type { Projection } from '../../service/projection.ts';
@@ -7,7 +7,7 @@ import { loggerOf } from '../../service/running-service.ts';
 import type { Service } from '../../service/service.ts';
 import { requireDatabase } from '../../work/calling-context.ts';
 import { FollowedLog } from '../event-streaming/followed-log.ts';
-import { ChangeSignal, Watcher } from '../events/change-signal.ts';
+import { ChangeSignal } from '../events/change-signal.ts';
 import { readable } from './generations.ts';
 import { progressOf, type ViewProgress } from './progress.ts';
 import { refuseProjection } from './projection.ts';
@@ -28,8 +28,7 @@ export class ServiceViews {
 	/** The newest version of each view. Older ones only keep their tables up to date. */
 	readonly #views: readonly View[];
 	readonly #projectors: readonly Projector[];
-	readonly #closing: Watcher;
-	#sweeping: Promise<void> | undefined;
+	readonly #sweeper: BackgroundTask;
 	#isClosed = false;
 
 	/** @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID` */
@@ -56,14 +55,21 @@ export class ServiceViews {
 			if (message === messages.moved) moves.changed(undefined);
 			if (message === messages.rebuilds) this.#reload();
 		});
-		const holder = `${peers.instance}/${uuidV7(host.clock, host.random)}`;
 		this.#parts = parts;
 		this.#projections = projections;
 		this.#store = store;
 		this.#moves = moves;
 		this.#views = newest;
-		this.#projectors = views.map((view) => new Projector(view, holder));
-		this.#closing = new Watcher(host.clock);
+		this.#projectors = views.map((view) => new Projector(view, peers.instance));
+		this.#sweeper = new BackgroundTask({
+			clock: host.clock,
+			intervalMs: limits.viewRetiredKeptMs,
+			run: () => store.sweep(projections),
+			onError: (error) => {
+				const fields = { service: contract.name, error: String(error) };
+				telemetry.log('warn', 'old tables of views could not be dropped', fields);
+			},
+		});
 	}
 
 	async start(): Promise<void> {
@@ -75,7 +81,7 @@ export class ServiceViews {
 			});
 		}
 		for (const projector of this.#projectors) projector.start();
-		this.#sweeping = this.#sweep();
+		this.#sweeper.start();
 	}
 
 	/** Waits until no view borrows the tables of another version, so that a rolling deploy keeps its instances so long. */
@@ -121,23 +127,15 @@ export class ServiceViews {
 
 	async close(): Promise<void> {
 		this.#isClosed = true;
-		this.#closing.wake();
 		this.#moves.changed(undefined);
-		await Promise.all([this.#sweeping, ...this.#projectors.map((projector) => projector.close())]);
+		await Promise.all([
+			this.#sweeper.close(),
+			...this.#projectors.map((projector) => projector.close()),
+		]);
 	}
 
 	#reload(): void {
 		for (const projector of this.#projectors) projector.reload();
-	}
-
-	async #sweep(): Promise<void> {
-		while (!this.#isClosed) {
-			await this.#store.sweep(this.#projections).catch((error: unknown) => {
-				const fields = { service: this.#store.database.name, error: String(error) };
-				this.#parts.telemetry.log('warn', 'old tables of views could not be dropped', fields);
-			});
-			await this.#closing.idle(limits.viewRetiredKeptMs);
-		}
 	}
 }
 

@@ -1,4 +1,4 @@
-import type { Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../../host/registry.ts';
 import { RegistryListeners } from '../../host/registry-listeners.ts';
 import { limits } from '../../limits.ts';
@@ -27,10 +27,15 @@ export class Roster implements Registry {
 	#known = { text: '', registry: staticRegistry({}) };
 	/** The last offer of each member, by its address. */
 	readonly #offers = new Map<string, Offer | undefined>();
-	#timer: Timer | undefined;
+	readonly #task: BackgroundTask;
 
 	constructor(group: Group) {
 		this.#group = group;
+		this.#task = new BackgroundTask({
+			clock: group.network.host.clock,
+			intervalMs: limits.pollEveryMs,
+			run: () => this.#poll(),
+		});
 		group.network.handle(handler, () => encodeLine(this.#report()));
 	}
 
@@ -41,12 +46,12 @@ export class Roster implements Registry {
 	/** Shows this process to the others, and begins to follow them. */
 	enter(offer: Offer): void {
 		this.#offer = offer;
-		this.#poll();
+		this.#task.start();
 	}
 
 	leave(): void {
 		this.#offer = undefined;
-		this.#timer?.cancel();
+		this.#task.stop();
 	}
 
 	/** The group as this member sees it. `behind` counts entries, and is null for a member that does not answer. */
@@ -80,7 +85,6 @@ export class Roster implements Registry {
 				this.#update();
 			});
 		}
-		this.#timer = this.#group.network.host.clock.setTimer(limits.pollEveryMs, () => this.#poll());
 	}
 
 	#update(): void {

@@ -1,7 +1,8 @@
 import type { Logger } from '../../call/logger.ts';
 import type { Membership } from '../../database/membership.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
-import type { Clock, Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
+import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import { limits } from '../../limits.ts';
 import type { SagaCount } from './saga-count.ts';
@@ -34,43 +35,43 @@ export interface SagaKeeperParts {
  */
 export class SagaKeeper {
 	readonly #parts: SagaKeeperParts;
-	#looking: Promise<void> | undefined;
-	#again = false;
-	#timer: Timer | undefined;
+	readonly #task: BackgroundTask;
 	/** The time of the last look. An earlier one next means that the clock was set back. */
 	#lookedAtMs = Number.NEGATIVE_INFINITY;
-	#isOpen = false;
 
 	constructor(parts: SagaKeeperParts) {
 		this.#parts = parts;
+		this.#task = new BackgroundTask({
+			clock: parts.clock,
+			run: async () => {
+				const waitMs = await this.#takeIdle();
+				await parts.count.refresh();
+				this.#task.wakeIn(waitMs);
+			},
+			retryDelayMs: limits.pollEveryMs,
+			onError: (error) => parts.log.warn('sagas could not be read', { error: String(error) }),
+		});
 	}
 
 	start(): void {
-		this.#isOpen = true;
-		this.wake();
+		this.#task.start();
 	}
 
-	/** Called when there may be sagas to go on with. */
+	/** Called when there may be sagas to resume. */
 	wake(): void {
-		if (!this.#isOpen) return;
-		this.#again = true;
-		this.#looking ??= this.#look().finally(() => {
-			this.#looking = undefined;
-			if (this.#again) this.wake();
-		});
+		this.#task.wake();
 	}
 
 	/** Takes no more sagas. */
 	drain(): void {
-		this.#isOpen = false;
-		this.#timer?.cancel();
+		this.#task.stop();
 		this.#parts.runner.drain();
 	}
 
 	/** Lets the sagas of this instance go on elsewhere. */
 	async close(): Promise<void> {
 		this.drain();
-		await this.#looking;
+		await this.#task.close();
 		const { database, owner, runner } = this.#parts;
 		runner.close();
 		if (runner.running.length > 0) {
@@ -78,23 +79,6 @@ export class SagaKeeper {
 			await database.transaction((session) => releaseSagas(session, owner)).catch(() => {});
 		}
 		await this.#parts.owners?.leave();
-	}
-
-	async #look(): Promise<void> {
-		this.#timer?.cancel();
-		let waitMs: number = limits.pollEveryMs;
-		try {
-			while (this.#again && this.#isOpen) {
-				this.#again = false;
-				waitMs = await this.#takeIdle();
-			}
-			await this.#parts.count.refresh();
-		} catch (error) {
-			this.#parts.log.warn('sagas could not be read', { error: String(error) });
-		}
-		if (!this.#isOpen) return;
-		this.#timer = this.#parts.clock.setTimer(waitMs, () => this.wake());
-		this.#timer.keepAlive(false);
 	}
 
 	/** Takes idle sagas, as far as there is room. Returns the time until the next look. */
@@ -127,9 +111,9 @@ export class SagaKeeper {
 				(session) => takeSagas(session, sagas, owner),
 				'read-committed',
 			);
-			for (const { saga, entries } of owned) if (this.#isOpen) runner.run(saga, entries);
+			for (const { saga, entries } of owned) if (this.#task.isActive) runner.run(saga, entries);
 		}
-		if (found.length === limit && (idle.length === 0 || sagas.length > 0)) this.#again = true;
+		if (found.length === limit && (idle.length === 0 || sagas.length > 0)) this.#task.wake();
 		// The clock may be set back, and other instances may end without a word.
 		return Math.min(nextMs, database.shared ? limits.pollEveryMs : limits.sagasCountedEveryMs);
 	}

@@ -1,7 +1,7 @@
-import { maxPauseMs } from '../../call/retry.ts';
 import { type DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
 import { errorTable, isErrorCode } from '../../errors/error-table.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import { backoffMs } from '../../host/backoff.ts';
 import { limits } from '../../limits.ts';
 import type { Journal } from './journal.ts';
 
@@ -110,7 +110,7 @@ function afterFailure(progress: Progress, error: unknown): Decision {
 	const isCompensating = progress.refusal !== undefined;
 	const isBlocked = isCompensating ? attempts >= limits.sagaUndoAttempts : bugs >= limits.sagaBugs;
 	if (isBlocked) return { next: 'block', attempts, bugs, error };
-	const pauseMs = maxPauseMs(attempts, retryFirstMs, limits.sagaRetryMaxMs);
+	const pauseMs = backoffMs(attempts, retryFirstMs, limits.sagaRetryMaxMs);
 	return { next: 'retry', pauseMs, attempts, bugs, error };
 }
 

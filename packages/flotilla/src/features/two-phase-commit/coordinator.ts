@@ -1,7 +1,8 @@
 import type { CallContext } from '../../call/call-context.ts';
+import { within } from '../../call/pause.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
-import type { Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import type { Database } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import { limits } from '../../limits.ts';
@@ -37,21 +38,28 @@ export class Coordinator {
 	readonly #parts: CoordinatorParts;
 	/** The transactions that this process works on. */
 	readonly #underWay = new Set<string>();
-	#timer: Timer | undefined;
-	#closed = false;
+	readonly #task: BackgroundTask;
 
 	constructor(parts: CoordinatorParts) {
 		this.#parts = parts;
+		this.#task = new BackgroundTask({
+			clock: parts.host.clock,
+			intervalMs: limits.leftTransactionsReadEveryMs,
+			run: () => this.#tellLeft(),
+			onError: (error) => {
+				const fields = { service: parts.service, error: String(error) };
+				parts.telemetry.log('warn', 'the decisions about transactions could not be read', fields);
+			},
+		});
 	}
 
-	/** Starts to look for commits that an ended process has left. */
+	/** Starts to poll for commits that a crashed process has left. */
 	start(): void {
-		this.#schedule();
+		this.#task.start(limits.leftTransactionsReadEveryMs);
 	}
 
 	close(): void {
-		this.#closed = true;
-		this.#timer?.cancel();
+		this.#task.stop();
 	}
 
 	/** Implements `atomic` of the environment. */
@@ -130,14 +138,7 @@ export class Coordinator {
 	): Promise<void> {
 		const { clock, faults } = this.#parts.host;
 		if (faults?.strikes('point.outcome-untold') === true) return;
-		const told = this.#tell(transaction, participants, outcome);
-		await new Promise<void>((resolve) => {
-			const timer = clock.setTimer(limits.outcomeToldMs, resolve);
-			void told.then(() => {
-				timer.cancel();
-				resolve();
-			});
-		});
+		await within(clock, limits.outcomeToldMs, this.#tell(transaction, participants, outcome));
 	}
 
 	/** Tells all participants once. A commit is forgotten when all of them know it. Never rejects. */
@@ -160,26 +161,11 @@ export class Coordinator {
 		}
 	}
 
-	#schedule(): void {
-		if (this.#closed) return;
-		const { clock } = this.#parts.host;
-		this.#timer = clock.setTimer(limits.leftTransactionsReadEveryMs, () => {
-			void this.#tellLeft().finally(() => this.#schedule());
-		});
-		this.#timer.keepAlive(false);
-	}
-
 	/** Tells commits again whose participants have not all confirmed them. */
 	async #tellLeft(): Promise<void> {
-		const { service, database, telemetry } = this.#parts;
-		try {
-			const left = await database.snapshot(listCommits, 'read-committed');
-			for (const { transaction, participants } of left) {
-				if (!this.#underWay.has(transaction)) await this.#tell(transaction, participants, 'commit');
-			}
-		} catch (error) {
-			const fields = { service, error: String(error) };
-			telemetry.log('warn', 'the decisions about transactions could not be read', fields);
+		const left = await this.#parts.database.snapshot(listCommits, 'read-committed');
+		for (const { transaction, participants } of left) {
+			if (!this.#underWay.has(transaction)) await this.#tell(transaction, participants, 'commit');
 		}
 	}
 }

@@ -1,5 +1,5 @@
 import type { Branch } from '../../call/atomic-calls.ts';
-import type { Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import type { PreparedTransaction } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import { limits } from '../../limits.ts';
@@ -28,23 +28,22 @@ export class Participant {
 	readonly #doubts = new InDoubt();
 	/** Announces the events and jobs of the transactions that were prepared in this process. */
 	readonly #committed = new Map<string, () => void>();
-	#timer: Timer | undefined;
-	#closed = false;
+	readonly #task: BackgroundTask;
 
 	constructor(parts: ParticipantParts) {
 		this.#parts = parts;
+		this.#task = new BackgroundTask({ clock: parts.host.clock, run: () => this.#look() });
 		parts.unit.onPrepared = (branch, committed) => this.#prepared(branch, committed);
 	}
 
 	/** Looks for transactions that ended processes have left. */
-	async start(): Promise<void> {
-		await this.#look();
-		this.#schedule();
+	start(): Promise<void> {
+		this.#task.start(Infinity);
+		return this.#task.runNow();
 	}
 
 	close(): void {
-		this.#closed = true;
-		this.#timer?.cancel();
+		this.#task.stop();
 	}
 
 	/** Ends a transaction. It may have ended before. */
@@ -87,19 +86,10 @@ export class Participant {
 	}
 
 	#schedule(): void {
-		if (this.#closed) return;
-		const { host, unit } = this.#parts;
-		this.#timer?.cancel();
-		this.#timer = undefined;
-		// Only this process can leave a transaction in an embedded database.
-		if (this.#doubts.isEmpty && !unit.database.shared) return;
-		const waitMs = this.#doubts.isEmpty
-			? limits.leftTransactionsReadEveryMs
-			: limits.doubtAskedEveryMs;
-		this.#timer = host.clock.setTimer(waitMs, () => {
-			void this.#look().finally(() => this.#schedule());
-		});
-		this.#timer.keepAlive(false);
+		if (!this.#doubts.isEmpty) this.#task.wakeIn(limits.doubtAskedEveryMs);
+		// In an embedded database, no other process can leave a transaction.
+		else if (this.#parts.unit.database.shared)
+			this.#task.wakeIn(limits.leftTransactionsReadEveryMs);
 	}
 
 	async #look(): Promise<void> {
@@ -127,6 +117,7 @@ export class Participant {
 		for (const { transaction, instance } of this.#doubts.due(nowMs)) {
 			void this.#resolve(transaction, instance);
 		}
+		this.#schedule();
 	}
 
 	async #resolve(transaction: string, instance: string | undefined): Promise<void> {

@@ -2,7 +2,7 @@ import { uuidV7 } from '../../context/identifiers.ts';
 import { Membership } from '../../database/membership.ts';
 import { migrate } from '../../database/migrate.ts';
 import type { Migration } from '../../database/migration.ts';
-import type { Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import type { Database, Databases } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Address } from '../../host/network.ts';
@@ -51,10 +51,7 @@ export class DatabaseRegistry implements Registry {
 	/** The living instances, as they described themselves. */
 	#living = '';
 	#known = staticRegistry({});
-	#timer: Timer | undefined;
-	/** Whether this process calls others. In a large fleet, reading the list in all processes would be much work for the server. */
-	#isRead = false;
-	#isClosed = false;
+	readonly #poll: BackgroundTask;
 
 	/**
 	 * Resolves when the instances are known.
@@ -83,14 +80,17 @@ export class DatabaseRegistry implements Registry {
 		// A process that starts again is another member: its former address may be gone.
 		const name = `${transport.instance ?? folder.instance}/${uuidV7(clock, random)}`;
 		this.#membership = new Membership({ database, clock, group: 'instances', name });
-		database.onNotify(() => this.#lookIn(SOON_MS));
+		this.#poll = new BackgroundTask({
+			clock,
+			intervalMs: limits.pollEveryMs,
+			run: () => this.#look(),
+		});
+		database.onNotify(() => this.#poll.wakeIn(SOON_MS));
 	}
 
 	instancesOf(service: string): readonly Endpoint[] {
-		if (!this.#isRead) {
-			this.#isRead = true;
-			this.#lookIn(0);
-		}
+		// Only processes that call others poll: in a large fleet, all of them would load the server.
+		this.#poll.start();
 		return this.#known.instancesOf(service);
 	}
 
@@ -119,8 +119,7 @@ export class DatabaseRegistry implements Registry {
 	}
 
 	async close(): Promise<void> {
-		this.#isClosed = true;
-		this.#timer?.cancel();
+		this.#poll.stop();
 		await this.#database.close();
 	}
 
@@ -131,14 +130,6 @@ export class DatabaseRegistry implements Registry {
 		} catch (error) {
 			this.#listeners.failed(NAME, error);
 		}
-		this.#lookIn(limits.pollEveryMs);
-	}
-
-	#lookIn(ms: number): void {
-		this.#timer?.cancel();
-		if (this.#isClosed || !this.#isRead) return;
-		this.#timer = this.#parts.host.clock.setTimer(ms, () => void this.#look());
-		this.#timer.keepAlive(false);
 	}
 
 	#update(living: readonly string[]): void {

@@ -1,5 +1,6 @@
 import { type FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
-import type { Timer } from '../../host/clock.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
+import { backoffMs } from '../../host/backoff.ts';
 import type { Host } from '../../host/host.ts';
 import type { Endpoint } from '../../host/registry.ts';
 import { limits } from '../../limits.ts';
@@ -34,11 +35,14 @@ export class Links {
 	readonly #links = new Map<string, Link>();
 	/** All open connections, including those that only finish their requests. */
 	readonly #connections = new Set<ClientConnection>();
-	#timer: Timer | undefined;
+	/** Serves all connections, and rests while there are none. */
+	readonly #heartbeat: BackgroundTask;
 	#closed = false;
 
 	constructor(parts: LinksParts) {
 		this.#parts = parts;
+		this.#heartbeat = new BackgroundTask({ clock: parts.host.clock, run: () => this.#keepAlive() });
+		this.#heartbeat.start(Infinity);
 	}
 
 	/** Returns the link to an endpoint, which may be connected or not. */
@@ -113,7 +117,7 @@ export class Links {
 				link.connectedAtMs = host.clock.monotonicMs();
 			}
 			telemetry.log('debug', 'connected to an instance', logFields(endpoint, connection));
-			this.#watch();
+			this.#heartbeat.wakeIn(limits.pingEveryMs);
 			return connection;
 		} catch (error) {
 			link.connecting = undefined;
@@ -143,9 +147,10 @@ export class Links {
 
 	#pause(link: Link): void {
 		const { clock, random } = this.#parts.host;
-		const longestMs = Math.min(
+		const longestMs = backoffMs(
+			link.failures + 1,
+			limits.instancePauseFirstMs,
 			limits.instancePauseMaxMs,
-			limits.instancePauseFirstMs * 2 ** Math.min(link.failures, 20),
 		);
 		link.pausedUntilMs = clock.monotonicMs() + longestMs * (0.5 + random.next() / 2);
 	}
@@ -163,21 +168,14 @@ export class Links {
 	/** Closes all connections. Requests in progress are lost. */
 	close(): void {
 		this.#closed = true;
-		this.#timer?.cancel();
+		this.#heartbeat.stop();
 		for (const connection of [...this.#connections]) connection.close();
 	}
 
-	/** Starts the timer that all connections share, and stops it when there are none. */
-	#watch(): void {
-		if (this.#timer !== undefined || this.#closed) return;
-		const { clock } = this.#parts.host;
-		this.#timer = clock.setTimer(limits.pingEveryMs, () => {
-			this.#timer = undefined;
-			const nowMs = clock.monotonicMs();
-			for (const connection of [...this.#connections]) connection.keepAlive(nowMs);
-			if (this.#connections.size > 0) this.#watch();
-		});
-		this.#timer.keepAlive(false);
+	#keepAlive(): void {
+		const nowMs = this.#parts.host.clock.monotonicMs();
+		for (const connection of [...this.#connections]) connection.keepAlive(nowMs);
+		if (this.#connections.size > 0) this.#heartbeat.wakeIn(limits.pingEveryMs);
 	}
 }
 

@@ -1,4 +1,5 @@
 import type { ErrorCode } from '../../errors/error-table.ts';
+import { backoffMs } from '../../host/backoff.ts';
 import { limits } from '../../limits.ts';
 import { RecentCounts } from './recent-counts.ts';
 
@@ -31,7 +32,7 @@ export function isImpatience(code: ErrorCode, tookMs: number, usualMs: number): 
 export class CircuitBreaker {
 	#state: 'closed' | 'open' | 'half-open' = 'closed';
 	#results = new RecentCounts(limits.breakerWindowMs);
-	#opensForMs: number = limits.breakerOpenFirstMs;
+	#failedProbes = 0;
 	#probeAtMs = 0;
 	/** Grows with each change of the state, so that calls from before it do not count. */
 	#period = 0;
@@ -61,7 +62,7 @@ export class CircuitBreaker {
 		this.#results.add(nowMs, hasFailed);
 		const { all, marked } = this.#results.at(nowMs);
 		if (all < limits.breakerCallsMin || marked * 2 < all) return;
-		this.#opensForMs = limits.breakerOpenFirstMs;
+		this.#failedProbes = 0;
 		this.#open(nowMs);
 	}
 
@@ -70,13 +71,14 @@ export class CircuitBreaker {
 			this.#results = new RecentCounts(limits.breakerWindowMs);
 			this.#enter('closed');
 		} else if (end === 'failed') {
-			this.#opensForMs = Math.min(this.#opensForMs * 2, limits.breakerOpenMaxMs);
+			this.#failedProbes++;
 			this.#open(nowMs);
 		} else this.#enter('open');
 	}
 
 	#open(nowMs: number): void {
-		this.#probeAtMs = nowMs + this.#opensForMs;
+		this.#probeAtMs =
+			nowMs + backoffMs(this.#failedProbes + 1, limits.breakerOpenFirstMs, limits.breakerOpenMaxMs);
 		this.#enter('open');
 	}
 

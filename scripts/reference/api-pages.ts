@@ -7,7 +7,12 @@ import { table } from './markdown.ts';
 const FOLDER = 'docs/reference/api';
 
 /** Entries for authors of packages, who read the interfaces themselves: exports need no comment. */
-const FOR_PACKAGES = new Set(['flotilla/engine', 'flotilla/edge']);
+const FOR_PACKAGES = new Set([
+	'@flotilla/server/cli',
+	'@flotilla/server/project',
+	'flotilla/engine',
+	'flotilla/edge',
+]);
 
 /** Makes docs/reference/api: the exports of each entry of each package, so that a change shows in a diff. */
 export function apiPages(root: string): Map<string, string> {

@@ -9,7 +9,7 @@ const ROWS: readonly RegExp[] = [
 	/^packages\/(?:gateway|engines\/.+)$/,
 	/^packages\/opentelemetry$/,
 	/^packages\/mesh$/,
-	/^packages\/console$/,
+	/^packages\/(?:console|server)$/,
 	/^packages\/cli$/,
 	/^examples\/(?:events|vouchers|shop\/contracts)$/,
 	/^examples\/shop\/(?!app$).+$/,

@@ -72,6 +72,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/postgres',
 		'@flotilla/protocols',
 		'@flotilla/redis',
+		'@flotilla/server',
 		'@flotilla/simulator',
 		'@flotilla/zookeeper',
 		'flotilla',

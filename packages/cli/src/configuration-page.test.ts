@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { optionName, settings } from './project/settings.ts';
+import { optionName, settings } from '@flotilla/server/cli';
 
 const page = readFileSync(
 	new URL('../../../docs/reference/configuration.md', import.meta.url),

@@ -1,11 +1,1 @@
-/** The exit codes of all commands, as documented in docs/reference/commands.md. */
-export const exitCodes = {
-	/** The command succeeded and found nothing wrong. */
-	ok: 0,
-	/** The command found something wrong. */
-	found: 1,
-	/** The request names something that does not exist, or could not be carried out. */
-	unusable: 2,
-	/** Stopped by Ctrl-C. */
-	interrupted: 130,
-} as const;
+export { exitCodes } from '@flotilla/server/cli';

@@ -5,4 +5,3 @@
  */
 
 export { main } from './main.ts';
-export type { Config, ProcessConfig, VerifierOfFleet } from './project/config.ts';

@@ -12,8 +12,12 @@ export interface Entry {
 	readonly declarations: string;
 }
 
-/** Packages that nobody installs for their exports. */
-const WITHOUT_INTERFACE = new Set(['@flotilla/api-page']);
+/** Entries that only other packages of this repository import. */
+const WITHOUT_INTERFACE = new Set([
+	'@flotilla/api-page',
+	'@flotilla/server/cli',
+	'@flotilla/server/project',
+]);
 
 /**
  * Compiles the declarations of all published packages.
@@ -25,10 +29,12 @@ export function compileEntries(root: string, folder: string): Entry[] {
 	const entries = manifests.flatMap((path) => {
 		const manifest = JSON.parse(readFileSync(join(root, path), 'utf8'));
 		const { name, description, exports } = manifest;
-		if (manifest.private || WITHOUT_INTERFACE.has(name)) return [];
+		if (manifest.private) return [];
 		return Object.entries<Readonly<Record<string, string>>>(exports)
 			.map(([entry, conditions]) => [entry, conditions['flotilla-src'] ?? ''] as const)
-			.filter(([, source]) => source.endsWith('.ts'))
+			.filter(
+				([entry, source]) => source.endsWith('.ts') && !WITHOUT_INTERFACE.has(join(name, entry)),
+			)
 			.map(([entry, source]) => ({
 				name: join(name, entry),
 				packageName: name,

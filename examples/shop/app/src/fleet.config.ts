@@ -1,4 +1,4 @@
-import type { Config } from '@flotilla/cli';
+import type { Config } from '@flotilla/server';
 import { fallback, folder as storefront } from '@shop/storefront';
 import { staticRegistry } from 'flotilla/run';
 import { customerTokens } from './customer-tokens.ts';

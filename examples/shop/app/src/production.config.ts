@@ -1,4 +1,4 @@
-import type { Config } from '@flotilla/cli';
+import type { Config } from '@flotilla/server';
 import fleet from './fleet.config.ts';
 
 const { registry: _, ...withoutPython } = fleet;

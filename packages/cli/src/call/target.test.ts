@@ -4,7 +4,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { describeRunning } from '../project/running-description.ts';
+import { describeRunning } from '@flotilla/server/cli';
 import { findTarget } from './target.ts';
 
 /** Makes a folder with the descriptions of apps that seem to run with a developer token. */

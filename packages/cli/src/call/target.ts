@@ -6,7 +6,7 @@ import {
 	foldersIn,
 	type RunningProcess,
 	readRunning,
-} from '../project/running-description.ts';
+} from '@flotilla/server/cli';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 

@@ -1,7 +1,11 @@
+import { typedSettings } from '@flotilla/server/cli';
+import {
+	groupOf,
+	type OpenProject,
+	openProject,
+	type ProcessGroup,
+} from '@flotilla/server/project';
 import { exitCodes } from '../exit-codes.ts';
-import { type OpenProject, openProject } from '../project/open-project.ts';
-import { groupOf, type ProcessGroup } from '../project/process-groups.ts';
-import { typedSettings } from '../project/settings-options.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { UsageError } from '../usage-error.ts';
 import { readMeasurement } from './from-file.ts';

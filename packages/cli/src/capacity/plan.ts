@@ -1,5 +1,5 @@
+import type { ProcessGroup } from '@flotilla/server/project';
 import type { Usage } from '../load/usage.ts';
-import type { ProcessGroup } from '../project/process-groups.ts';
 
 /** The use of resources at one rate of requests. */
 export interface Measurement {

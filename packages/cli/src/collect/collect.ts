@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
 import { openCollector } from '@flotilla/opentelemetry/collector';
+import { telemetryFolder, warn } from '@flotilla/server/project';
 import { main } from 'flotilla/run';
 import { serveConsole } from '../console/serve.ts';
 import { isLoopback } from '../dev/developer.ts';
-import { telemetryFolder, warn } from '../project/telemetry.ts';
 
 export interface CollectRequest {
 	readonly data: string;

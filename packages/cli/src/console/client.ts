@@ -1,9 +1,8 @@
 import { basename, join, resolve } from 'node:path';
 import { tokenFileOf } from '@flotilla/console';
 import { Console } from '@flotilla/console/contract';
+import { foldersIn, isOwnProcess, readOwn, upwards } from '@flotilla/server/cli';
 import { type HttpClient, httpClient, isFlotillaError } from 'flotilla/client';
-import { upwards } from '../project/project.ts';
-import { foldersIn, isOwnProcess, readOwn } from '../project/running-description.ts';
 import { printable } from '../terminal/printable.ts';
 import { UsageError } from '../usage-error.ts';
 

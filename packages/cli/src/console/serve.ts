@@ -1,8 +1,9 @@
 import { dirname } from 'node:path';
 import { type ConsoleOptions, openConsole } from '@flotilla/console';
 import type { Collector } from '@flotilla/opentelemetry/collector';
+import type { RunningApp } from '@flotilla/server/project';
+import { telemetryFolder, warn } from '@flotilla/server/project';
 import { findOperationsPorts } from '../project/operations-port.ts';
-import { telemetryFolder, warn } from '../project/telemetry.ts';
 
 interface ServedConsole extends Pick<ConsoleOptions, 'isDevelopment' | 'injectFault'> {
 	/** The data folder with the telemetry. */
@@ -18,6 +19,16 @@ export function serveConsole(
 ): AsyncDisposable {
 	const dataFolders = () => processes.flatMap(runningOn);
 	return openConsole({ ...options, collector, folder: telemetryFolder(data), dataFolders, warn });
+}
+
+/** Adds the console to an app that has its own collector. Closing the result closes both. */
+export function withConsole(running: RunningApp, isDevelopment: boolean): RunningApp {
+	const { collector, data } = running;
+	if (collector === undefined) return running;
+	const opened = new AsyncDisposableStack();
+	opened.use(running);
+	opened.use(serveConsole(collector, { data, processes: [data], isDevelopment }));
+	return { ...running, [Symbol.asyncDispose]: () => opened.disposeAsync() };
 }
 
 function runningOn(folder: string | undefined): readonly string[] {

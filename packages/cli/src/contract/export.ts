@@ -1,4 +1,6 @@
 import { readFileSync } from 'node:fs';
+import { findProject } from '@flotilla/server/cli';
+import { readSettings } from '@flotilla/server/project';
 import type { Contract } from 'flotilla';
 import {
 	asyncApiDocument,
@@ -7,8 +9,6 @@ import {
 	openApiDocument,
 } from 'flotilla/edge';
 import { exitCodes } from '../exit-codes.ts';
-import { findProject } from '../project/project.ts';
-import { readSettings } from '../project/read-settings.ts';
 import { findContracts } from './find-contracts.ts';
 import { firstDifference } from './first-difference.ts';
 import { writeText } from './write-text.ts';

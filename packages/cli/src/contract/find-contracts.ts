@@ -1,11 +1,10 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { pathToFileURL } from 'node:url';
+import { findProject, moduleOf } from '@flotilla/server/cli';
+import { contractsIn, hasBrand, readSettings } from '@flotilla/server/project';
 import type { App, Contract, Service } from 'flotilla';
 import { programChannel } from 'flotilla/run';
 import { exitCodes } from '../exit-codes.ts';
-import { hasBrand } from '../project/app-module.ts';
-import { findProject, moduleOf } from '../project/project.ts';
-import { readSettings } from '../project/read-settings.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 
@@ -62,16 +61,6 @@ export async function findContracts(path: string | undefined): Promise<FoundCont
 		],
 		folder: project.folder,
 	};
-}
-
-/** The contracts of an app or a service; none for another value. */
-export function contractsIn(value: unknown): readonly Contract[] {
-	if (hasBrand<Contract>(value, 'contract')) return [value];
-	if (hasBrand<Service>(value, 'service')) {
-		return [value.contract, ...(value.olderVersions ?? []).map(({ contract }) => contract)];
-	}
-	if (!hasBrand<App>(value, 'app')) return [];
-	return [...value.services.flatMap(contractsIn), ...value.elsewhere];
 }
 
 /** Refuses a module that is a program, before the program starts. */

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { parseLock } from '@flotilla/server/project';
 import { RunningCommand } from '../run/testing-running-command.ts';
 import { flotilla, inFolder } from '../sim/testing-command.ts';
-import { parseLock } from './lock-file.ts';
 
 const appWith = (fields: string): string => `
 import { app, contract, service } from 'flotilla';

@@ -1,4 +1,5 @@
 import { text } from 'node:stream/consumers';
+import { lockPath, parseLock, readLock } from '@flotilla/server/project';
 import {
 	type ContractChange,
 	type ContractsLock,
@@ -16,7 +17,7 @@ import { table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
 import { type FoundContracts, findContracts } from './find-contracts.ts';
 import { firstDifference } from './first-difference.ts';
-import { lockPath, parseLock, readLock, writeLock } from './lock-file.ts';
+import { writeLock } from './write-lock.ts';
 
 /** The options of `flotilla contract lock`. */
 export interface LockArguments {

@@ -1,5 +1,5 @@
 import { relative, sep } from 'node:path';
-import { type Project, packageFolderOf } from '../project/project.ts';
+import { type Project, packageFolderOf } from '@flotilla/server/cli';
 import { UsageError } from '../usage-error.ts';
 
 /** Shells, systemd, Compose, Kubernetes and GitHub each expand other characters, also between quotes. */

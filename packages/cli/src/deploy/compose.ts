@@ -1,4 +1,4 @@
-import type { ProcessGroup } from '../project/process-groups.ts';
+import type { ProcessGroup } from '@flotilla/server/project';
 import { type Files, yamlOf } from './files.ts';
 import {
 	commandOf,

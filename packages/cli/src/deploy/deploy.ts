@@ -1,13 +1,11 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { MeshPolicy } from '@flotilla/mesh';
+import { configNamed, moduleOf, requireOwn, typedSettings } from '@flotilla/server/cli';
+import type { Storage } from '@flotilla/server/project';
+import { type OpenProject, openProject } from '@flotilla/server/project';
 import { exitCodes } from '../exit-codes.ts';
 import { loadPolicy } from '../mesh/load-policy.ts';
-import { type OpenProject, openProject } from '../project/open-project.ts';
-import { requireOwn } from '../project/ownership.ts';
-import type { Storage } from '../project/process-groups.ts';
-import { moduleOf } from '../project/project.ts';
-import { configNamed, typedSettings } from '../project/settings-options.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';

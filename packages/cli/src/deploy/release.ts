@@ -1,7 +1,6 @@
 import { isIP } from 'node:net';
-import { limits } from 'flotilla/engine';
-import { fileRegistry } from 'flotilla/run';
-import type { OpenProject } from '../project/open-project.ts';
+import { trustedProxiesOf } from '@flotilla/server/cli';
+import type { OpenProject } from '@flotilla/server/project';
 import {
 	checkSqlite,
 	groupOf,
@@ -10,8 +9,9 @@ import {
 	type Storage,
 	serveOf,
 	WAYS_OUT,
-} from '../project/process-groups.ts';
-import { trustedProxiesOf } from '../project/settings.ts';
+} from '@flotilla/server/project';
+import { limits } from 'flotilla/engine';
+import { fileRegistry } from 'flotilla/run';
 import { UsageError } from '../usage-error.ts';
 
 /** Everything that the files of a deployment are made from. It holds no secret. */

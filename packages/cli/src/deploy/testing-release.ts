@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import type { Settings } from '@flotilla/server/cli';
+import { groupsOf, type Refuse, type Storage } from '@flotilla/server/project';
 import { type App, app, contract, service } from 'flotilla';
-import { groupsOf, type Refuse, type Storage } from '../project/process-groups.ts';
-import type { Settings } from '../project/settings.ts';
 import { type Release, releaseOf } from './release.ts';
 
 const stateful = (name: string) =>

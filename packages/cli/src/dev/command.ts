@@ -1,5 +1,5 @@
+import { addSettings, partSettings, typedSettings } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import { addSettings, partSettings, typedSettings } from '../project/settings-options.ts';
 
 /** `flotilla dev`: runs an app and restarts it after each change. */
 export function addDev(program: Command, programArguments: readonly string[]): void {

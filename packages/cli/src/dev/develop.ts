@@ -1,7 +1,6 @@
+import { projectOf, WatchedFiles } from '@flotilla/server/cli';
 import { LogView } from 'flotilla/run';
 import { AppChild, type Ended } from '../process/child-process.ts';
-import { projectOf } from '../project/project.ts';
-import { WatchedFiles } from '../project/watched-files.ts';
 import { addressLines } from '../run/addresses.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint, paintError } from '../terminal/paint.ts';

@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { BlockList, isIPv6 } from 'node:net';
 import { bearerToken, type Verifier } from '@flotilla/gateway';
+import { DEVELOPER_TOKEN_FILE } from '@flotilla/server/cli';
 import { type Fleet, readWhole, writeWhole } from 'flotilla/run';
-import { DEVELOPER_TOKEN_FILE } from '../project/running-description.ts';
 
 const loopback = new BlockList();
 loopback.addSubnet('127.0.0.0', 8, 'ipv4');

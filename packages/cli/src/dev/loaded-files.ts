@@ -1,6 +1,6 @@
 import module from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { fileVersion } from '../project/file-version.ts';
+import { fileVersion } from '@flotilla/server/cli';
 
 /**
  * Reports each file that this process loads as a module from now on, and each one that it could not

@@ -1,4 +1,4 @@
-import type { TypedSettings } from '../project/settings-options.ts';
+import type { TypedSettings } from '@flotilla/server/cli';
 import type { EdgeAddresses } from '../run/addresses.ts';
 
 /** The request to the child process, as JSON in its first argument. */

@@ -1,7 +1,7 @@
-import { extendLock } from '../contract/lock-file.ts';
-import { projectOf } from '../project/project.ts';
-import { runProject } from '../project/run-project.ts';
-import { startApp } from '../project/running-app.ts';
+import { projectOf } from '@flotilla/server/cli';
+import { runProject, startApp } from '@flotilla/server/project';
+import { withConsole } from '../console/serve.ts';
+import { extendLock } from '../contract/write-lock.ts';
 import { edgeAddresses } from '../run/addresses.ts';
 import { UsageError } from '../usage-error.ts';
 import { callLine } from './call-line.ts';
@@ -53,7 +53,7 @@ async function run(request: DevRequest, tell: (message: DevMessage) => void): Pr
 			tell({
 				kind: 'running',
 				...edgeAddresses(edge.url, fleet.contracts, settings),
-				consoleUrl: running.consoleUrl,
+				consoleUrl: running.collector?.url,
 				app: app.name,
 				processId: id,
 				data,
@@ -61,7 +61,7 @@ async function run(request: DevRequest, tell: (message: DevMessage) => void): Pr
 				...(!isOpen && { noDeveloper: `${settings.host} can be reached from other machines` }),
 				...(settings.port === 0 && { chosenPort: edge.address.port }),
 			});
-			return running;
+			return withConsole(running, isOpen);
 		},
 	});
 }

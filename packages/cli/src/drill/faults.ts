@@ -1,8 +1,8 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
+import { isOwnProcess } from '@flotilla/server/cli';
 import { askOperations, findOperationsPorts } from '../project/operations-port.ts';
-import { isOwnProcess } from '../project/running-description.ts';
 import { type FleetProcess, replace } from '../up/fleet-process.ts';
 import { CUT_LASTS_MS } from '../up/network-cut.ts';
 import { UsageError } from '../usage-error.ts';

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { findProject } from '@flotilla/server/cli';
 import { exitCodes } from '../exit-codes.ts';
-import { findProject } from '../project/project.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';

@@ -1,4 +1,12 @@
 import {
+	configNamed,
+	type Project,
+	projectOf,
+	type TypedSettings,
+	typedSettings,
+} from '@flotilla/server/cli';
+import { readSettings } from '@flotilla/server/project';
+import {
 	type GroupAccess,
 	inspectMembers,
 	nodeHost,
@@ -8,9 +16,6 @@ import {
 } from 'flotilla/engine';
 import { findContracts } from '../contract/find-contracts.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { type Project, projectOf } from '../project/project.ts';
-import { readSettings } from '../project/read-settings.ts';
-import { configNamed, type TypedSettings, typedSettings } from '../project/settings-options.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';

@@ -1,5 +1,5 @@
+import { addressOf } from '@flotilla/server/cli';
 import type { Address } from 'flotilla/run';
-import { addressOf } from '../project/settings.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** @throws {UsageError} The value of the option is no address. */

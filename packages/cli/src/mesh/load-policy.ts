@@ -1,7 +1,6 @@
 import { pathToFileURL } from 'node:url';
 import type { MeshPolicy } from '@flotilla/mesh';
-import { fileVersion } from '../project/file-version.ts';
-import { requireOwn } from '../project/ownership.ts';
+import { fileVersion, requireOwn } from '@flotilla/server/cli';
 import { UsageError } from '../usage-error.ts';
 
 /** Imports the present content of a `mesh.ts`. Errors of the module pass through. */

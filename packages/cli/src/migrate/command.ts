@@ -1,6 +1,5 @@
+import { addSettings, settings, typedSettings } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import { settings } from '../project/settings.ts';
-import { addSettings, typedSettings } from '../project/settings-options.ts';
 import type { MigrateOptions } from './migrate.ts';
 
 /** `flotilla migrate`: migrates the databases before a new version starts. */

@@ -8,7 +8,12 @@ export interface ManifestParts {
 }
 
 /** The packages of the platform that the files of a project import. */
-export const PLATFORM: readonly string[] = ['flotilla', '@flotilla/cli', '@flotilla/simulator'];
+export const PLATFORM: readonly string[] = [
+	'flotilla',
+	'@flotilla/server',
+	'@flotilla/cli',
+	'@flotilla/simulator',
+];
 
 /** The package that connects to PostgreSQL. */
 export const POSTGRES = '@flotilla/postgres';

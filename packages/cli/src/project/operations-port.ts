@@ -1,8 +1,7 @@
 import { join, resolve } from 'node:path';
+import { foldersIn, isOwnProcess, readOwn, upwards } from '@flotilla/server/cli';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
-import { upwards } from './project.ts';
-import { foldersIn, isOwnProcess, readOwn } from './running-description.ts';
 
 /** The operations port of a local process, and its token. */
 export interface OperationsPort {

@@ -1,8 +1,8 @@
 import { findRoute } from '@flotilla/gateway';
+import { findProject } from '@flotilla/server/cli';
+import { readSettings } from '@flotilla/server/project';
 import { findContracts } from '../contract/find-contracts.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { findProject } from '../project/project.ts';
-import { readSettings } from '../project/read-settings.ts';
 import { details } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
 

@@ -1,5 +1,5 @@
+import type { Settings } from '@flotilla/server/cli';
 import type { Contract } from 'flotilla';
-import type { Settings } from '../project/settings.ts';
 
 /** The addresses of an edge. */
 export interface EdgeAddresses {

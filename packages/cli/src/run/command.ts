@@ -1,5 +1,5 @@
+import { addSettings, typedSettings } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import { addSettings, typedSettings } from '../project/settings-options.ts';
 
 /** `flotilla run`: runs an app in production. */
 export function addRun(program: Command, programArguments: readonly string[]): void {

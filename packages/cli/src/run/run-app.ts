@@ -1,9 +1,8 @@
-import { projectOf } from '../project/project.ts';
-import { runProject } from '../project/run-project.ts';
-import type { RunningApp } from '../project/running-app.ts';
-import type { Settings } from '../project/settings.ts';
-import type { TypedSettings } from '../project/settings-options.ts';
-import { startInstances } from '../project/workers.ts';
+import type { Settings, TypedSettings } from '@flotilla/server/cli';
+import { projectOf } from '@flotilla/server/cli';
+import type { RunningApp } from '@flotilla/server/project';
+import { runProject, startInstances } from '@flotilla/server/project';
+import { withConsole } from '../console/serve.ts';
 import { addressLines, edgeAddresses } from './addresses.ts';
 
 export interface RunRequest {
@@ -22,7 +21,7 @@ export async function runApp(request: RunRequest): Promise<void> {
 		typed,
 		arguments: request.arguments,
 		start: async (app, settings, process) => {
-			const running = await startInstances(app, settings, { project, typed });
+			const running = withConsole(await startInstances(app, settings, { project, typed }), false);
 			process.print(json ? jsonOf(running, process.id) : textOf(running, settings, process.id));
 			return running;
 		},
@@ -41,13 +40,17 @@ function jsonOf({ edge, fleet, data }: RunningApp, processId: number): string {
 }
 
 function textOf(
-	{ edge, fleet, data, consoleUrl }: RunningApp,
+	{ edge, fleet, data, collector }: RunningApp,
 	settings: Settings,
 	processId: number,
 ): string {
 	const { name, address, operationsUrl } = fleet;
 	const lines =
-		edge && addressLines({ ...edgeAddresses(edge.url, fleet.contracts, settings), consoleUrl });
+		edge &&
+		addressLines({
+			...edgeAddresses(edge.url, fleet.contracts, settings),
+			consoleUrl: collector?.url,
+		});
 	const what = edge === undefined ? `${String(settings.serve)} of ${name}` : name;
 	return [
 		`${what} runs in process ${processId}, data in ${data}\n`,

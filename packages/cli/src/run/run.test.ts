@@ -80,7 +80,7 @@ test('the file names the app and who may call, the environment and arguments ove
 	const files = {
 		'other/greeter.ts': GREETER,
 		'flotilla.config.ts': `
-			import type { Config } from '@flotilla/cli';
+			import type { Config } from '@flotilla/server';
 			import { bearerToken } from '@flotilla/gateway';
 			import { Greeter } from './other/greeter.ts';
 			export default {

@@ -1,7 +1,7 @@
 import { setTimeout as after } from 'node:timers/promises';
 import { Autoscaler, type Load, type ScalingDecision } from '@flotilla/protocols';
+import type { ProcessGroup } from '@flotilla/server/project';
 import { askOperations, findOperationsPorts } from '../project/operations-port.ts';
-import type { ProcessGroup } from '../project/process-groups.ts';
 import type { ProcessStatus, ReaderStatus } from '../status/status.ts';
 import type { Planned } from './plan.ts';
 import type { Processes } from './processes.ts';

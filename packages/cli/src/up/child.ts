@@ -1,9 +1,8 @@
 // A process of `flotilla up`.
 
+import { projectOf } from '@flotilla/server/cli';
+import { runProject, startInstances } from '@flotilla/server/project';
 import { endAfterParent } from '../process/orphan-watch.ts';
-import { projectOf } from '../project/project.ts';
-import { runProject } from '../project/run-project.ts';
-import { startInstances } from '../project/workers.ts';
 import { edgeAddresses } from '../run/addresses.ts';
 import { callDelay } from './call-delay.ts';
 import type { MemberMessage, MemberRequest } from './messages.ts';

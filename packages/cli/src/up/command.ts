@@ -1,5 +1,5 @@
+import { addSettings, partSettings, typedSettings } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import { addSettings, partSettings, typedSettings } from '../project/settings-options.ts';
 
 interface UpOptions extends Readonly<Record<string, unknown>> {
 	readonly instances?: string;

@@ -1,5 +1,5 @@
+import type { TypedSettings } from '@flotilla/server/cli';
 import type { Address } from 'flotilla/run';
-import type { TypedSettings } from '../project/settings-options.ts';
 import type { EdgeAddresses } from '../run/addresses.ts';
 
 /** The request to a process of `flotilla up`, as JSON in its first argument. */

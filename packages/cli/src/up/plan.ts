@@ -1,12 +1,12 @@
-import { nearest } from 'flotilla/edge';
-import type { OpenProject } from '../project/open-project.ts';
+import type { OpenProject } from '@flotilla/server/project';
 import {
+	CAN_SHARE_PORTS,
 	checkSqlite,
 	groupOf,
 	INSTANCES_MAX,
 	type ProcessGroup,
-} from '../project/process-groups.ts';
-import { CAN_SHARE_PORTS } from '../project/workers.ts';
+} from '@flotilla/server/project';
+import { nearest } from 'flotilla/edge';
 import { UsageError } from '../usage-error.ts';
 
 /** A process of `flotilla up`. */

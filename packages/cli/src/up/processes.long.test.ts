@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { get, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { CAN_SHARE_PORTS } from '../project/workers.ts';
+import { CAN_SHARE_PORTS } from '@flotilla/server/project';
 import { RunningCommand } from '../run/testing-running-command.ts';
 import { flotilla, inFolder } from '../sim/testing-command.ts';
 import { PROCESSES } from './testing-processes.ts';

@@ -1,5 +1,5 @@
-import { projectOf } from '../project/project.ts';
-import { readSettings } from '../project/read-settings.ts';
+import { projectOf } from '@flotilla/server/cli';
+import { readSettings } from '@flotilla/server/project';
 import { processesOf, replace } from './fleet-process.ts';
 import type { MemberRequest } from './messages.ts';
 

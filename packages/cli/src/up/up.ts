@@ -1,15 +1,17 @@
 import { join } from 'node:path';
+import type { TypedSettings } from '@flotilla/server/cli';
+import {
+	appDirOf,
+	databasesOf,
+	fleetCollector,
+	openProject,
+	serveOf,
+} from '@flotilla/server/project';
 import type { App } from 'flotilla';
 import { serveConsole } from '../console/serve.ts';
 import { isLoopback } from '../dev/developer.ts';
 import { faults } from '../drill/faults.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { appDirOf } from '../project/data-directory.ts';
-import { openProject } from '../project/open-project.ts';
-import { serveOf } from '../project/process-groups.ts';
-import { databasesOf } from '../project/running-app.ts';
-import type { TypedSettings } from '../project/settings-options.ts';
-import { fleetCollector } from '../project/telemetry.ts';
 import { addressLines, type EdgeAddresses } from '../run/addresses.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';

@@ -1,4 +1,4 @@
-import type { Config } from '@flotilla/cli';
+import type { Config } from '@flotilla/server';
 
 // The settings of the app for `flotilla dev` and `flotilla run`. Environment variables such as
 // FLOTILLA_PORT override them, and arguments override those.

@@ -1,5 +1,5 @@
 import type { MeshPolicy } from '@flotilla/mesh';
-import type { ProcessGroup } from '../../project/process-groups.ts';
+import type { ProcessGroup } from '@flotilla/server/project';
 import { hostOf, keepsData, type Release } from '../release.ts';
 
 /** The surroundings of an app in a cluster. */

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type MeshPolicy, mesh } from '@flotilla/mesh';
+import { settingsSchema } from '@flotilla/server/cli';
 import { HTTPRoute } from '@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1/HTTPRoute';
 import { ScaledObject } from '@kubernetes-models/keda/keda.sh/v1alpha1/ScaledObject';
 import { configuration } from 'flotilla/run';
 import type { IContainer } from 'kubernetes-models/v1/Container';
 import { parseAllDocuments } from 'yaml';
-import { settingsSchema } from '../../project/settings.ts';
 import type { Release } from '../release.ts';
 import { APART, releaseOn } from '../testing-release.ts';
 import { kubernetesFiles } from './manifests.ts';

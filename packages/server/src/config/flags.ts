@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { optionName, settings } from './settings.ts';
+import { optionName, settings } from './schema.ts';
 
 /** Settings by name, as typed; and `config`, the configuration file. */
 export type TypedSettings = Readonly<Record<string, string | undefined>>;

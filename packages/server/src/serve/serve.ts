@@ -9,19 +9,19 @@ import {
 	listen,
 	type Verifier,
 } from '@flotilla/gateway';
+import type { Collector } from '@flotilla/opentelemetry/collector';
 import { type App, FlotillaError } from 'flotilla';
 import { type Fleet, type RunOptions, replicated, run, writeWhole } from 'flotilla/run';
-import { serveConsole } from '../console/serve.ts';
-import { lockPath, readLock, requireLocked } from '../contract/lock-file.ts';
+import type { TypedSettings } from '../config/flags.ts';
+import { addressOf, type Settings, trustedProxiesOf } from '../config/schema.ts';
+import { lockPath, readLock, requireLocked } from '../project/lock-file.ts';
+import type { Project } from '../project/project.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { directoriesOf } from './data-directory.ts';
 import { followConfiguration } from './follow-configuration.ts';
 import { partOf } from './part.ts';
 import { adviseOn } from './port-in-use.ts';
-import type { Project } from './project.ts';
 import { DEVELOPER_TOKEN_FILE, describeRunning, RUNNING_FILE } from './running-description.ts';
-import { addressOf, type Settings, trustedProxiesOf } from './settings.ts';
-import type { TypedSettings } from './settings-options.ts';
 import { telemetryOf } from './telemetry.ts';
 
 /** A running app and its edge. */
@@ -31,8 +31,8 @@ export interface RunningApp extends AsyncDisposable {
 	readonly edge: Gateway | undefined;
 	/** Its data folder, absolute. */
 	readonly data: string;
-	/** The address of its own collector, if it has one. */
-	readonly consoleUrl?: string | undefined;
+	/** Its own collector, if it has one. */
+	readonly collector?: Collector | undefined;
 }
 
 export interface StartOptions {
@@ -112,11 +112,8 @@ export async function startApp(
 	await writeWhole(disk, data, RUNNING_FILE, description, 0o600);
 	opened.defer(() => disk.remove(join(data, RUNNING_FILE)));
 	const collector = telemetry?.collector;
-	const isDevelopment = extra !== undefined;
-	opened.use(collector && serveConsole(collector, { data, processes: [data], isDevelopment }));
 	const close = opened.move();
-	const consoleUrl = collector?.url;
-	return { fleet, edge, data, consoleUrl, [Symbol.asyncDispose]: () => close.disposeAsync() };
+	return { fleet, edge, data, collector, [Symbol.asyncDispose]: () => close.disposeAsync() };
 }
 
 /** Imports the mesh only where it is used. */

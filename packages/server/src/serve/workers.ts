@@ -3,13 +3,13 @@ import { extname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { type App, FlotillaError } from 'flotilla';
 import type { Address } from 'flotilla/run';
+import type { TypedSettings } from '../config/flags.ts';
+import type { Settings } from '../config/schema.ts';
+import { checkSqlite, groupOf } from '../project/process-groups.ts';
+import type { Project } from '../project/project.ts';
 import { appDirOf } from './data-directory.ts';
 import { partOf } from './part.ts';
-import { checkSqlite, groupOf } from './process-groups.ts';
-import type { Project } from './project.ts';
-import { type RunningApp, type StartOptions, startApp } from './running-app.ts';
-import type { Settings } from './settings.ts';
-import type { TypedSettings } from './settings-options.ts';
+import { type RunningApp, type StartOptions, startApp } from './serve.ts';
 
 /** Whether the kernel spreads the connections of one port over its listeners. */
 export const CAN_SHARE_PORTS: boolean = process.platform === 'linux';
@@ -49,7 +49,7 @@ export async function startInstances(
 		const typed = {
 			...options.typed,
 			data: join(first.data, `worker-${index + 2}`),
-			telemetry: settings.telemetry ?? first.consoleUrl ?? 'off',
+			telemetry: settings.telemetry ?? first.collector?.url ?? 'off',
 			listen: shifted(listen, index + 1),
 			...(operations && { operations: shifted(operations, index + 1) }),
 			...(first.edge && settings.port === 0 && { port: new URL(first.edge.url).port }),
@@ -61,7 +61,7 @@ export async function startInstances(
 	const close = async (): Promise<void> => {
 		const closed = Promise.all(workers.map((one) => one[Symbol.asyncDispose]()));
 		// The collector of the first instance takes the last telemetry of the others.
-		if (first.consoleUrl !== undefined) await Promise.allSettled([closed]);
+		if (first.collector !== undefined) await Promise.allSettled([closed]);
 		await Promise.all([closed, first[Symbol.asyncDispose]()]);
 	};
 	const failed = started.find((one) => one.status === 'rejected');

@@ -4,14 +4,9 @@ import { type App, FlotillaError } from 'flotilla';
 import { addFields, type ContractsLock } from 'flotilla/edge';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
-import { contractsIn } from './find-contracts.ts';
-import { writeText } from './write-text.ts';
+import { contractsIn } from './app-module.ts';
 
 const LOCK_FILE = 'contracts.lock.json';
-
-/** The width of a line of the file, and that of a tab in it. */
-const LINE_MAX = 120;
-const TAB = 2;
 
 /** The number of fields that a message names. */
 const FIELDS_NAMED = 3;
@@ -63,24 +58,6 @@ export function parseLock(text: string, name: string): ContractsLock {
 	return lock;
 }
 
-export function writeLock(path: string, lock: ContractsLock): void {
-	writeText(path, `${lockText(lock)}\n`);
-}
-
-/** JSON for people who review it: each value that fits is on one line. */
-function lockText(value: unknown, indent = ''): string {
-	const line = JSON.stringify(value);
-	const isShort = indent.length * TAB + line.length <= LINE_MAX;
-	if (typeof value !== 'object' || value === null || isShort) return line;
-	const below = `${indent}\t`;
-	const members = Object.entries(value).map(([name, member]) => {
-		const label = Array.isArray(value) ? '' : `${JSON.stringify(name)}: `;
-		return `${below}${label}${lockText(member, below)}`;
-	});
-	const [open, close] = Array.isArray(value) ? '[]' : '{}';
-	return `${open}\n${members.join(',\n')}\n${indent}${close}`;
-}
-
 /**
  * Refuses an app with fields that its lock does not number: clients of the next release would know them by other
  * numbers. An app without a lock may have any.
@@ -99,13 +76,4 @@ export function requireLocked(app: App, folder: string): void {
 		'FLOTILLA_CONFIGURATION',
 		`${shownPath(path)} lacks ${named}${others}. Run \`flotilla contract lock\`, and deploy the file with the code.`,
 	);
-}
-
-/** Numbers the fields that the lock of an app lacks, if it has a lock. */
-export function extendLock(app: App, folder: string): void {
-	const path = lockPath(folder);
-	const old = readLock(path);
-	if (old === undefined) return;
-	const { lock, added } = addFields(old, contractsIn(app));
-	if (added.length > 0) writeLock(path, lock);
 }

@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import type { App } from 'flotilla';
+import type { App, Contract, Service } from 'flotilla';
 import { programChannel } from 'flotilla/run';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
@@ -59,4 +59,14 @@ export function hasBrand<T>(value: unknown, brand: string): value is T {
 		value !== null &&
 		(value as { readonly '~flotilla'?: unknown })['~flotilla'] === brand
 	);
+}
+
+/** The contracts of an app or a service; none for another value. */
+export function contractsIn(value: unknown): readonly Contract[] {
+	if (hasBrand<Contract>(value, 'contract')) return [value];
+	if (hasBrand<Service>(value, 'service')) {
+		return [value.contract, ...(value.olderVersions ?? []).map(({ contract }) => contract)];
+	}
+	if (!hasBrand<App>(value, 'app')) return [];
+	return [...value.services.flatMap(contractsIn), ...value.elsewhere];
 }

@@ -3,10 +3,10 @@
 import { once } from 'node:events';
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import type { App } from 'flotilla';
-import { loadApp } from './app-module.ts';
-import { moduleOf } from './project.ts';
-import { readSettings } from './read-settings.ts';
-import { startApp } from './running-app.ts';
+import { readSettings } from '../config/read-config.ts';
+import { loadApp } from '../project/app-module.ts';
+import { moduleOf } from '../project/project.ts';
+import { startApp } from './serve.ts';
 import type { WorkerRequest } from './workers.ts';
 
 const parent = parentPort as MessagePort;

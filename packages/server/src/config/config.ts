@@ -15,7 +15,7 @@ import type { Fleet, Registry, RunOptions } from 'flotilla/run';
  * file; the environment and the arguments of a command override it.
  *
  * @example
- * import type { Config } from '@flotilla/cli';
+ * import type { Config } from '@flotilla/server';
  *
  * export default { app: './src/app.ts', port: 9000 } satisfies Config;
  */

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import type { App } from 'flotilla';
+import type { Settings } from '../config/schema.ts';
+import type { Project } from '../project/project.ts';
 import { partOf } from './part.ts';
-import type { Project } from './project.ts';
-import type { Settings } from './settings.ts';
 
 /** The data directory of an app, the same for every command. */
 export function appDirOf(app: App, { data }: Settings, { folder }: Project): string {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { isOwn } from './ownership.ts';
-import { upwards } from './project.ts';
+import { isOwn } from '../project/ownership.ts';
+import { upwards } from '../project/project.ts';
 
 /** Exists in the data folder while a process uses it. */
 export const RUNNING_FILE = 'running.json';

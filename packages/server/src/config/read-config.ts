@@ -1,11 +1,11 @@
 import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type ConfigurationFile, configuration, configurationFile } from 'flotilla/run';
+import { requireOwn } from '../project/ownership.ts';
+import type { Project } from '../project/project.ts';
 import { shownPath } from '../terminal/shown-path.ts';
-import { requireOwn } from './ownership.ts';
-import type { Project } from './project.ts';
-import { optionName, type Settings, settingsSchema } from './settings.ts';
-import type { TypedSettings } from './settings-options.ts';
+import type { TypedSettings } from './flags.ts';
+import { optionName, type Settings, settingsSchema } from './schema.ts';
 
 const VARIABLE_PREFIX = 'FLOTILLA_';
 

@@ -1,7 +1,7 @@
 import type { App } from 'flotilla';
 import { nearest } from 'flotilla/edge';
-import type { ProcessConfig } from './config.ts';
-import { CPUS_MAX } from './settings.ts';
+import type { ProcessConfig } from '../config/config.ts';
+import { CPUS_MAX } from '../config/schema.ts';
 
 /** The equal processes of one entry of `processes`, with the defaults filled in. */
 export interface ProcessGroup {

@@ -1,12 +1,12 @@
 import type { App } from 'flotilla';
 import { main, type Process } from 'flotilla/run';
+import type { TypedSettings } from '../config/flags.ts';
+import { readSettings } from '../config/read-config.ts';
+import type { Settings } from '../config/schema.ts';
+import type { RunningApp } from '../serve/serve.ts';
 import { UsageError } from '../usage-error.ts';
 import { loadApp } from './app-module.ts';
 import { moduleOf, type Project } from './project.ts';
-import { readSettings } from './read-settings.ts';
-import type { RunningApp } from './running-app.ts';
-import type { Settings } from './settings.ts';
-import type { TypedSettings } from './settings-options.ts';
 
 export interface ProjectRun {
 	readonly project: Project;

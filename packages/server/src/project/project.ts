@@ -1,9 +1,9 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { configNamed, type TypedSettings } from '../config/flags.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 import { isOwn, requireOwn } from './ownership.ts';
-import { configNamed, type TypedSettings } from './settings-options.ts';
 
 /** The files and folders of an app. */
 export interface Project {

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import type { App } from 'flotilla';
+import { configNamed, type TypedSettings } from '../config/flags.ts';
+import { readSettings } from '../config/read-config.ts';
+import type { Settings } from '../config/schema.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 import { loadApp } from './app-module.ts';
 import { groupsOf, type ProcessGroup, type Refuse } from './process-groups.ts';
 import { moduleOf, type Project, projectOf } from './project.ts';
-import { readSettings } from './read-settings.ts';
-import type { Settings } from './settings.ts';
-import { configNamed, type TypedSettings } from './settings-options.ts';
 
 /** An app that is imported and does not run. */
 export interface OpenProject {

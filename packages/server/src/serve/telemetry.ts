@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { Collector, EmbeddedCollector } from '@flotilla/opentelemetry/collector';
+import type { Settings } from '../config/schema.ts';
 import { paintError } from '../terminal/paint.ts';
 import { printable } from '../terminal/printable.ts';
-import type { Settings } from './settings.ts';
 
 /** The folder of a collector in a data folder. */
 export function telemetryFolder(data: string): string {

@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readSettings } from './read-settings.ts';
+import { readSettings } from './read-config.ts';
 
 const reference = new URL('../../../../docs/reference/running.md', import.meta.url);
 

@@ -1,5 +1,5 @@
 import { fileRegistry, type RunOptions } from 'flotilla/run';
-import { addressOf, type Settings } from './settings.ts';
+import { addressOf, type Settings } from '../config/schema.ts';
 
 /** The part of an app that one process runs. */
 export interface Part {

@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { GatewayRules } from '@flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
-import { fileVersion } from './file-version.ts';
-import type { Project } from './project.ts';
-import { readSettings } from './read-settings.ts';
-import type { Settings } from './settings.ts';
-import { configNamed, type TypedSettings } from './settings-options.ts';
-import { WatchedFiles } from './watched-files.ts';
+import { fileVersion } from '../config/file-version.ts';
+import { configNamed, type TypedSettings } from '../config/flags.ts';
+import { readSettings } from '../config/read-config.ts';
+import type { Settings } from '../config/schema.ts';
+import { WatchedFiles } from '../config/watched-files.ts';
+import type { Project } from '../project/project.ts';
 
 interface Followed {
 	readonly project: Project;

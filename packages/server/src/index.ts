@@ -1,0 +1,7 @@
+/**
+ * Runs an app in production.
+ *
+ * @module
+ */
+
+export type { Config, ProcessConfig, VerifierOfFleet } from './config/config.ts';

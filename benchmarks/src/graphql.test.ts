@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { graphqlSubject } from './graphql/graphql-subject.ts';
 
 test('the gateway answers the documents of the benchmark, and refuses wrong variables', async () => {
-	const server = import.meta.resolve('./edge/flotilla.ts');
+	const server = import.meta.resolve('./gateway/flotilla.ts');
 	const subject = await graphqlSubject({ server, field: 'quotesQuote' });
 	try {
 		const answer = await subject.operate(7);

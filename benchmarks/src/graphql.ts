@@ -12,7 +12,7 @@ const servers: readonly Listed[] = [
 		id: 'flotilla',
 		subject: 'Flotilla',
 		variant: 'gateway: validation both ways, tracing, metrics, request ids, limits of documents',
-		server: import.meta.resolve('./edge/flotilla.ts'),
+		server: import.meta.resolve('./gateway/flotilla.ts'),
 		field: 'quotesQuote',
 	},
 	{
@@ -55,9 +55,9 @@ export const bench: Bench = {
 	name: 'graphql',
 	url: import.meta.url,
 	about: [
-		'The query of the benchmark `edge` as GraphQL: one document with other variables each time, sent over HTTP/1.1 to a service in the same process.',
+		'The query of the benchmark `gateway` as GraphQL: one document with other variables each time, sent over HTTP/1.1 to a service in the same process.',
 		[
-			'- **Flotilla** makes its schema from the contract, and calls the service as for REST: validation both ways, a copy between edge and service, spans, histograms, a request id.',
+			'- **Flotilla** makes its schema from the contract, and calls the service as for REST: validation both ways, a copy between gateway and service, spans, histograms, a request id.',
 			'- **NestJS** has its Apollo driver on Fastify, and **GraphQL Yoga** runs on node:http. Both validate with the same Zod schemas, and have neither tracing nor metrics.',
 		].join('\n'),
 		'All keep parsed documents, so the benchmark measures execution and what surrounds it. In a profile of Flotilla, the limits of documents and answers take about 1 %. All subjects need some 30,000 requests until their code is compiled, so the warm-up is long.',

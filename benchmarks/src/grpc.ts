@@ -17,9 +17,9 @@ export const bench: Bench = {
 	name: 'grpc',
 	url: import.meta.url,
 	about: [
-		'The query of the benchmark `edge` as a unary call of gRPC, on one connection without TLS. The same client, grpc-js with a `.proto` file, calls both servers. It limits the requests a second, so compare the CPU time, which is that of the server alone.',
+		'The query of the benchmark `gateway` as a unary call of gRPC, on one connection without TLS. The same client, grpc-js with a `.proto` file, calls both servers. It limits the requests a second, so compare the CPU time, which is that of the server alone.',
 		[
-			'- **Flotilla** makes its messages from the contract, and calls the service as for REST: validation both ways, a copy between edge and service, spans, histograms, a request id.',
+			'- **Flotilla** makes its messages from the contract, and calls the service as for REST: validation both ways, a copy between gateway and service, spans, histograms, a request id.',
 			'- **grpc-js** validates with the same Zod schemas, and has neither tracing nor metrics.',
 		].join('\n'),
 	],
@@ -32,7 +32,7 @@ export const bench: Bench = {
 			id: 'flotilla',
 			subject: 'Flotilla',
 			variant: 'gateway: validation both ways, tracing, metrics, request ids',
-			...servedBy(import.meta.resolve('./edge/flotilla.ts')),
+			...servedBy(import.meta.resolve('./gateway/flotilla.ts')),
 		},
 		{
 			id: 'grpc-js',

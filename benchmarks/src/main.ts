@@ -6,7 +6,7 @@ import { bench as append } from './append.ts';
 import { bench as balancing } from './balancing.ts';
 import { bench as checkout } from './checkout.ts';
 import { bench as consensus } from './consensus.ts';
-import { bench as edge } from './edge.ts';
+import { bench as gateway } from './gateway.ts';
 import { bench as graphql } from './graphql.ts';
 import { bench as grpc } from './grpc.ts';
 import { type Bench, withoutPeers } from './harness/bench.ts';
@@ -36,7 +36,7 @@ const benches: readonly Bench[] = [
 	policies,
 	balancing,
 	mesh,
-	edge,
+	gateway,
 	proxy,
 	graphql,
 	grpc,

@@ -1,4 +1,4 @@
-import { startNginx } from './edge/nginx.ts';
+import { startNginx } from './gateway/nginx.ts';
 import type { Bench, Ratio } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
 import { noProgram, versionOf } from './load/missing.ts';
@@ -46,7 +46,7 @@ export const bench: Bench = {
 	name: 'proxy',
 	url: import.meta.url,
 	about: [
-		'The requests of the benchmark `edge`, passed on to a plain node:http server. CPU and memory are those of the proxy alone.',
+		'The requests of the benchmark `gateway`, passed on to a plain node:http server. CPU and memory are those of the proxy alone.',
 		'All proxies speak HTTP/1.1 on both sides, keep their connections to the server, give each request an id, and write no access log.',
 	],
 	unit: 'requests/s',

@@ -5,15 +5,15 @@ import { noPeers, peerVersions } from './load/missing.ts';
 const concurrency = 64;
 
 function served(option: string, variant: string): BenchSubject {
-	const server = import.meta.resolve('./edge/flotilla.ts');
+	const server = import.meta.resolve('./gateway/flotilla.ts');
 	return {
 		id: option,
 		group: 'a request',
 		subject: 'Flotilla',
 		variant,
 		start: async ({ trials }) => {
-			const { edgeSubject } = await import('./edge/edge-subject.ts');
-			return warmed(await edgeSubject({ server, option, method: 'GET' }), trials > 1 ? 500 : 0);
+			const { gatewaySubject } = await import('./gateway/gateway-subject.ts');
+			return warmed(await gatewaySubject({ server, option, method: 'GET' }), trials > 1 ? 500 : 0);
 		},
 	};
 }
@@ -34,7 +34,7 @@ export const bench: Bench = {
 	name: 'telemetry',
 	url: import.meta.url,
 	about: [
-		'**A request** is the query of the benchmark `edge`, which does almost no work, so telemetry weighs most. It makes two spans and, at the level `error`, no log line. The CPU time is that of the whole server, with the thread of its store. At the end, the store must have counted every request. With `--telemetry off` a process still records in memory, for `/metrics`.',
+		'**A request** is the query of the benchmark `gateway`, which does almost no work, so telemetry weighs most. It makes two spans and, at the level `error`, no log line. The CPU time is that of the whole server, with the thread of its store. At the end, the store must have counted every request. With `--telemetry off` a process still records in memory, for `/metrics`.',
 		"**A span** has new ids, a start, an end and six attributes, and is not exported. Flotilla's spans of one operation share their attributes; the SDK checks and copies them for each span.",
 	],
 	unit: 'operations/s',

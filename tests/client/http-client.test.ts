@@ -17,7 +17,7 @@ const token = 'a-token-that-is-long-enough';
 
 let dataDir: string;
 let fleet: Fleet;
-let edge: Gateway;
+let api: Gateway;
 let notes: ReturnType<typeof clientOf>;
 
 function clientOf(baseUrl: string, options: { readonly attemptsMax?: number } = {}) {
@@ -27,12 +27,12 @@ function clientOf(baseUrl: string, options: { readonly attemptsMax?: number } = 
 before(async () => {
 	dataDir = await mkdtemp(join(tmpdir(), 'flotilla-client-'));
 	fleet = await run(app, { dataDir, logLevel: 'error' });
-	edge = await gateway(fleet, { port: 0, auth: bearerToken({ token, principal }) });
-	notes = clientOf(edge.url);
+	api = await gateway(fleet, { port: 0, auth: bearerToken({ token, principal }) });
+	notes = clientOf(api.url);
 });
 
 after(async () => {
-	await edge.close();
+	await api.close();
 	await fleet.close();
 	await rm(dataDir, { recursive: true });
 });
@@ -77,7 +77,7 @@ test('errors are the same over HTTP and within the fleet', async () => {
 		return true;
 	});
 	await assert.rejects(notes.mine(), { code: 'FLOTILLA_UNAUTHENTICATED', effect: 'none' });
-	const asked = httpClient(Notes, { baseUrl: edge.url, token: async () => token });
+	const asked = httpClient(Notes, { baseUrl: api.url, token: async () => token });
 	assert.deepEqual(await asked.mine(), { subject: 'ada' });
 });
 
@@ -103,7 +103,7 @@ test('an error in the middle of a streaming result arrives unchanged', async () 
 });
 
 test('a command whose response was lost is retried under its key, and takes effect once', async () => {
-	await using proxy = await cuttingProxy(edge.address.port, { answersCut: 2 });
+	await using proxy = await cuttingProxy(api.address.port, { answersCut: 2 });
 	const first = await clientOf(proxy.url).write({ id: 'lost', text: 'once' });
 	const next = await notes.write({ id: 'lost', text: 'twice' });
 	assert.equal(proxy.cut, 2);
@@ -111,7 +111,7 @@ test('a command whose response was lost is retried under its key, and takes effe
 });
 
 test('when all tries were in vain the effect is unknown, of a query none', async () => {
-	await using proxy = await cuttingProxy(edge.address.port, { answersCut: 100 });
+	await using proxy = await cuttingProxy(api.address.port, { answersCut: 100 });
 	const impatient = clientOf(proxy.url, { attemptsMax: 2 });
 	const unknown = { code: 'FLOTILLA_CONNECTION_LOST', effect: 'unknown' };
 	await assert.rejects(impatient.write({ id: 'a', text: 'b' }), unknown);
@@ -122,7 +122,7 @@ test('when all tries were in vain the effect is unknown, of a query none', async
 test('a refusal after an attempt of unknown effect does not claim that nothing took effect', async () => {
 	let tries = 0;
 	const client = httpClient(Notes, {
-		baseUrl: edge.url,
+		baseUrl: api.url,
 		fetch: (url, init) =>
 			++tries === 1 ? Promise.reject(new TypeError('reset')) : fetch(`${url}?odd=1`, init),
 	});
@@ -229,7 +229,7 @@ test('until something is sent nothing can have taken effect', async () => {
 });
 
 test('timeouts above the limit of timers work, and a call without a token is anonymous', async () => {
-	const patient = httpClient(Notes, { baseUrl: edge.url, token: () => null });
+	const patient = httpClient(Notes, { baseUrl: api.url, token: () => null });
 	assert.deepEqual(await patient.find({}, { timeoutMs: 1e12 }), { words: [], limit: 2 });
 });
 
@@ -248,8 +248,8 @@ test('an aborted call and a call beyond its deadline reject immediately', async 
 
 test('outside of a page, a client needs the address of the gateway', () => {
 	assert.throws(() => httpClient(Notes), TypeError);
-	assert.throws(() => clientOf(edge.url, { attemptsMax: 0 }), TypeError);
-	for (const odd of ['shop.example', '/api', 'ftp://shop.example', `${edge.url}?a=b`]) {
+	assert.throws(() => clientOf(api.url, { attemptsMax: 0 }), TypeError);
+	for (const odd of ['shop.example', '/api', 'ftp://shop.example', `${api.url}?a=b`]) {
 		assert.throws(() => clientOf(odd), TypeError, odd);
 	}
 });

@@ -83,10 +83,10 @@ test('responses that were recorded before a deployment are returned as they were
 		}),
 	);
 	for (const one of [fleet, front]) {
-		const edge = opened.use(await gateway(one, { port: 0 }));
+		const server = opened.use(await gateway(one, { port: 0 }));
 		const clients = [
 			one.client(next.Orders),
-			httpClient(next.Orders, { baseUrl: edge.url, attemptsMax: 1 }),
+			httpClient(next.Orders, { baseUrl: server.url, attemptsMax: 1 }),
 		];
 		for (const client of clients) {
 			const order = await client.place({ id: 'a' }, keys('placed'));
@@ -101,7 +101,7 @@ test('responses that were recorded before a deployment are returned as they were
 		}
 		const post = async (path: string, id: string, key: string) => {
 			const headers = { 'content-type': 'application/json', 'idempotency-key': key };
-			const response = await fetch(edge.url + path, {
+			const response = await fetch(server.url + path, {
 				method: 'POST',
 				headers,
 				body: JSON.stringify({ id }),
@@ -126,10 +126,10 @@ test('only a repeated response is marked as such, and a schema that still fits c
 	opened.defer(() => rm(dataDir, { recursive: true, force: true }));
 	const { Orders, shop } = version(before);
 	const fleet = opened.use(await run(shop, { dataDir, logLevel: 'error' }));
-	const edge = opened.use(await gateway(fleet, { port: 0 }));
+	const server = opened.use(await gateway(fleet, { port: 0 }));
 	const marks: (string | null)[] = [];
 	const client = httpClient(Orders, {
-		baseUrl: edge.url,
+		baseUrl: server.url,
 		fetch: async (url, init) => {
 			const response = await fetch(url, init);
 			marks.push(response.headers.get('idempotency-replayed'));

@@ -7,7 +7,7 @@ import {
 	PeerAuthentication,
 } from '@kubernetes-models/istio/security.istio.io/v1';
 import fc from 'fast-check';
-import type { Operation } from 'flotilla/edge';
+import type { Operation } from 'flotilla/gateway';
 import { contracts, Products, policy, TestMesh } from './testing-mesh.ts';
 import { allows } from './testing-other-meshes.ts';
 

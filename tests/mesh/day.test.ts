@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { FlotillaError, Principal } from 'flotilla';
-import type { Operation } from 'flotilla/edge';
 import { type LogRecord, NodeCryptography } from 'flotilla/engine';
+import type { Operation } from 'flotilla/gateway';
 import type { TlsOptions } from 'flotilla/run';
 import { ControlState } from '../../packages/mesh/src/control/control-state.ts';
 import type { ControlClient } from '../../packages/mesh/src/control/messages.ts';
@@ -149,7 +149,7 @@ function open(seed: number) {
 	const kernel = testingKernel({ seed });
 	const control = new Control(kernel, 'control');
 	control.trust.trustOnly(control.state.snapshot.authorities);
-	const [edge, orders, products] = [
+	const [gateway, orders, products] = [
 		new Service(control, 'gateway'),
 		new Service(control, 'orders'),
 		new Service(control, 'products'),
@@ -160,7 +160,7 @@ function open(seed: number) {
 			await pass(kernel, MINUTE_MS);
 		}
 	};
-	return { kernel, control, edge, orders, products, wait };
+	return { kernel, control, gateway, orders, products, wait };
 }
 
 const ada = { subject: 'ada', issuer: 'shop', scopes: [] };
@@ -170,13 +170,13 @@ const where = Products.operations.get('where') as Operation;
 
 for (const seed of [Number(process.env.FLOTILLA_SEED) || 1]) {
 	test(`a day of jumping clocks, partitions and rotations lets in the allowed and nobody else, seed ${seed}`, async () => {
-		const { kernel, control, edge, orders, products, wait } = open(seed);
+		const { kernel, control, gateway, orders, products, wait } = open(seed);
 		const random = kernel.chance.stream('faults');
 		const first = control.state.snapshot.authorities[0] ?? '';
 		let earlier: Principal = ada;
 		while (kernel.nowMs < 26 * HOUR_MS) {
 			await wait(15);
-			for (const machine of [control, edge, orders, products]) {
+			for (const machine of [control, gateway, orders, products]) {
 				if (random.next() < 0.2) machine.skewMs = (random.next() - 0.5) * HOUR_MS;
 				const isBack = kernel.nowMs > machine.cutUntilMs + 10 * MINUTE_MS;
 				if (isBack && random.next() < 0.05)
@@ -186,21 +186,21 @@ for (const seed of [Number(process.env.FLOTILLA_SEED) || 1]) {
 			if (random.next() < 0.05)
 				control.state = new ControlState(control.parts, structuredClone(control.state.stored));
 			const when = `after ${Math.round(kernel.nowMs / MINUTE_MS)} minutes`;
-			const received = edge.call(orders, ask, ada) as Principal;
+			const received = gateway.call(orders, ask, ada) as Principal;
 			assert.deepEqual(received, ada, when);
 			assert.deepEqual(orders.call(products, quote, received), ada, when);
 			assert.equal(orders.call(products, where, received), 'FLOTILLA_FORBIDDEN', when);
 			assert.equal(orders.call(products, quote, earlier), 'FLOTILLA_FORBIDDEN', when);
 			earlier = received;
 		}
-		for (const machine of [edge, orders, products]) machine.cutUntilMs = 0;
+		for (const machine of [gateway, orders, products]) machine.cutUntilMs = 0;
 		await wait(10);
 		assert.ok(!products.disk.snapshot.authorities.includes(first));
 	});
 }
 
 test('a process without the control plane warns from half of its life on, and works until it expires', async () => {
-	const { edge, orders, products, wait } = open(1);
+	const { gateway, orders, products, wait } = open(1);
 	const hasWarned = () => orders.logs.some(({ message }) => message.includes('half of its life'));
 	await wait(2);
 	orders.cutUntilMs = Infinity;
@@ -209,9 +209,9 @@ test('a process without the control plane warns from half of its life on, and wo
 	await wait(2);
 	assert.ok(hasWarned());
 	await wait(718);
-	assert.deepEqual(orders.call(products, quote, edge.call(orders, ask, ada) as Principal), ada);
+	assert.deepEqual(orders.call(products, quote, gateway.call(orders, ask, ada) as Principal), ada);
 	await wait(2);
-	assert.equal(edge.call(orders, ask, ada), 'FLOTILLA_IDENTITY_EXPIRED');
+	assert.equal(gateway.call(orders, ask, ada), 'FLOTILLA_IDENTITY_EXPIRED');
 	assert.equal(orders.call(products, quote, ada), 'FLOTILLA_IDENTITY_EXPIRED');
-	assert.deepEqual(edge.call(products, quote, ada), ada);
+	assert.deepEqual(gateway.call(products, quote, ada), ada);
 });

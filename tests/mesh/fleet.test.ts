@@ -16,27 +16,27 @@ import {
 } from '../../packages/mesh/src/identity/certificates.ts';
 import { loopback, Orders, outcome, Products, policy, TestMesh, until } from './testing-mesh.ts';
 
-const ofEdge = policy.allow.slice(0, 1);
+const ofGateway = policy.allow.slice(0, 1);
 
 for (const processes of [['products', 'orders'], ['products,orders']]) {
 	test(`a withdrawn rule stops calls, events and streams, with the processes ${processes.join(' and ')}`, async () => {
 		await using mesh = await TestMesh.open();
 		for (const name of processes) await (await mesh.run(name)).ready();
-		const edge = await mesh.run('gateway');
-		const orders = edge.client(Orders, {
+		const gateway = await mesh.run('gateway');
+		const orders = gateway.client(Orders, {
 			principal: { subject: 'ada', issuer: 'shop', scopes: [] },
 		});
-		const products = edge.client(Products);
+		const products = gateway.client(Products);
 		assert.equal(await outcome(orders.ask()), 'orders for ada');
 		await products.change({ text: 'a' });
 		await until(() => mesh.heard.length === 2);
 		assert.deepEqual(mesh.heard.splice(0).sort(), ['changed a', 'flashed a, orders for undefined']);
 
-		await mesh.change({ allow: ofEdge, enforce: false });
+		await mesh.change({ allow: ofGateway, enforce: false });
 		assert.equal(await outcome(orders.ask()), 'orders for ada');
-		await mesh.change({ allow: ofEdge });
+		await mesh.change({ allow: ofGateway });
 		await assert.rejects(orders.ask(), { effect: 'none' });
-		await mesh.change({ allow: ofEdge, enforce: true });
+		await mesh.change({ allow: ofGateway, enforce: true });
 		const counted = () => mesh.control.status().calls.find(({ from }) => from === 'orders');
 		assert.partialDeepStrictEqual(counted(), { to: 'products', refused: 1, wouldRefuse: 1 });
 
@@ -118,8 +118,8 @@ test('without the control plane a process starts from its disk, and no new one j
 	assert.equal(mesh.control.status().revision, 1);
 	await mesh.control[Symbol.asyncDispose]();
 
-	const edge = await mesh.run('gateway', { mesh: { url: used.url } });
-	assert.equal(await outcome(edge.client(Products).where()), 'products');
+	const gateway = await mesh.run('gateway', { mesh: { url: used.url } });
+	assert.equal(await outcome(gateway.client(Products).where()), 'products');
 	await assert.rejects(
 		mesh.run('gateway-2', { mesh: unused }),
 		/control plane .* cannot be reached/,
@@ -150,18 +150,18 @@ test('an expired certificate opens no connection, from its process or to it', as
 	});
 	const expired = await network.listen({ ...loopback, tls: { certificate, privateKey } }, () => {});
 	mesh.defer(() => expired.close());
-	const edge = await mesh.run('gateway', {
+	const gateway = await mesh.run('gateway', {
 		transport: { registry: staticRegistry({ orders: [expired.address] }) },
 	});
 	const connected = (await mesh.run('gateway-2')).client(Products);
 	await connected.where();
 	const code = 'FLOTILLA_IDENTITY_EXPIRED';
-	await assert.rejects(edge.client(Orders).ask(), {
+	await assert.rejects(gateway.client(Orders).ask(), {
 		code,
 		message: new RegExp(`:${expired.address.port}`),
 	});
 	clock.wallMs = () => Date.now() + 90_000_000;
-	await assert.rejects(edge.client(Products).where(), {
+	await assert.rejects(gateway.client(Products).where(), {
 		code,
 		message: /spiffe:\/\/shop.internal\/gateway-/,
 	});
@@ -190,7 +190,7 @@ test('a proxy speaks mutual TLS for a plain program, in both directions', async 
 			}),
 		).localUrl;
 	const erp = await proxy('erp', { ...loopback, port: (program.address() as AddressInfo).port });
-	const [edge, orders] = [await proxy('gateway'), await proxy('orders')];
+	const [gateway, orders] = [await proxy('gateway'), await proxy('orders')];
 	const post = async (url: string, headers = {}): Promise<string> => {
 		const response = await fetch(url, {
 			method: 'POST',
@@ -200,13 +200,16 @@ test('a proxy speaks mutual TLS for a plain program, in both directions', async 
 		return `${response.status} ${await response.text()}`;
 	};
 	assert.equal(
-		await post(`${edge}/erp/a?b`, { 'flotilla-peer': 'x', flotilla_peer: 'x' }),
+		await post(`${gateway}/erp/a?b`, { 'flotilla-peer': 'x', flotilla_peer: 'x' }),
 		'200 /a?b gateway undefined {}',
 	);
 	assert.match(await post(`${orders}/erp/a`), /^403 .*allows orders/);
-	assert.match(await post(`${edge}/erp/a`, { origin: 'https://evil.example' }), /^403 .*browsers/);
+	assert.match(
+		await post(`${gateway}/erp/a`, { origin: 'https://evil.example' }),
+		/^403 .*browsers/,
+	);
 	for (const headers of [{ host: 'evil.example' }, { 'sec-fetch-site': 'cross-site' }]) {
-		const [response] = await once(get(`${edge}/erp/a`, { headers }), 'response');
+		const [response] = await once(get(`${gateway}/erp/a`, { headers }), 'response');
 		assert.match(await text(response), /none of browsers/);
 	}
 	assert.match(
@@ -220,7 +223,7 @@ test('a proxy speaks mutual TLS for a plain program, in both directions', async 
 	const liar = await mesh.member('payments');
 	const { httpsPort } = liar.plane.snapshot.instances[0] ?? {};
 	await liar.register({ serves: ['payments'], host: '127.0.0.1', httpsPort });
-	await until(async () => /^503 .*altnames/.test(await post(`${edge}/payments/`)));
+	await until(async () => /^503 .*altnames/.test(await post(`${gateway}/payments/`)));
 });
 
 /** Starts a proxy, in front of a program if there is a port. Returns its URL for calls out. */
@@ -236,7 +239,7 @@ async function programIn(mesh: TestMesh, listener: RequestListener): Promise<num
 	return (program.address() as AddressInfo).port;
 }
 
-test('only the edge and a caller that vouches can name a user or a tenant to a program', async () => {
+test('only the gateway and a caller that vouches can name a user or a tenant to a program', async () => {
 	await using mesh = await TestMesh.open();
 	const rules = [
 		{ from: 'orders', to: 'erp' },

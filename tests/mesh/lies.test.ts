@@ -24,7 +24,7 @@ const fleet = await mesh.run('products', { host: undefined as never, logLevel: '
 const products = fleet.address as Address;
 const { plane: orders } = await mesh.member('orders');
 const { plane: payments } = await mesh.member('payments');
-const { plane: edge } = await mesh.member('gateway');
+const { plane: gateway } = await mesh.member('gateway');
 const { plane: replica } = await mesh.member('products');
 const forbidden = /"code":"FLOTILLA_FORBIDDEN"/;
 const ada = { subject: 'ada', issuer: 'shop', scopes: ['user'] };
@@ -75,7 +75,7 @@ async function impostor(
 	return server;
 }
 
-test('orders cannot pass for another service, nor for the edge', async () => {
+test('orders cannot pass for another service, nor for the gateway', async () => {
 	assert.match(await call({}), /orders for undefined/);
 	for (const from of ['erp', 'products', 'gateway', 'orders@1', undefined])
 		assert.match(await call({ from }), forbidden, `${from}`);
@@ -100,9 +100,9 @@ test('the rule is checked before the input, and the metrics count the refusal', 
 	assert.equal(Math.round((Number(expiry) - Date.now() / 1_000) / 3_600), 24);
 });
 
-test('a principal needs a fresh token of the edge, or a rule that vouches', async () => {
-	edge.authenticated(ada);
-	const token = edge.tokenOf(ada) ?? '';
+test('a principal needs a fresh token of the gateway, or a rule that vouches', async () => {
+	gateway.authenticated(ada);
+	const token = gateway.tokenOf(ada) ?? '';
 	assert.match(await call({ principal: ada, principalToken: token }), /orders for ada/);
 	assert.match(await call({ principal: ada }, 'reQuote'), /orders for ada/);
 	const tokens = new PrincipalTokens(new TrustStore('shop.internal', mesh.host.clock));
@@ -111,7 +111,7 @@ test('a principal needs a fresh token of the edge, or a rule that vouches', asyn
 	for (const [principal, principalToken] of [
 		[ada, undefined],
 		[ada, 'a.b.c'],
-		[ada, tokens.sign(ada, edge.identity, Date.now() - 70_000)],
+		[ada, tokens.sign(ada, gateway.identity, Date.now() - 70_000)],
 		[{ ...ada, subject: 'bob' }, token],
 		[{ ...ada, tenant: 'other' }, token],
 		[admin, token],
@@ -124,7 +124,7 @@ test('a principal needs a fresh token of the edge, or a rule that vouches', asyn
 				.join('.'),
 		],
 	]) {
-		assert.match(await call({ principal, principalToken }), /without a valid token of the edge/);
+		assert.match(await call({ principal, principalToken }), /without a valid token of the gateway/);
 	}
 });
 
@@ -202,7 +202,7 @@ test('a subscriber refuses the events of an emitter that ignores a withdrawn rul
 	assert.match(await ask(plane, 'event', forged, { to }), /allows orders to read the events/);
 });
 
-test('an edge that also runs services signs only the users who came through it', async () => {
+test('a gateway that also runs services signs only the users who came through it', async () => {
 	await using own = await TestMesh.open();
 	const captured = await own.member('products');
 	const tokens: unknown[] = [];

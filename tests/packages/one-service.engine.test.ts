@@ -103,14 +103,14 @@ test('a new build of one service joins a fleet of old ones under load, and leave
 		const env = { ...environmentOf(process.execPath), FLOTILLA_DATABASE: url };
 		await using fleet = startInShell('node_modules/.bin/flotilla up --port 0 --json', folder, env);
 		const [, text = ''] = await fleet.says(/^(\{.*"url".*\})$/m);
-		const edge = JSON.parse(text).url;
+		const gateway = JSON.parse(text).url;
 
 		const processes = new Set<number>();
 		let placed = 0;
 		let isOver = false;
 		const order = async (): Promise<void> => {
 			const headers = { 'content-type': 'application/json', 'idempotency-key': randomUUID() };
-			const answer = await fetch(`${edge}/v1/orders`, { method: 'POST', headers, body: '{}' });
+			const answer = await fetch(`${gateway}/v1/orders`, { method: 'POST', headers, body: '{}' });
 			const said = await answer.text();
 			assert.ok(answer.ok, said);
 			processes.add(JSON.parse(said).by);
@@ -137,7 +137,7 @@ test('a new build of one service joins a fleet of old ones under load, and leave
 		await order();
 		isOver = true;
 		await load;
-		assert.deepEqual(await (await fetch(`${edge}/v1/count`)).json(), { count: placed });
+		assert.deepEqual(await (await fetch(`${gateway}/v1/count`)).json(), { count: placed });
 		assert.equal(await fleet.stop('SIGTERM'), 0);
 	} finally {
 		rmSync(folder, { recursive: true, force: true });

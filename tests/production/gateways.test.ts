@@ -6,10 +6,10 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { proxy } from '@flotilla/gateway';
 import { Upstream } from '../../packages/gateway/src/proxy/testing-upstream.ts';
-import { openTestEdge } from '../../packages/gateway/src/testing-edge.ts';
+import { openTestGateway } from '../../packages/gateway/src/testing-gateway.ts';
 
-const edgeBefore = ({ origin }: Upstream) =>
-	openTestEdge({
+const gatewayBefore = ({ origin }: Upstream) =>
+	openTestGateway({
 		routes: [proxy('/erp/*', { to: origin, auth: 'public', bodyBytes: 50_000_000 })],
 	});
 
@@ -22,9 +22,9 @@ for (const ending of ['end', 'resetAndDestroy'] as const) {
 			else response.end('fine');
 			used.add(socket);
 		});
-		await using edge = await edgeBefore(erp);
+		await using gateway = await gatewayBefore(erp);
 		while (erp.requests.length === used.size) {
-			assert.equal(await (await edge.fetch('/erp/a')).text(), 'fine');
+			assert.equal(await (await gateway.fetch('/erp/a')).text(), 'fine');
 		}
 	});
 }
@@ -46,11 +46,11 @@ test('headers arrive byte for byte, however the body is framed, in both versions
 	await using erp = await Upstream.open(({ socket, url = '' }) => {
 		socket.end(answers[Number(url.slice('/erp/'.length))]?.bytes ?? '', 'latin1');
 	});
-	await using edge = await edgeBefore(erp);
-	const session = connect(edge.edge.url);
+	await using gateway = await gatewayBefore(erp);
+	const session = connect(gateway.gateway.url);
 	const got = [];
 	for (const index of answers.keys()) {
-		const first = await edge.fetch(`/erp/${index}`);
+		const first = await gateway.fetch(`/erp/${index}`);
 		await first.arrayBuffer();
 		const stream = session.request({ ':path': `/erp/${index}` });
 		const [second] = await once(stream, 'response');
@@ -69,8 +69,8 @@ test('a refusal reaches the client while it still uploads', async () => {
 	await using erp = await Upstream.open((_request, response) => {
 		response.writeHead(413, { connection: 'close', 'content-length': 16 }).end('{"code":"large"}');
 	});
-	await using edge = await edgeBefore(erp);
-	using client = await edge.connect();
+	await using gateway = await gatewayBefore(erp);
+	using client = await gateway.connect();
 	client.write('POST /erp/a HTTP/1.1\r\nHost: a\r\nContent-Length: 28576635\r\n\r\nthe first part');
 	const { status, problem } = await client.answer();
 	assert.deepEqual([status, problem.code], [413, 'large']);

@@ -37,7 +37,7 @@ test("the browser's loop outlasts an expired token and a proxy's error page, and
 		dataDir: directory.path,
 		logLevel: 'error',
 	});
-	await using edge = await gateway(fleet, {
+	await using server = await gateway(fleet, {
 		port: 0,
 		auth: async (token) => {
 			if (token === 'wrong') return undefined;
@@ -52,7 +52,7 @@ test("the browser's loop outlasts an expired token and a proxy's error page, and
 		return token;
 	};
 	Object.defineProperties(globalThis, {
-		location: { value: { origin: edge.url } },
+		location: { value: { origin: server.url } },
 		sessionStorage: { value: { getItem } },
 	});
 	const realFetch = fetch;

@@ -128,7 +128,7 @@ export const recipes: readonly Recipe[] = [
 	},
 	{
 		claim: 'the same subject from another issuer is another owner',
-		page: 'how-to/secure-an-edge',
+		page: 'how-to/secure-a-gateway',
 		file: 'notes.ts',
 		services: ['notes'],
 		async check(call) {

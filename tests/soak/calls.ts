@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Sample } from '../../packages/cli/src/load/steady-load.ts';
-import type { Edge, Fleet } from './fleet.ts';
+import type { Fleet, Gateway } from './fleet.ts';
 
 /** A call that has no answer after so long is given up. */
 const PATIENCE_MS = 90_000;
@@ -10,15 +10,15 @@ const AGAIN_MS = 1_000;
 /** The errors of a call whose database is away. */
 const OF_DATABASE =
 	/FLOTILLA_(DATABASE_UNAVAILABLE|COMMIT_UNKNOWN|ATOMIC_ABORTED|VIEW_BEHIND|DEADLINE_EXCEEDED)/;
-/** The errors of a client whose edge is gone. */
-const OF_EDGE = /FLOTILLA_CONNECTION_LOST|fetch failed|terminated|^1[34] (UNAVAILABLE|INTERNAL)/;
-/** The errors of a stream whose edge or instance is gone. */
+/** The errors of a client whose gateway is gone. */
+const OF_GATEWAY = /FLOTILLA_CONNECTION_LOST|fetch failed|terminated|^1[34] (UNAVAILABLE|INTERNAL)/;
+/** The errors of a stream whose gateway or instance is gone. */
 const OF_STREAM = /FLOTILLA_(CONNECTION_LOST|UNAVAILABLE)/;
 
 /** Sends a request once. All attempts of a call get the same idempotency key. */
-type Attempt<T> = (edge: Edge, idempotencyKey: string, hasBegun: () => void) => Promise<T>;
+type Attempt<T> = (gateway: Gateway, idempotencyKey: string, hasBegun: () => void) => Promise<T>;
 
-/** Sends calls to the edges in turn, and judges each attempt that fails. */
+/** Sends calls to the gateways in turn, and judges each attempt that fails. */
 export class Calls {
 	/** By kind of call. A latency includes all attempts. */
 	readonly samples = new Map<string, Sample[]>();
@@ -33,15 +33,15 @@ export class Calls {
 
 	/** Repeats a failed attempt also when it has no excuse, so that the effect of every call is known in the end. */
 	async send<T>(kind: string, attempt: Attempt<T>): Promise<T> {
-		const { journal, edges } = this.#fleet;
+		const { journal, gateways } = this.#fleet;
 		const [atMs, idempotencyKey] = [performance.now(), randomUUID()];
 		let failure: string | undefined;
 		for (; performance.now() < atMs + PATIENCE_MS; await sleep(AGAIN_MS)) {
-			const edge = [...edges.values()][this.#turn++ % edges.size] as Edge;
+			const gateway = [...gateways.values()][this.#turn++ % gateways.size] as Gateway;
 			const beganMs = performance.now();
 			let isStreaming = false;
 			try {
-				const answer = await attempt(edge, idempotencyKey, () => {
+				const answer = await attempt(gateway, idempotencyKey, () => {
 					isStreaming = true;
 				});
 				if (!this.samples.has(kind)) this.samples.set(kind, []);
@@ -49,8 +49,8 @@ export class Calls {
 				return answer;
 			} catch (error) {
 				const text = textOf(error);
-				const excuse = this.#excuseOf(text, edge, beganMs, isStreaming);
-				const line = `${kind} at ${edge.name} failed after ${Math.round(performance.now() - beganMs)} ms: ${text}`;
+				const excuse = this.#excuseOf(text, gateway, beganMs, isStreaming);
+				const line = `${kind} at ${gateway.name} failed after ${Math.round(performance.now() - beganMs)} ms: ${text}`;
 				if (excuse === undefined) {
 					failure = text;
 					journal.violation(line);
@@ -64,16 +64,21 @@ export class Calls {
 	}
 
 	/** The only reasons for which an attempt may fail. Each needs its outage during the attempt, and a fitting error. */
-	#excuseOf(error: string, edge: Edge, sinceMs: number, isStreaming: boolean): string | undefined {
+	#excuseOf(
+		error: string,
+		gateway: Gateway,
+		sinceMs: number,
+		isStreaming: boolean,
+	): string | undefined {
 		const was = (...outages: readonly string[]): boolean =>
 			outages.some((one) => this.#fleet.outages.wasAway(one, sinceMs));
 		if (was('database') && OF_DATABASE.test(error)) return 'the only database was away';
-		if (was(`${edge.name} killed`) && OF_EDGE.test(error)) return 'its edge was killed';
+		if (was(`${gateway.name} killed`) && OF_GATEWAY.test(error)) return 'its gateway was killed';
 		const ofOrders = ['a killed', 'a stopped', 'b stopped', 'b freeze', 'b cut'].map(
 			(outage) => `orders-${outage}`,
 		);
-		if (isStreaming && was(`${edge.name} stopped`, ...ofOrders) && OF_STREAM.test(error))
-			return 'an open stream lost its edge or its instance';
+		if (isStreaming && was(`${gateway.name} stopped`, ...ofOrders) && OF_STREAM.test(error))
+			return 'an open stream lost its gateway or its instance';
 		return undefined;
 	}
 }

@@ -5,9 +5,9 @@ import { GiftCards, type Order, Orders, Products, Users, Visits, Wallets } from 
 import { type Contract, type HttpClient, httpClient } from 'flotilla/client';
 import { type OrderPlan, planOrder, scarceStock, skus } from '../crash/order-plan.ts';
 import { SeededRandom } from '../crash/seeded-random.ts';
-import { detailsOf, errorInfoOf } from '../edge/testing-grpc.ts';
+import { detailsOf, errorInfoOf } from '../gateway/testing-grpc.ts';
 import type { Calls } from './calls.ts';
-import type { Edge } from './fleet.ts';
+import type { Gateway } from './fleet.ts';
 
 const CUSTOMERS = 8;
 /** Half of the life of a token. */
@@ -139,8 +139,8 @@ export class Customers {
 		caller: { readonly token: string } | undefined,
 		call: (client: HttpClient<C>, once: { readonly idempotencyKey: string }) => Promise<T>,
 	): Promise<T> {
-		return this.#calls.send(`REST ${kind}`, (edge, idempotencyKey) =>
-			call(clientOf(contract, edge, caller), { idempotencyKey }),
+		return this.#calls.send(`REST ${kind}`, (gateway, idempotencyKey) =>
+			call(clientOf(contract, gateway, caller), { idempotencyKey }),
 		);
 	}
 
@@ -166,8 +166,8 @@ export class Customers {
 	}
 
 	#watch(customer: Customer, id: string): Promise<Placed> {
-		return this.#calls.send('SSE until settled', async (edge, _, hasBegun) => {
-			const orders = clientOf(Orders, edge, customer);
+		return this.#calls.send('SSE until settled', async (gateway, _, hasBegun) => {
+			const orders = clientOf(Orders, gateway, customer);
 			for await (const order of orders.watch({ id }, { timeoutMs: SETTLED_MS })) {
 				if (order.status !== 'pending') return order;
 				hasBegun();
@@ -225,8 +225,8 @@ export function learn(order: Acknowledged, { id, status }: Placed): void {
 	order.status = status;
 }
 
-function clientOf<C extends Contract>(contract: C, edge: Edge, caller?: { token: string }) {
-	return httpClient(contract, { baseUrl: edge.url, token: () => caller?.token, attemptsMax: 1 });
+function clientOf<C extends Contract>(contract: C, gateway: Gateway, caller?: { token: string }) {
+	return httpClient(contract, { baseUrl: gateway.url, token: () => caller?.token, attemptsMax: 1 });
 }
 
 function headersOf({ token }: Customer, key: string | undefined): Record<string, string> {

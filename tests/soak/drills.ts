@@ -10,8 +10,8 @@ export type Drill = (fleet: Fleet) => Promise<void>;
 
 /** Longer than the deadline of a call, so that no call can wait for the end of a fault. */
 const FAULT_MS = 12_000;
-/** Shorter than the deadline, because no other process can answer the calls that an edge has taken. */
-const EDGE_FREEZE_MS = 3_000;
+/** Shorter than the deadline, because no other process can answer the calls that a gateway has taken. */
+const GATEWAY_FREEZE_MS = 3_000;
 /** The time until a supervisor starts a killed process again. */
 const DEAD_MS = 3_000;
 
@@ -75,9 +75,9 @@ export const drills: Readonly<Record<string, Drill>> = {
 			]),
 		]),
 	),
-	'kill edge-a': kill('edge-a'),
-	'restart edge-a': restart('edge-a'),
-	'freeze edge-b': fault('freeze', 'edge-b', EDGE_FREEZE_MS),
+	'kill gateway-a': kill('gateway-a'),
+	'restart gateway-a': restart('gateway-a'),
+	'freeze gateway-b': fault('freeze', 'gateway-b', GATEWAY_FREEZE_MS),
 	'kill control, and meanwhile restart stock-a': kill('control', restart('stock-a')),
 	'freeze control': fault('freeze', 'control'),
 	'rotate the authority': async (fleet) => void (await fleet.mesh('rotate')),

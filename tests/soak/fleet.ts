@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { freePorts } from '../../benchmarks/src/load/ports.ts';
-import { ReflectingClient } from '../edge/testing-grpc.ts';
+import { ReflectingClient } from '../gateway/testing-grpc.ts';
 import type { Journal } from './journal.ts';
 import { Outages } from './outages.ts';
 import { flotilla, Program } from './program.ts';
@@ -15,14 +15,14 @@ export const servicesOf = {
 	orders: ['orders'],
 	stock: ['products', 'users', 'cards'],
 	money: ['payments', 'wallets', 'visits', 'mailer'],
-	edge: [],
+	gateway: [],
 } as const;
 
 /** So short that each process renews its certificate every minute. */
 const CERTIFICATE_SECONDS = 120;
 
-/** An edge as its clients know it. */
-export interface Edge {
+/** A gateway as its clients know it. */
+export interface Gateway {
 	readonly name: string;
 	readonly url: string;
 	readonly grpc: ReflectingClient;
@@ -33,8 +33,8 @@ export class Fleet implements AsyncDisposable {
 	readonly journal: Journal;
 	readonly outages = new Outages();
 	readonly programs = new Map<string, Program>();
-	/** The edges that get new calls, as behind a load balancer. */
-	readonly edges = new Map<string, Edge>();
+	/** The gateways that get new calls, as behind a load balancer. */
+	readonly gateways = new Map<string, Gateway>();
 	readonly operatorToken = randomBytes(32).toString('base64url');
 	readonly databaseUrl: string;
 	consoleUrl = '';
@@ -83,9 +83,9 @@ export class Fleet implements AsyncDisposable {
 				FLOTILLA_RELEASE: 'stable',
 			});
 		}
-		// An edge asks users for its keys when it starts.
-		for (const isEdge of [false, true]) {
-			const some = instances.filter(({ serve }) => (serve === '') === isEdge);
+		// A gateway asks users for its keys when it starts.
+		for (const isGateway of [false, true]) {
+			const some = instances.filter(({ serve }) => (serve === '') === isGateway);
 			await Promise.all(some.map(({ name }) => this.start(name)));
 		}
 	}
@@ -101,11 +101,11 @@ export class Fleet implements AsyncDisposable {
 		if (port === undefined) return;
 		const url = `http://127.0.0.1:${port}`;
 		const grpc = await ReflectingClient.open(url, ['orders.v1.Orders', 'products.v1.Products']);
-		this.edges.set(name, { name, url, grpc: this.#grpcClients.use(grpc) });
+		this.gateways.set(name, { name, url, grpc: this.#grpcClients.use(grpc) });
 	}
 
 	stop(name: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
-		this.edges.delete(name);
+		this.gateways.delete(name);
 		return this.program(name).stop(signal);
 	}
 

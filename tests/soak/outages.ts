@@ -1,4 +1,4 @@
-/** The times in which a drill has taken something away: the database, an edge, an instance of a service. */
+/** The times in which a drill has taken something away: the database, a gateway, an instance of a service. */
 export class Outages {
 	readonly #outages: { readonly of: string; untilMs: number }[] = [];
 

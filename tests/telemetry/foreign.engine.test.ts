@@ -28,25 +28,25 @@ for (const [name, skip, command, ...args] of [
 		using folder = scratch();
 		await using collector = await openCollector({ folder: folder.path, port: 0 });
 		await using fleet = await runStock(folder.path, collector.feature);
-		await using edge = await gateway(fleet, { port: 0, docs: false });
+		await using api = await gateway(fleet, { port: 0, docs: false });
 		const env = {
 			OTEL_SERVICE_NAME: 'foreign',
 			OTEL_EXPORTER_OTLP_ENDPOINT: collector.url,
 			OTEL_EXPORTER_OTLP_COMPRESSION: 'gzip',
 		};
-		const { stderr } = await promisify(execFile)(command, [...args, `${edge.url}/v1/stock/tea`], {
+		const { stderr } = await promisify(execFile)(command, [...args, `${api.url}/v1/stock/tea`], {
 			env,
 		});
 		assert.equal(stderr, '');
 		const { store } = collector;
 		const { traceId } = await until(
-			async () => (await store.traces({ from: 'foreign', to: 'edge' })).rows[0],
+			async () => (await store.traces({ from: 'foreign', to: 'gateway' })).rows[0],
 		);
 		const { nodes, edges } = await store.map({});
 		assert.equal(nodes.find((node) => node.name === 'foreign')?.kind, 'foreign');
 		assert.deepEqual(edges.map(({ from, to, calls }) => `${from} ${to} ${calls}`).sort(), [
-			'edge stock 1',
-			'foreign edge 1',
+			'gateway stock 1',
+			'foreign gateway 1',
 		]);
 		assert.partialDeepStrictEqual(await store.trace({ traceId }), {
 			spans: [
@@ -56,7 +56,7 @@ for (const [name, skip, command, ...args] of [
 					failed: true,
 					attributes: { sizes: '[1,2]', 'error.message': 'too few' },
 				},
-				{ service: 'edge' },
+				{ service: 'gateway' },
 				{ service: 'stock' },
 			],
 			logs: [{ service: 'foreign', level: 'warn', message: 'asked' }],

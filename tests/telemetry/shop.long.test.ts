@@ -71,7 +71,9 @@ test("in one process, an order's trace reaches its receipt over kill -9", async 
 	await using _second = start();
 	const { spans, services } = await wholeTrace(store, traceId, /receipt/);
 	assert.ok(
-		new Set(services).isSupersetOf(new Set(['edge', 'orders', 'products', 'payments', 'mailer'])),
+		new Set(services).isSupersetOf(
+			new Set(['gateway', 'orders', 'products', 'payments', 'mailer']),
+		),
 	);
 	assert.partialDeepStrictEqual(spans, [
 		{ name: 'mailer@1/receipt', kind: 'consumer', failed: true },
@@ -87,7 +89,7 @@ test("in four processes, an order's trace reaches its last delivery over a resta
 	const { store } = collector;
 	const start = starter(folder.path, collector.url, running);
 	await Promise.all([start('users,products'), start('orders')]);
-	const [edge, payments] = await Promise.all([start('none'), start('payments')]);
+	const [gateway, payments] = await Promise.all([start('none'), start('payments')]);
 	const ports = () =>
 		['users,products', 'orders', 'payments', 'none'].map(
 			(data): string =>
@@ -95,7 +97,7 @@ test("in four processes, an order's trace reaches its last delivery over a resta
 		);
 	for (const url of ports()) await until(async () => (await fetch(`${url}/health/ready`)).ok);
 	await payments.command.stop('SIGTERM');
-	const traceId = await order(edge.url);
+	const traceId = await order(gateway.url);
 	await start('payments');
 	const { spans } = await wholeTrace(store, traceId, /^orders on payments/);
 	assert.equal(new Set(spans.map(({ instance }) => instance)).size, 4);

@@ -1,5 +1,5 @@
-import { openServer } from '../edge/edge-subject.ts';
-import { isQuoteOf, quantityOf } from '../edge/quotes.ts';
+import { openServer } from '../gateway/gateway-subject.ts';
+import { isQuoteOf, quantityOf } from '../gateway/quotes.ts';
 import type { Subject } from '../harness/subject.ts';
 import type { HttpAnswer } from '../load/http-connection.ts';
 

@@ -58,13 +58,13 @@ export async function shopInMesh(plan: Plan): Promise<Counts> {
 	await shop.startControlPlane();
 
 	isWithdrawn = true;
-	const ofEdge = ['users', 'products', 'orders', 'recommendations'].map((to) => ({
+	const ofGateway = ['users', 'products', 'orders', 'recommendations'].map((to) => ({
 		from: 'gateway',
 		to,
 	}));
 	await shop.changePolicy((policy) => ({
 		...policy,
-		allow: [...ofEdge, ...policy.allow.filter(({ from }) => from !== 'gateway')],
+		allow: [...ofGateway, ...policy.allow.filter(({ from }) => from !== 'gateway')],
 	}));
 	await until(({ processes }) =>
 		processes.every(({ revision, issuedAtMs }) => revision === 2 && issuedAtMs > killedAtMs),

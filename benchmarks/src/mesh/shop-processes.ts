@@ -13,7 +13,7 @@ const shop = `${root}examples/shop/app/src`;
 
 /** The shop as five processes and the one in Python, with a control plane. The real commands start them. */
 export class ShopProcesses extends AsyncDisposableStack {
-	/** The URL of the edge. */
+	/** The URL of the gateway. */
 	url = '';
 	/** The end of all logs. */
 	log = '';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { getting, openServer, posting } from '../edge/edge-subject.ts';
+import { getting, openServer, posting } from '../gateway/gateway-subject.ts';
 import type { Subject } from '../harness/subject.ts';
 import type { HttpAnswer } from '../load/http-connection.ts';
 import type { ReverseProxy } from '../load/reverse-proxy.ts';
@@ -9,7 +9,7 @@ export async function proxySubject(
 	method: 'GET' | 'POST',
 	start: (upstreamPort: number) => Promise<ReverseProxy>,
 ): Promise<Subject<HttpAnswer>> {
-	const module = import.meta.resolve('../edge/node-http.ts');
+	const module = import.meta.resolve('../gateway/node-http.ts');
 	const { server, proxy, client, close } = await openServer(module, '', start);
 	const asking = method === 'GET' ? getting(client) : posting(client);
 	return {

@@ -19,8 +19,8 @@ const ROLLOUTS = [
 ] as const;
 
 const PROCESSES = {
-	postgres: { edge: { serve: [] }, back: { serve: ['visits'], instances: 2 } },
-	replicated: { edge: { instances: 3 } },
+	postgres: { gateway: { serve: [] }, back: { serve: ['visits'], instances: 2 } },
+	replicated: { gateway: { instances: 3 } },
 };
 
 const appOf = ({ image, sql }: (typeof ROLLOUTS)[number]): string => `
@@ -85,12 +85,12 @@ export async function kubernetes(storage: keyof typeof PROCESSES): Promise<void>
 	}
 }
 
-/** Sends commands to the ready edges in turn, without retries. @returns Whether each succeeded. */
+/** Sends commands to the ready gateways in turn, without retries. @returns Whether each succeeded. */
 async function callDuring(work: Promise<unknown>, pods: PodRunner): Promise<readonly boolean[]> {
 	const answers: Promise<boolean>[] = [];
 	while ((await Promise.race([work, setTimeout(200)])) === undefined) {
-		const edges = pods.ready.filter(({ name }) => name.includes('edge'));
-		const address = edges[answers.length % edges.length]?.address;
+		const gateways = pods.ready.filter(({ name }) => name.includes('gateway'));
+		const address = gateways[answers.length % gateways.length]?.address;
 		const request = {
 			method: 'POST',
 			headers: { 'content-type': 'application/json' },

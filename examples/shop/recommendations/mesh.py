@@ -45,7 +45,7 @@ class Mesh:
         caller, (callee, _, operation) = request.get("from", "gateway"), request["to"].partition("/")
         if caller not in certified:
             raise FlotillaError("FLOTILLA_FORBIDDEN", f"The certificate does not name {caller}.")
-        # The standard library cannot verify the token of a principal, so only the edge needs no rule that vouches.
+        # The standard library cannot verify the token of a principal, so only the gateway needs no rule that vouches.
         must_vouch = "principal" in request and "gateway" not in certified
         if self.policy.get("enforce", True) and not self._allows(caller, callee.split("@")[0], operation, must_vouch):
             raise FlotillaError("FLOTILLA_FORBIDDEN", f"No rule of the mesh allows {caller} to call {request['to']}.")

@@ -18,7 +18,7 @@ const TELLING = `data:text/javascript,${encodeURIComponent(`
 	import { registerHooks } from 'node:module';
 	registerHooks({ load(url, context, next) { console.error(url); return next(url, context); } });`)}`;
 
-test('a command that explains or helps loads neither simulator, nor checkers, nor edge', async () => {
+test('a command that explains or helps loads neither simulator, nor checkers, nor gateway', async () => {
 	for (const args of [['explain', 'FLOTILLA_LOCKED'], ['--help'], ['run', '--help']]) {
 		const variables = { NODE_OPTIONS: `--import ${TELLING}` };
 		const { code, stderr } = await ended(startWith({ cwd: '/', variables }, ...args));

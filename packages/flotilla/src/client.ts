@@ -5,8 +5,8 @@
  */
 
 export { type CausalSessionOptions, causalSession } from './client/causal-session.ts';
-export type { HttpCallOptions, HttpClientOptions } from './client/edge.ts';
 export { type ServerEvent, serverEvents } from './client/event-stream.ts';
+export type { HttpCallOptions, HttpClientOptions } from './client/gateway.ts';
 export { type HttpClient, httpClient } from './client/http-client.ts';
 export type { Result } from './contract/client.ts';
 export { type Contract, contract } from './contract/contract.ts';

@@ -1,4 +1,4 @@
-import { type JsonSchema, resolveReference } from 'flotilla/edge';
+import { type JsonSchema, resolveReference } from 'flotilla/gateway';
 import type { GatewayLimits } from './limits.ts';
 
 /** The size of a JSON body. */

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { test } from 'node:test';
 import { isFlotillaError } from 'flotilla';
 import { ClientAddresses } from './client-address.ts';
-import { openTestEdge } from './testing-edge.ts';
+import { openTestGateway } from './testing-gateway.ts';
 
 const request = (remoteAddress: string, forwarded?: string): IncomingMessage =>
 	({
@@ -86,10 +86,10 @@ test('only an untrusted private address that forwards for others is reported', (
 });
 
 test('the gateway warns once about a proxy that it does not trust', async () => {
-	await using edge = await openTestEdge();
+	await using gateway = await openTestGateway();
 	for (const path of ['/health/live', '/v1/probe/a', '/v1/probe/b']) {
-		await edge.fetch(path, { headers: { 'x-forwarded-for': '198.51.100.7' } });
-		const warnings = edge.logs.filter(({ level }) => level === 'warn');
+		await gateway.fetch(path, { headers: { 'x-forwarded-for': '198.51.100.7' } });
+		const warnings = gateway.logs.filter(({ level }) => level === 'warn');
 		assert.equal(warnings.length, 1);
 		assert.match(JSON.stringify(warnings), /127\.0\.0\.1.*trustedProxies/);
 	}

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openTestEdge } from './testing-edge.ts';
+import { openTestGateway } from './testing-gateway.ts';
 
-const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: edge\r\n\r\n`;
+const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: gateway\r\n\r\n`;
 
 test('a request in progress gets its response, with Connection: close', async () => {
-	await using edge = await openTestEdge();
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway();
+	using connection = await gateway.connect();
 	connection.write(get('/v1/held/a'));
-	await edge.handlers.begun('a');
-	const closing = edge.edge.close();
-	edge.handlers.release('a');
+	await gateway.handlers.begun('a');
+	const closing = gateway.gateway.close();
+	gateway.handlers.release('a');
 	const answer = await connection.answer();
 	assert.equal(answer.status, 200);
 	assert.equal(answer.headers.get('connection'), 'close');
@@ -20,16 +20,16 @@ test('a request in progress gets its response, with Connection: close', async ()
 });
 
 test('a request that is sent on an open connection at the moment of closing is answered', async () => {
-	await using edge = await openTestEdge();
-	const connections = await Promise.all(Array.from({ length: 20 }, () => edge.connect()));
+	await using gateway = await openTestGateway();
+	const connections = await Promise.all(Array.from({ length: 20 }, () => gateway.connect()));
 	// Half of the connections have been used, the others are new.
 	for (const [index, connection] of connections.entries()) {
 		if (index % 2 === 0) continue;
 		connection.write(get('/v1/probe/first'));
 		assert.equal((await connection.answer()).status, 200);
 	}
-	using probe = await edge.connect();
-	const closing = edge.edge.close();
+	using probe = await gateway.connect();
+	const closing = gateway.gateway.close();
 	// Once this request is answered, the gateway has been closing for a while.
 	probe.write(get('/health/ready'));
 	assert.equal((await probe.answer()).status, 503);
@@ -44,8 +44,8 @@ test('a request that is sent on an open connection at the moment of closing is a
 });
 
 test('clients that connect and send without a pause lose nothing when it closes', async () => {
-	await using edge = await openTestEdge();
-	const connections = await Promise.all(Array.from({ length: 100 }, () => edge.connect()));
+	await using gateway = await openTestGateway();
+	const connections = await Promise.all(Array.from({ length: 100 }, () => gateway.connect()));
 	const sending = connections.map(async (connection) => {
 		for (;;) {
 			connection.write(get('/v1/probe/a'));
@@ -55,35 +55,35 @@ test('clients that connect and send without a pause lose nothing when it closes'
 		}
 	});
 	// Most of the requests are still on their way now.
-	await edge.edge.close();
+	await gateway.gateway.close();
 	await Promise.all(sending);
 	for (const connection of connections) connection[Symbol.dispose]();
 });
 
 test('for a moment it accepts connections that come while it says that it is not ready', async () => {
-	await using edge = await openTestEdge();
-	const closing = edge.edge.close();
+	await using gateway = await openTestGateway();
+	const closing = gateway.gateway.close();
 	for (const [path, status] of [
 		['/health/ready', 503],
 		['/v1/probe/a', 200],
 	] as const) {
-		using connection = await edge.connect();
+		using connection = await gateway.connect();
 		connection.write(get(path));
 		const answer = await connection.answer();
 		assert.equal(answer.status, status);
 		assert.equal(answer.headers.get('connection'), 'close');
 	}
 	await closing;
-	await assert.rejects(edge.connect(), { code: 'ECONNREFUSED' });
+	await assert.rejects(gateway.connect(), { code: 'ECONNREFUSED' });
 });
 
 test('clients that keep making connections do not delay it, and only what is answered runs', async () => {
-	await using edge = await openTestEdge();
+	await using gateway = await openTestGateway();
 	let answered = 0;
 	const first = Promise.withResolvers<void>();
 	const clients = Array.from({ length: 20 }, async () => {
 		for (;;) {
-			const connection = await edge.connect().catch(() => undefined);
+			const connection = await gateway.connect().catch(() => undefined);
 			if (connection === undefined) return;
 			using _ = connection;
 			connection.write(get('/v1/probe/a'));
@@ -97,27 +97,27 @@ test('clients that keep making connections do not delay it, and only what is ans
 	});
 	await first.promise;
 	// The clients continue until the gateway has closed.
-	await edge.edge.close();
+	await gateway.gateway.close();
 	await Promise.all(clients);
-	assert.equal(edge.handlers.ran.length, answered);
+	assert.equal(gateway.handlers.ran.length, answered);
 });
 
 test('a request of which only a part had come is answered when the rest comes', async () => {
-	await using edge = await openTestEdge();
-	using halfHead = await edge.connect();
-	using halfBody = await edge.connect();
+	await using gateway = await openTestGateway();
+	using halfHead = await gateway.connect();
+	using halfBody = await gateway.connect();
 	halfHead.write('GET /v1/probe/half HTTP/1.1\r\nho');
 	const body = '{"name":"a"}';
 	halfBody.write(
-		`POST /v1/things HTTP/1.1\r\nhost: edge\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n{`,
+		`POST /v1/things HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n{`,
 	);
-	using idle = await edge.connect();
+	using idle = await gateway.connect();
 	idle.write(get('/v1/probe/a'));
 	await idle.answer();
-	const closing = edge.edge.close();
+	const closing = gateway.gateway.close();
 	// By the time the idle connection is closed, the others would have been closed as well.
 	assert.equal(await idle.rest(), '');
-	halfHead.write('st: edge\r\n\r\n');
+	halfHead.write('st: gateway\r\n\r\n');
 	halfBody.write(body.slice(1));
 	assert.equal((await halfHead.answer()).status, 200);
 	assert.equal((await halfBody.answer()).status, 201);
@@ -125,94 +125,94 @@ test('a request of which only a part had come is answered when the rest comes', 
 });
 
 test('it says that it is not ready as soon as it closes', async () => {
-	await using edge = await openTestEdge();
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway();
+	using connection = await gateway.connect();
 	connection.write(get('/v1/held/a'));
-	await edge.handlers.begun('a');
-	using probe = await edge.connect();
-	const closing = edge.edge.close();
+	await gateway.handlers.begun('a');
+	using probe = await gateway.connect();
+	const closing = gateway.gateway.close();
 	probe.write(get('/health/ready'));
 	const answer = await probe.answer();
 	assert.equal(answer.status, 503);
 	assert.match(answer.body, /^\{"ready":false\}$/);
-	edge.handlers.release('a');
+	gateway.handlers.release('a');
 	await closing;
 });
 
 test('new connections are refused, and the port is free again', async () => {
-	await using edge = await openTestEdge();
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway();
+	using connection = await gateway.connect();
 	connection.write(get('/v1/held/a'));
-	await edge.handlers.begun('a');
-	const closing = edge.edge.close();
-	edge.handlers.release('a');
+	await gateway.handlers.begun('a');
+	const closing = gateway.gateway.close();
+	gateway.handlers.release('a');
 	await closing;
-	await assert.rejects(edge.connect(), { code: 'ECONNREFUSED' });
-	await using next = await openTestEdge({ port: edge.edge.address.port });
+	await assert.rejects(gateway.connect(), { code: 'ECONNREFUSED' });
+	await using next = await openTestGateway({ port: gateway.gateway.address.port });
 	assert.equal((await next.fetch('/health/live')).status, 200);
 });
 
 test('event streams end, and say that it is not the end of their values', async () => {
-	await using edge = await openTestEdge();
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway();
+	using connection = await gateway.connect();
 	connection.write(get('/v1/count?to=1&thenFail=false'));
 	await connection.until('data: {"number":1}');
-	await edge.edge.close();
+	await gateway.gateway.close();
 	const rest = await connection.rest();
 	assert.match(rest, /event: problem\ndata: .*"FLOTILLA_UNAVAILABLE"/);
 	assert.match(rest, /0\r\n\r\n$/);
-	edge.handlers.release('count');
+	gateway.handlers.release('count');
 });
 
 test('a request that does not end in time is cut off', async () => {
-	await using edge = await openTestEdge({ limits: { drainTimeoutMs: 200 } });
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway({ limits: { drainTimeoutMs: 200 } });
+	using connection = await gateway.connect();
 	connection.write(get('/v1/held/a'));
-	const signal = await edge.handlers.begun('a');
-	await edge.edge.close();
+	const signal = await gateway.handlers.begun('a');
+	await gateway.gateway.close();
 	assert.equal(await connection.rest(), '');
 	await aborted(signal);
-	edge.handlers.release('a');
+	gateway.handlers.release('a');
 });
 
 test('closing does not wait for connections without a request', async () => {
-	await using edge = await openTestEdge();
-	using silent = await edge.connect();
+	await using gateway = await openTestGateway();
+	using silent = await gateway.connect();
 	// Connections are accepted in order: once this one is answered, the other one is accepted.
-	using speaking = await edge.connect();
+	using speaking = await gateway.connect();
 	speaking.write(get('/v1/probe/a'));
 	await speaking.answer();
 	const startMs = performance.now();
-	await edge.edge.close();
+	await gateway.gateway.close();
 	assert.equal(await silent.rest(), '');
 	assert.ok(performance.now() - startMs < 5_000);
 });
 
 test('a second close waits for the first', async () => {
-	await using edge = await openTestEdge();
-	assert.equal(edge.edge.close(), edge.edge.close());
-	await edge.edge.close();
+	await using gateway = await openTestGateway();
+	assert.equal(gateway.gateway.close(), gateway.gateway.close());
+	await gateway.gateway.close();
 });
 
 test('while the services behind it are closed, callers are asked to come back later', async () => {
-	await using edge = await openTestEdge();
-	await edge.fleet.close();
-	const response = await edge.fetch('/v1/probe/a');
+	await using gateway = await openTestGateway();
+	await gateway.fleet.close();
+	const response = await gateway.fetch('/v1/probe/a');
 	assert.equal(response.status, 503);
 	assert.equal(response.headers.get('retry-after'), '1');
 	assert.equal(((await response.json()) as { code: string }).code, 'FLOTILLA_UNAVAILABLE');
-	assert.equal((await edge.fetch('/health/ready')).status, 503);
-	assert.equal((await edge.fetch('/health/live')).status, 200);
+	assert.equal((await gateway.fetch('/health/ready')).status, 503);
+	assert.equal((await gateway.fetch('/health/live')).status, 200);
 });
 
 test('a call is cancelled when its client goes away', async () => {
-	await using edge = await openTestEdge();
-	const connection = await edge.connect();
+	await using gateway = await openTestGateway();
+	const connection = await gateway.connect();
 	connection.write(get('/v1/held/a'));
-	const signal = await edge.handlers.begun('a');
+	const signal = await gateway.handlers.begun('a');
 	connection.socket.destroy();
 	await aborted(signal);
-	edge.handlers.release('a');
+	gateway.handlers.release('a');
 });
 
 /** Waits until a call is cancelled, and checks that its client is the cause, not its deadline. */

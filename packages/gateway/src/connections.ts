@@ -1,10 +1,10 @@
 import type { Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { RateLimiter } from 'flotilla/edge';
 import type { Clock, Timer } from 'flotilla/engine';
+import { RateLimiter } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
-import type { EdgeTls } from './edge-tls.ts';
+import type { GatewayTls } from './gateway-tls.ts';
 import { Http2Sessions } from './http2/http2-sessions.ts';
 import { detectProtocol } from './http2/preface.ts';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
@@ -15,7 +15,7 @@ interface ConnectionsParts {
 	readonly fleet: Fleet;
 	readonly limits: GatewayLimits;
 	readonly addressOf: ClientAddresses['ofConnection'];
-	readonly tls: EdgeTls | undefined;
+	readonly tls: GatewayTls | undefined;
 }
 
 /** The connections of a gateway and their requests in progress, for a graceful end. */
@@ -30,7 +30,7 @@ export class Connections {
 	readonly #sockets = new Set<Socket>();
 	/** The same connections after their handshake, if the gateway encrypts them. */
 	readonly #secured = new Set<Socket>();
-	readonly #tls: EdgeTls | undefined;
+	readonly #tls: GatewayTls | undefined;
 	readonly #underWay = new Set<ServerResponse>();
 	/** The number of pipelined requests that wait on each connection. */
 	readonly #queued = new WeakMap<Socket, { count: number }>();

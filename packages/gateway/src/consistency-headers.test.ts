@@ -29,12 +29,12 @@ test('a client chooses the level of its own query only, and malformed choices ar
 		dataDir: folder.path,
 		logLevel: 'error',
 	});
-	await using edge = await gateway(fleet, { port: 0 });
+	await using server = await gateway(fleet, { port: 0 });
 	const ask = async (route: string, level: string, seen = 'v1') => {
 		const [method = '', path] = route.split(' ');
 		const headers = { 'flotilla-consistency': level, 'flotilla-seen': seen };
 		const body = (await (
-			await fetch(`${edge.url}/v1${path}`, { method, headers })
+			await fetch(`${server.url}/v1${path}`, { method, headers })
 		).json()) as Record<string, string>;
 		return body.level ?? body.code;
 	};

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Consistency } from 'flotilla';
-import { isConsistency, Seen } from 'flotilla/edge';
+import { isConsistency, Seen } from 'flotilla/gateway';
 import { fixedLimits } from './limits.ts';
 import { malformed } from './refusals.ts';
 

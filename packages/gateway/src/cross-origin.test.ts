@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { testFolder } from './pages/testing-folder.ts';
-import { openTestEdge, type TestEdge } from './testing-edge.ts';
+import { openTestGateway, type TestGateway } from './testing-gateway.ts';
 
 const origin = 'https://shop.example.com';
 const stranger = 'https://shop.example.com.evil.example';
 
-let edge: TestEdge;
+let gateway: TestGateway;
 before(async () => {
-	edge = await openTestEdge({ cors: { origins: [origin, 'http://localhost:5173'] } });
+	gateway = await openTestGateway({ cors: { origins: [origin, 'http://localhost:5173'] } });
 });
-after(() => edge[Symbol.asyncDispose]());
+after(() => gateway[Symbol.asyncDispose]());
 
 const preflight = (from: string, method: string): RequestInit => ({
 	method: 'OPTIONS',
@@ -37,7 +37,7 @@ test('a page of a named origin may read answers and refusals, and their headers'
 		'/v1/nothing',
 		'/v1/count?to=2',
 	]) {
-		const response = await edge.fetch(path, { headers: { origin } });
+		const response = await gateway.fetch(path, { headers: { origin } });
 		await response.text();
 		assert.deepEqual(
 			shared(response),
@@ -46,7 +46,7 @@ test('a page of a named origin may read answers and refusals, and their headers'
 		);
 		assert.equal(response.headers.get('vary'), 'origin');
 	}
-	using connection = await edge.connect();
+	using connection = await gateway.connect();
 	connection.write(`GET /v1/probe/a HTTP/1.1\r\norigin: ${origin}\r\n\r\n`);
 	const { status, headers } = await connection.answer();
 	assert.equal(status, 400);
@@ -60,17 +60,17 @@ test('a page of another origin may not, and caches keep the responses apart', as
 		'https://SHOP.example.com',
 		'https://shop.example.com:444',
 	]) {
-		const response = await edge.fetch('/v1/probe/a', { headers: { origin: from } });
+		const response = await gateway.fetch('/v1/probe/a', { headers: { origin: from } });
 		assert.equal(response.status, 200);
 		assert.deepEqual(shared(response), {}, from);
 		assert.equal(response.headers.get('vary'), 'origin');
-		assert.deepEqual(shared(await edge.fetch('/v1/things', preflight(from, 'POST'))), {}, from);
+		assert.deepEqual(shared(await gateway.fetch('/v1/things', preflight(from, 'POST'))), {}, from);
 	}
-	assert.equal((await edge.fetch('/v1/probe/a')).headers.get('vary'), 'origin');
+	assert.equal((await gateway.fetch('/v1/probe/a')).headers.get('vary'), 'origin');
 });
 
 test('a preflight is answered with what the path takes', async () => {
-	const response = await edge.fetch('/v1/things/7', preflight(origin, 'DELETE'));
+	const response = await gateway.fetch('/v1/things/7', preflight(origin, 'DELETE'));
 	assert.equal(response.status, 204);
 	assert.deepEqual(shared(response), {
 		'access-control-allow-origin': origin,
@@ -80,19 +80,19 @@ test('a preflight is answered with what the path takes', async () => {
 			'authorization, content-type, flotilla-consistency, flotilla-seen, idempotency-key, if-match, if-none-match, last-event-id, prefer, traceparent, tracestate, x-request-id',
 		'access-control-max-age': '600',
 	});
-	assert.equal((await edge.fetch('/v1/nothing', preflight(origin, 'GET'))).status, 404);
-	const plain = await edge.fetch('/v1/things/7', { method: 'OPTIONS', headers: { origin } });
+	assert.equal((await gateway.fetch('/v1/nothing', preflight(origin, 'GET'))).status, 404);
+	const plain = await gateway.fetch('/v1/things/7', { method: 'OPTIONS', headers: { origin } });
 	assert.equal(plain.headers.get('access-control-allow-methods'), null);
 });
 
 test('browsers may send cookies only if the option allows it', async () => {
-	await using open = await openTestEdge({ cors: { origins: [origin], credentials: true } });
+	await using open = await openTestGateway({ cors: { origins: [origin], credentials: true } });
 	const response = await open.fetch('/v1/probe/a', { headers: { origin } });
 	assert.equal(response.headers.get('access-control-allow-credentials'), 'true');
 });
 
 test('without the option no page of another origin may read anything', async () => {
-	await using closed = await openTestEdge();
+	await using closed = await openTestGateway();
 	const response = await closed.fetch('/v1/probe/a', { headers: { origin } });
 	assert.deepEqual(shared(response), {});
 	assert.equal(response.headers.get('vary'), null);
@@ -101,7 +101,7 @@ test('without the option no page of another origin may read anything', async () 
 
 test('pages depend on the encoding and on the origin', async () => {
 	await using folder = await testFolder({ 'a.txt': 'ahoy '.repeat(1_000) });
-	await using pages = await openTestEdge({
+	await using pages = await openTestGateway({
 		pages: [{ at: '/', folder: folder.path }],
 		cors: { origins: [origin] },
 	});
@@ -120,11 +120,11 @@ test('an invalid origin keeps the gateway from starting', async () => {
 		`${origin}:443`,
 		'ftp://a',
 	]) {
-		await assert.rejects(openTestEdge({ cors: { origins: [bad] } }), (error: Error) => {
+		await assert.rejects(openTestGateway({ cors: { origins: [bad] } }), (error: Error) => {
 			assert.match(error.message, /FLOTILLA_CONFIGURATION.*is not an origin/);
 			return true;
 		});
 	}
 	const origins = Array.from({ length: 101 }, (_, index) => `http://localhost:${index + 1}`);
-	await assert.rejects(openTestEdge({ cors: { origins } }), /101 origins, but the limit is 100/);
+	await assert.rejects(openTestGateway({ cors: { origins } }), /101 origins, but the limit is 100/);
 });

@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { contract, isFlotillaError } from 'flotilla';
 import { route } from './custom-route.ts';
-import { openTestEdge } from './testing-edge.ts';
+import { openTestGateway } from './testing-gateway.ts';
 
 const user = { authorization: 'Bearer user-token-ada' };
 
 test('a route of your own gets a request, and its response reaches the client', async () => {
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [
 			route('POST /forms/{name}', { auth: 'public' }, async ({ request, fields }) => {
 				const form = await request.formData();
@@ -26,7 +26,7 @@ test('a route of your own gets a request, and its response reaches the client', 
 	});
 	const body = new FormData();
 	body.set('file', new File(['content'], 'a.txt'));
-	const response = await edge.fetch('/forms/a%20b', {
+	const response = await gateway.fetch('/forms/a%20b', {
 		method: 'POST',
 		body,
 		headers: { cookie: '1' },
@@ -36,14 +36,14 @@ test('a route of your own gets a request, and its response reaches the client', 
 	assert.equal(response.headers.get('content-type'), 'text/csv');
 	assert.equal(response.headers.get('x-content-type-options'), 'nosniff');
 	assert.deepEqual(response.headers.getSetCookie(), ['seen=1', 'b=2']);
-	assert.equal(await (await edge.fetch('/files/a/b%20c')).text(), 'a/b c');
-	assert.equal(await (await edge.fetch('/files/a', { method: 'HEAD' })).text(), '');
+	assert.equal(await (await gateway.fetch('/files/a/b%20c')).text(), 'a/b c');
+	assert.equal(await (await gateway.fetch('/files/a', { method: 'HEAD' })).text(), '');
 	assert.equal(
-		(await edge.fetch('/files/a', { method: 'PUT' })).headers.get('allow'),
+		(await gateway.fetch('/files/a', { method: 'PUT' })).headers.get('allow'),
 		'GET, HEAD, OPTIONS',
 	);
-	assert.equal((await edge.fetch('/files/..%2f..%2fetc%2fpasswd')).status, 400);
-	assert.ok(edge.logs.some(({ fields }) => fields?.http_route === '/forms/{name}'));
+	assert.equal((await gateway.fetch('/files/..%2f..%2fetc%2fpasswd')).status, 400);
+	assert.ok(gateway.logs.some(({ fields }) => fields?.http_route === '/forms/{name}'));
 });
 
 test('it calls operations in the name of its caller, and a guest stays one', async () => {
@@ -51,7 +51,7 @@ test('it calls operations in the name of its caller, and a guest stays one', asy
 		version: 1,
 		queries: { member: { http: 'GET /member', auth: 'user' } },
 	});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [
 			route('GET /as', { auth: 'public' }, async ({ client, principal }) => {
 				await client(Member).member();
@@ -59,13 +59,13 @@ test('it calls operations in the name of its caller, and a guest stays one', asy
 			}),
 		],
 	});
-	const response = await edge.fetch('/as', { headers: user });
+	const response = await gateway.fetch('/as', { headers: user });
 	assert.equal(await response.text(), 'ada');
 	assert.equal(response.headers.get('cache-control'), 'no-store');
-	assert.equal((await edge.fetch('/as')).status, 401);
-	assert.deepEqual(edge.handlers.ran, ['member']);
+	assert.equal((await gateway.fetch('/as')).status, 401);
+	assert.deepEqual(gateway.handlers.ran, ['member']);
 	const [outer, inner] = ['GET /as', 'probe@1/member'].map((name) =>
-		edge.fleet.telemetry.spans.list().find((span) => span.name.includes(name)),
+		gateway.fleet.telemetry.spans.list().find((span) => span.name.includes(name)),
 	);
 	assert.ok(outer);
 	assert.equal(inner?.trace.traceId, outer.trace.traceId);
@@ -77,7 +77,7 @@ test('scopes, rates and the size of bodies count before it runs, also beyond the
 		ran++;
 		return new Response(String((await request.bytes()).length));
 	};
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		limits: { bodyBytes: 2_000 },
 		rates: [{ by: 'address', requests: 2, perSeconds: 60, operations: ['POST /few'] }],
 		routes: [
@@ -87,14 +87,14 @@ test('scopes, rates and the size of bodies count before it runs, also beyond the
 		],
 	});
 	const send = (path: string, headers = {}) =>
-		edge.fetch(path, { method: 'POST', body: 'x'.repeat(500_000), headers });
+		gateway.fetch(path, { method: 'POST', body: 'x'.repeat(500_000), headers });
 	assert.equal((await send('/few')).status, 401);
 	assert.equal((await send('/few', { authorization: 'Bearer guest-token-bob' })).status, 403);
 	assert.equal((await send('/few', user)).status, 429);
 	assert.equal((await send('/small')).status, 413);
 	assert.equal(ran, 0);
 	assert.equal(await (await send('/large')).text(), '500000');
-	using connection = await edge.connect();
+	using connection = await gateway.connect();
 	connection.write(
 		'POST /large HTTP/1.1\r\nHost: a\r\nContent-Length: 5000\r\nExpect: 100-continue\r\n\r\n',
 	);
@@ -107,7 +107,7 @@ test('a failure becomes a problem document, or breaks a response that has begun'
 		start: (controller) => controller.enqueue(Buffer.from('first')),
 		cancel: () => gone.resolve(),
 	});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [
 			route('GET /bug', { auth: 'public' }, () => {
 				throw new Error('password=hunter2');
@@ -122,12 +122,12 @@ test('a failure becomes a problem document, or breaks a response that has begun'
 			route('GET /endless', { auth: 'public' }, () => new Response(endless)),
 		],
 	});
-	const response = await edge.fetch('/bug');
+	const response = await gateway.fetch('/bug');
 	assert.equal(response.status, 500);
 	assert.doesNotMatch(await response.text(), /hunter2/);
-	await assert.rejects(async () => (await edge.fetch('/late')).text());
+	await assert.rejects(async () => (await gateway.fetch('/late')).text());
 	const leaving = new AbortController();
-	await edge.fetch('/endless', { signal: leaving.signal });
+	await gateway.fetch('/endless', { signal: leaving.signal });
 	leaving.abort();
 	await gone.promise;
 });
@@ -155,8 +155,8 @@ test('the body of a response is cancelled when its client has left before it beg
 		await once(request.signal, 'abort');
 		return new Response(new ReadableStream({ cancel: cancelled.resolve }));
 	});
-	await using edge = await openTestEdge({ routes: [late] });
-	await assert.rejects(edge.fetch('/late', { signal: leaving.signal }));
+	await using gateway = await openTestGateway({ routes: [late] });
+	await assert.rejects(gateway.fetch('/late', { signal: leaving.signal }));
 	await cancelled.promise;
 });
 
@@ -167,8 +167,8 @@ test('a request has neither the async context of the code that started the gatew
 		scopes.enterWith(`${fields.name}`);
 		return new Response(`${fields.name} saw ${seen};`);
 	});
-	await using edge = await scopes.run('the starter', () => openTestEdge({ routes: [look] }));
-	using connection = await edge.connect();
+	await using gateway = await scopes.run('the starter', () => openTestGateway({ routes: [look] }));
+	using connection = await gateway.connect();
 	const request = (name: string): string => `GET /scope/${name} HTTP/1.1\r\nhost: a\r\n\r\n`;
 	connection.write(request('first') + request('pipelined'));
 	let text = await connection.until('pipelined saw');

@@ -18,7 +18,7 @@ export interface RouteCall {
 	readonly fields: Readonly<Record<string, string>>;
 	/** The authenticated caller; `undefined` for a guest. */
 	readonly principal: Principal | undefined;
-	/** Makes a client that calls in the name of the caller: their scopes must suffice, as at the edge. */
+	/** Makes a client that calls in the name of the caller: their scopes must suffice, as at the gateway. */
 	readonly client: <C extends Contract>(contract: C) => Client<C>;
 	/** For calls in the name of the program, which may call every operation. */
 	readonly fleet: Fleet;

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import type { Deprecation } from 'flotilla';
-import type { Operation } from 'flotilla/edge';
+import type { Operation } from 'flotilla/gateway';
 
 /**
  * Tells clients of a deprecated operation, also in responses with an error.

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openTestEdge, type RawConnection } from './testing-edge.ts';
+import { openTestGateway, type RawConnection } from './testing-gateway.ts';
 
-const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: edge\r\n\r\n`;
+const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: gateway\r\n\r\n`;
 
 test('a streaming result is server-sent events, one JSON value each', async () => {
-	await using edge = await openTestEdge();
-	const response = await edge.fetch('/v1/count?to=3');
+	await using gateway = await openTestGateway();
+	const response = await gateway.fetch('/v1/count?to=3');
 	assert.equal(response.status, 200);
 	assert.equal(response.headers.get('content-type'), 'text/event-stream');
 	assert.equal(response.headers.get('cache-control'), 'no-store');
@@ -17,80 +17,80 @@ test('a streaming result is server-sent events, one JSON value each', async () =
 });
 
 test('a failure right at the start is an answer with its status', async () => {
-	await using edge = await openTestEdge();
-	const response = await edge.fetch('/v1/count?to=-1');
+	await using gateway = await openTestGateway();
+	const response = await gateway.fetch('/v1/count?to=-1');
 	assert.equal(response.status, 404);
 	assert.equal(((await response.json()) as { code: string }).code, 'notFound');
-	const invalid = await edge.fetch('/v1/count?to=x');
+	const invalid = await gateway.fetch('/v1/count?to=x');
 	assert.equal(invalid.status, 422);
 });
 
 test('a failure later on is an event', async () => {
-	await using edge = await openTestEdge();
-	const text = await (await edge.fetch('/v1/count?to=1&thenFail=true')).text();
+	await using gateway = await openTestGateway();
+	const text = await (await gateway.fetch('/v1/count?to=1&thenFail=true')).text();
 	const [first, second = ''] = text.split('\n\n');
 	assert.equal(first, 'data: {"number":1}');
 	assert.match(second, /^event: problem\ndata: \{.*"code":"notFound"/);
 });
 
 test('a quiet stream shows that it is alive', async () => {
-	await using edge = await openTestEdge({ limits: { heartbeatMs: 100 } });
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway({ limits: { heartbeatMs: 100 } });
+	using connection = await gateway.connect();
 	connection.write(get('/v1/count?to=1&thenFail=false'));
 	await connection.until('data: {"number":1}');
 	await connection.until(': alive\n\n');
 	await connection.until(': alive\n\n');
-	edge.handlers.release('count');
+	gateway.handlers.release('count');
 });
 
 test('the handler hears at once that the client has left', async () => {
-	await using edge = await openTestEdge({ limits: { heartbeatMs: 300_000 } });
-	const connection = await edge.connect();
+	await using gateway = await openTestGateway({ limits: { heartbeatMs: 300_000 } });
+	const connection = await gateway.connect();
 	connection.write(get('/v1/count?to=1&thenFail=false'));
-	const signal = await edge.handlers.begun('count');
+	const signal = await gateway.handlers.begun('count');
 	const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve));
 	connection.socket.destroy();
 	await aborted;
-	edge.handlers.release('count');
+	gateway.handlers.release('count');
 });
 
 test('a client that does not read slows the handler down, and reads all in the end', async () => {
-	await using edge = await openTestEdge();
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway();
+	using connection = await gateway.connect();
 	connection.socket.pause();
 	connection.write(get('/v1/count?to=3000'));
 	// 30 MB exceed all buffers on the way, so the handler stops somewhere and stays there.
-	const stopped = await stands(() => edge.handlers.ran.length);
+	const stopped = await stands(() => gateway.handlers.ran.length);
 	assert.ok(stopped > 0 && stopped < 2_000, `${stopped} values were made for nobody`);
 	connection.socket.resume();
 	await connection.skipTo('data: {"number":3000');
-	assert.equal(edge.handlers.ran.length, 3_000);
+	assert.equal(gateway.handlers.ran.length, 3_000);
 });
 
 test('a client that never reads is cut off', async () => {
-	await using edge = await openTestEdge({ limits: { stallTimeoutMs: 100 } });
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway({ limits: { stallTimeoutMs: 100 } });
+	using connection = await gateway.connect();
 	connection.socket.pause();
 	connection.write(get('/v1/count?to=3000'));
 	const closed = new Promise((resolve) => connection.socket.once('close', resolve));
-	await stands(() => edge.handlers.ran.length);
+	await stands(() => gateway.handlers.ran.length);
 	connection.socket.resume();
 	await closed;
-	assert.ok(edge.handlers.ran.length < 3_000);
+	assert.ok(gateway.handlers.ran.length < 3_000);
 });
 
 test('no more streams are opened than the limits allow', async () => {
-	await using edge = await openTestEdge({ limits: { streams: 1 } });
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway({ limits: { streams: 1 } });
+	using connection = await gateway.connect();
 	connection.write(get('/v1/count?to=1&thenFail=false'));
 	await connection.until('data:');
-	const refused = await edge.fetch('/v1/count?to=1');
+	const refused = await gateway.fetch('/v1/count?to=1');
 	assert.equal(refused.status, 503);
 	assert.equal(refused.headers.get('retry-after'), '1');
 	assert.equal(((await refused.json()) as { code: string }).code, 'FLOTILLA_OVERLOADED');
-	edge.handlers.release('count');
+	gateway.handlers.release('count');
 	await connection.until('0\r\n\r\n');
-	assert.equal(await (await edge.fetch('/v1/count?to=1')).text(), 'data: {"number":1}\n\n');
+	assert.equal(await (await gateway.fetch('/v1/count?to=1')).text(), 'data: {"number":1}\n\n');
 });
 
 /** Waits until a number has not changed for a hundred milliseconds, and returns it. */
@@ -109,14 +109,14 @@ async function stands(figure: () => number): Promise<number> {
 
 test('neither a principal nor an address can hold all streams', async () => {
 	const limits = { streams: 10, streamsPerPrincipal: 2, streamsPerAddress: 3 };
-	await using edge = await openTestEdge({ limits, trustedProxies: ['127.0.0.1'] });
+	await using gateway = await openTestGateway({ limits, trustedProxies: ['127.0.0.1'] });
 	const opened: RawConnection[] = [];
 	const open = async (from: string, user?: string): Promise<string> => {
-		const connection = await edge.connect();
+		const connection = await gateway.connect();
 		opened.push(connection);
 		const token = user === undefined ? '' : `authorization: Bearer user-token-${user}\r\n`;
 		connection.write(
-			`GET /v1/count?to=1&thenFail=false HTTP/1.1\r\nhost: edge\r\nx-forwarded-for: ${from}\r\n${token}\r\n`,
+			`GET /v1/count?to=1&thenFail=false HTTP/1.1\r\nhost: gateway\r\nx-forwarded-for: ${from}\r\n${token}\r\n`,
 		);
 		return (await connection.until('\r\n\r\n')).slice(9, 12);
 	};
@@ -137,25 +137,25 @@ test('neither a principal nor an address can hold all streams', async () => {
 	opened[0]?.socket.destroy();
 	while ((await open('192.0.2.1', 'ada')) !== '200') await new Promise(setImmediate);
 	for (const { socket } of opened) socket.destroy();
-	edge.handlers.release('count');
+	gateway.handlers.release('count');
 });
 
 test('a stream ends when the token of its client expires', async () => {
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		auth: async () => {
 			const expiresAtMs = Date.now() + 300;
 			return { subject: 'ada', issuer: 'test', scopes: ['user'], expiresAtMs };
 		},
 	});
 	const headers = { authorization: 'Bearer of-ada' };
-	const quiet = await edge.fetch('/v1/count?to=1&thenFail=false', { headers });
-	const busy = await edge.fetch('/v1/count?to=1000000000', { headers });
-	const member = (await (await edge.fetch('/v1/member', { headers })).json()) as object;
+	const quiet = await gateway.fetch('/v1/count?to=1&thenFail=false', { headers });
+	const busy = await gateway.fetch('/v1/count?to=1000000000', { headers });
+	const member = (await (await gateway.fetch('/v1/member', { headers })).json()) as object;
 	assert.deepEqual(member, { input: null, subject: 'ada' });
-	const signal = await edge.handlers.begun('count');
+	const signal = await gateway.handlers.begun('count');
 	const end = /event: problem\ndata: .*"code":"FLOTILLA_UNAUTHENTICATED".*\n\n$/;
 	assert.match(await quiet.text(), end);
 	assert.match((await busy.text()).slice(-1_000), end);
 	assert.ok(signal.aborted);
-	edge.handlers.release('count');
+	gateway.handlers.release('count');
 });

@@ -1,7 +1,7 @@
 import findMyWay from 'find-my-way';
 import type { Contract } from 'flotilla';
-import { proxiedMethods } from './edge-routes.ts';
 import type { GatewayOptions } from './gateway.ts';
+import { proxiedMethods } from './gateway-routes.ts';
 import { completeLimits } from './limits.ts';
 import { graphqlPath, ownPaths } from './own-routes.ts';
 import { loadPages } from './pages/page-folder.ts';

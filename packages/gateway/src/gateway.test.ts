@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { after, before, mock, test } from 'node:test';
-import { openTestEdge, type TestEdge } from './testing-edge.ts';
+import { openTestGateway, type TestGateway } from './testing-gateway.ts';
 
-let edge: TestEdge;
+let gateway: TestGateway;
 before(async () => {
-	edge = await openTestEdge();
+	gateway = await openTestGateway();
 });
-after(() => edge[Symbol.asyncDispose]());
+after(() => gateway[Symbol.asyncDispose]());
 
 const user = { authorization: 'Bearer user-token-ada' };
 
 async function answerOf(path: string, init?: RequestInit): Promise<[number, unknown]> {
-	const response = await edge.fetch(path, init);
+	const response = await gateway.fetch(path, init);
 	return [response.status, await response.json()];
 }
 
@@ -39,16 +39,16 @@ test('path and body make the input of a command', async () => {
 });
 
 test('the status of a command is what its contract says, and 204 when there is no answer', async () => {
-	const written = await edge.fetch('/v1/things', post({ name: 'a' }));
+	const written = await gateway.fetch('/v1/things', post({ name: 'a' }));
 	assert.equal(written.status, 201);
 	assert.match(written.headers.get('content-type') ?? '', /^application\/json\b/);
-	const pinged = await edge.fetch('/v1/ping', { method: 'POST' });
+	const pinged = await gateway.fetch('/v1/ping', { method: 'POST' });
 	assert.equal(pinged.status, 204);
 	assert.equal(await pinged.text(), '');
 });
 
 test('a declared error is a problem with its data and status', async () => {
-	const response = await edge.fetch('/v1/probe/missing');
+	const response = await gateway.fetch('/v1/probe/missing');
 	assert.equal(response.status, 404);
 	assert.equal(response.headers.get('content-type'), 'application/problem+json');
 	assert.deepEqual(await response.json(), {
@@ -61,7 +61,7 @@ test('a declared error is a problem with its data and status', async () => {
 		effect: 'none',
 		data: { name: 'missing' },
 	});
-	assert.equal((await edge.fetch('/v1/probe/odd')).status, 418);
+	assert.equal((await gateway.fetch('/v1/probe/odd')).status, 418);
 });
 
 test('every problem has the media type of problems, without parameters', async () => {
@@ -76,7 +76,7 @@ test('every problem has the media type of problems, without parameters', async (
 		['/v1/things/7', 405],
 		['/v1/probe/a?limit=x', 422],
 	] as const) {
-		const response = await edge.fetch(path);
+		const response = await gateway.fetch(path);
 		assert.equal(response.status, status, path);
 		assert.equal(response.headers.get('content-type'), 'application/problem+json', path);
 		assert.equal(((await response.json()) as { status: number }).status, status);
@@ -84,7 +84,7 @@ test('every problem has the media type of problems, without parameters', async (
 });
 
 test('a bug is reported only with the request id', async () => {
-	const response = await edge.fetch('/v1/broken', { headers: { 'x-request-id': 'look-me-up' } });
+	const response = await gateway.fetch('/v1/broken', { headers: { 'x-request-id': 'look-me-up' } });
 	const text = await response.text();
 	assert.equal(response.status, 500);
 	assert.ok(!/hunter2|secret|Error:|node:/.test(text), text);
@@ -102,13 +102,13 @@ test('a call that outlives its deadline is answered with 504', async () => {
 });
 
 test('HEAD answers as GET does, without the body', async () => {
-	const head = await edge.fetch('/v1/probe/a', { method: 'HEAD' });
-	const get = await edge.fetch('/v1/probe/a');
+	const head = await gateway.fetch('/v1/probe/a', { method: 'HEAD' });
+	const get = await gateway.fetch('/v1/probe/a');
 	assert.equal(head.status, 200);
 	assert.equal(await head.text(), '');
 	assert.equal(head.headers.get('content-length'), get.headers.get('content-length'));
-	assert.equal((await edge.fetch('/v1/count?to=3', { method: 'HEAD' })).status, 200);
-	assert.equal((await edge.fetch('/v1/probe/missing', { method: 'HEAD' })).status, 404);
+	assert.equal((await gateway.fetch('/v1/count?to=3', { method: 'HEAD' })).status, 200);
+	assert.equal((await gateway.fetch('/v1/probe/missing', { method: 'HEAD' })).status, 404);
 });
 
 test('OPTIONS tells the methods of a path', async () => {
@@ -117,15 +117,15 @@ test('OPTIONS tells the methods of a path', async () => {
 		['/v1/things/7', 'DELETE, OPTIONS, PUT'],
 		['/health/live', 'GET, HEAD, OPTIONS'],
 	] as const) {
-		const response = await edge.fetch(path, { method: 'OPTIONS' });
+		const response = await gateway.fetch(path, { method: 'OPTIONS' });
 		assert.equal(response.status, 204);
 		assert.equal(response.headers.get('allow'), allow);
 	}
-	assert.equal((await edge.fetch('/v1/nothing', { method: 'OPTIONS' })).status, 404);
+	assert.equal((await gateway.fetch('/v1/nothing', { method: 'OPTIONS' })).status, 404);
 });
 
 test('an unsupported method is refused with the list of supported ones', async () => {
-	const response = await edge.fetch('/v1/things/7', { ...post({ name: 'b' }), method: 'PATCH' });
+	const response = await gateway.fetch('/v1/things/7', { ...post({ name: 'b' }), method: 'PATCH' });
 	assert.equal(response.status, 405);
 	assert.equal(response.headers.get('allow'), 'DELETE, OPTIONS, PUT');
 	assert.equal(((await response.json()) as { code: string }).code, 'FLOTILLA_METHOD_NOT_ALLOWED');
@@ -140,14 +140,14 @@ test('the handler gets the principal, and an operation with a scope requires one
 		input: { id: 'a' },
 		subject: 'ada',
 	});
-	const anonymous = await edge.fetch('/v1/member');
+	const anonymous = await gateway.fetch('/v1/member');
 	assert.equal(anonymous.status, 401);
 	assert.equal(anonymous.headers.get('www-authenticate'), 'Bearer');
-	const invalid = await edge.fetch('/v1/member', { headers: { authorization: 'Bearer x' } });
+	const invalid = await gateway.fetch('/v1/member', { headers: { authorization: 'Bearer x' } });
 	assert.equal(invalid.status, 401);
 	assert.equal(invalid.headers.get('www-authenticate'), 'Bearer error="invalid_token"');
 	const guest = { authorization: 'Bearer guest-token-bob' };
-	const forbidden = await edge.fetch('/v1/member', { headers: guest });
+	const forbidden = await gateway.fetch('/v1/member', { headers: guest });
 	assert.equal(forbidden.status, 403);
 	assert.equal(
 		forbidden.headers.get('www-authenticate'),
@@ -156,7 +156,7 @@ test('the handler gets the principal, and an operation with a scope requires one
 });
 
 test('an invalid token is refused by a public operation, too', async () => {
-	const response = await edge.fetch('/v1/probe/a', {
+	const response = await gateway.fetch('/v1/probe/a', {
 		headers: { authorization: 'Bearer expired' },
 	});
 	assert.equal(response.status, 401);
@@ -170,7 +170,7 @@ test('answers to commands and to principals are not stored, and no answer is sni
 		['/v1/member', {}, false],
 		['/v1/probe/a', {}, true],
 	] as const) {
-		const response = await edge.fetch(path, init);
+		const response = await gateway.fetch(path, init);
 		assert.equal(response.headers.get('cache-control'), stored ? null : 'no-store', path);
 		assert.equal(response.headers.get('x-content-type-options'), 'nosniff');
 	}
@@ -184,18 +184,18 @@ test('a valid request id is kept, any other is replaced', async () => {
 		['a b', false],
 		['<script>', false],
 	] as const) {
-		const response = await edge.fetch('/v1/probe/a', { headers: { 'x-request-id': given } });
+		const response = await gateway.fetch('/v1/probe/a', { headers: { 'x-request-id': given } });
 		const answered = response.headers.get('x-request-id') ?? '';
 		assert.equal(answered === given, taken);
 		assert.match(answered, /^[\w.-]{1,128}$/);
 	}
 });
 
-test('a trace goes on through the edge into the call, and comes back to the client', async () => {
+test('a trace goes on through the gateway into the call, and comes back to the client', async () => {
 	const trace = '0af7651916cd43dd8448eb211c80319c';
-	const log = mock.method(edge.fleet.telemetry, 'log');
-	mock.method(edge.fleet.telemetry, 'logs', () => true);
-	const response = await edge.fetch('/v1/probe/traced', {
+	const log = mock.method(gateway.fleet.telemetry, 'log');
+	mock.method(gateway.fleet.telemetry, 'logs', () => true);
+	const response = await gateway.fetch('/v1/probe/traced', {
 		headers: { traceparent: `00-${trace}-b7ad6b7169203331-01`, 'x-request-id': 'traced' },
 	});
 	await response.text();
@@ -203,7 +203,7 @@ test('a trace goes on through the edge into the call, and comes back to the clie
 	await ended(() => line() !== undefined);
 	const [level, , fields, traced] = line()?.arguments ?? [];
 	mock.restoreAll();
-	const spans = edge.fleet.telemetry.spans.list().filter((span) => span.trace.traceId === trace);
+	const spans = gateway.fleet.telemetry.spans.list().filter((span) => span.trace.traceId === trace);
 	const server = spans.find(({ name }) => name === 'GET /v1/probe/{id}');
 	const call = spans.find(({ name }) => name === 'probe@1/find');
 	assert.equal(server?.kind, 'server');
@@ -228,9 +228,9 @@ async function ended(condition: () => boolean): Promise<void> {
 }
 
 test('requests are measured by method, route and status', async () => {
-	await edge.fetch('/v1/probe/a');
-	await edge.fetch('/v1/nowhere/at/all');
-	const text = edge.fleet.telemetry.metrics.prometheusText();
+	await gateway.fetch('/v1/probe/a');
+	await gateway.fetch('/v1/nowhere/at/all');
+	const text = gateway.fleet.telemetry.metrics.prometheusText();
 	const name = 'http_server_request_duration_seconds_count';
 	assert.match(
 		text,
@@ -242,7 +242,7 @@ test('requests are measured by method, route and status', async () => {
 });
 
 test('the document describes the operations', async () => {
-	const response = await edge.fetch('/openapi.json');
+	const response = await gateway.fetch('/openapi.json');
 	const document = (await response.json()) as { info: { title: string }; paths: object };
 	assert.equal(document.info.title, 'probed');
 	assert.ok('/v1/probe/{id}' in document.paths);
@@ -254,7 +254,7 @@ test('probes of health are answered', async () => {
 });
 
 test('readiness probes share one check a second', async (t) => {
-	await using own = await openTestEdge();
+	await using own = await openTestGateway();
 	const { clock, disk } = own.fleet.host;
 	let nowMs = clock.monotonicMs();
 	t.mock.method(clock, 'monotonicMs', () => nowMs);
@@ -271,6 +271,6 @@ test('readiness probes share one check a second', async (t) => {
 	await closed;
 });
 
-test('the edge tells nobody its metrics', async () => {
-	assert.equal((await edge.fetch('/metrics', { headers: user })).status, 404);
+test('the gateway tells nobody its metrics', async () => {
+	assert.equal((await gateway.fetch('/metrics', { headers: user })).status, 404);
 });

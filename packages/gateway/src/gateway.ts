@@ -1,19 +1,19 @@
 import { existsSync } from 'node:fs';
 import { folder } from '@flotilla/api-page';
 import { FlotillaError } from 'flotilla';
-import type { ContractsLock } from 'flotilla/edge';
 import type { Databases, RateStore } from 'flotilla/engine';
+import type { ContractsLock } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import { ClientAddresses } from './client-address.ts';
 import type { Verifier } from './credentials/verifier.ts';
 import { type CorsOptions, CrossOrigin } from './cross-origin.ts';
-import type { EdgeRules } from './edge-router.ts';
-import type { EdgeRoute } from './edge-routes.ts';
-import { type EdgeOptions, EdgeServer } from './edge-server.ts';
-import { EdgeTls, type EdgeTlsOptions, type RenewedTls } from './edge-tls.ts';
+import type { RouterRules } from './gateway-router.ts';
+import type { GatewayRoute } from './gateway-routes.ts';
+import { GatewayServer, type ServerOptions } from './gateway-server.ts';
+import { GatewayTls, type GatewayTlsOptions, type RenewedTls } from './gateway-tls.ts';
 import type { Link } from './graphql/link.ts';
 import { completeLimits, type GatewayLimits } from './limits.ts';
-import { type EdgeListener, listen } from './listener.ts';
+import { type GatewayListener, listen } from './listener.ts';
 import { loadPages, type Pages } from './pages/page-folder.ts';
 import { LocalRateCounter } from './rates/rate-counter.ts';
 import { Rates } from './rates/rates.ts';
@@ -25,13 +25,13 @@ import type { Transform } from './responses/transform.ts';
 /** The address, the access and the limits of a gateway. */
 export interface GatewayOptions {
 	/** An address that is already bound; the gateway owns it from then on. */
-	readonly listener?: EdgeListener;
+	readonly listener?: GatewayListener;
 	/** The port to bind, 0 to 65_535; 8080 when absent. Not together with `listener`. */
 	readonly port?: number;
 	/** The address to bind; `127.0.0.1` when absent. */
 	readonly host?: string;
 	/** The certificate of the gateway, which then speaks HTTPS; HTTP when absent, for a TLS proxy in front. */
-	readonly tls?: EdgeTlsOptions | RenewedTls;
+	readonly tls?: GatewayTlsOptions | RenewedTls;
 	/** Verifies credentials. Without it, only public operations can be called. */
 	readonly auth?: Verifier;
 	/** Limits that differ from the defaults, each within its range. */
@@ -79,7 +79,7 @@ export interface GatewayOptions {
 	 */
 	readonly rateStore?: RateStore | Databases;
 	/** Routes beside those of the contracts: `proxy` for foreign services, `route` for your own functions. */
-	readonly routes?: readonly EdgeRoute[];
+	readonly routes?: readonly GatewayRoute[];
 	/** Other forms for the REST responses of operations, made by `transform`; none when absent. */
 	readonly transforms?: readonly Transform[];
 }
@@ -126,7 +126,7 @@ export interface Gateway extends AsyncDisposable {
  *   missing or use a path that is taken;
  *   `FLOTILLA_CONTRACT_INVALID`: a path or query cannot represent the input of an operation.
  * @example
- * await using edge = await gateway(fleet, { port: 8080, auth: jwt({ issuer, keys }) });
+ * await using server = await gateway(fleet, { port: 8080, auth: jwt({ issuer, keys }) });
  */
 export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promise<Gateway> {
 	if (options.listener !== undefined && (options.port ?? options.host) !== undefined) {
@@ -149,7 +149,7 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 	opened.defer(() => rates.close());
 	const grpc = options.grpc && (await loadGrpc(options.grpc));
 	const fixed = { fleet, rates, authority: options.auth?.certificate?.authority };
-	const server = new EdgeServer({ fleet, limits, tls, grpc }, await loadRules(options, fixed));
+	const server = new GatewayServer({ fleet, limits, tls, grpc }, await loadRules(options, fixed));
 	await server.start();
 	listener.attach((socket) => fleet.host.clock.detach(() => server.connections.accept(socket)));
 	opened.move();
@@ -182,7 +182,7 @@ interface FixedParts {
 async function loadRules(
 	rules: GatewayRules,
 	{ fleet, rates, authority }: FixedParts,
-): Promise<EdgeRules> {
+): Promise<RouterRules> {
 	const { auth, routes = [] } = rules;
 	if (auth?.certificate !== undefined && auth.certificate.authority !== authority) {
 		const message = 'Another authority of client certificates needs a restart of the gateway.';
@@ -221,9 +221,9 @@ async function openTls(
 	fleet: Fleet,
 	limits: GatewayLimits,
 	{ tls, auth }: GatewayOptions,
-): Promise<EdgeTls | undefined> {
+): Promise<GatewayTls | undefined> {
 	const authority = auth?.certificate?.authority;
-	if (tls !== undefined) return EdgeTls.open({ fleet, limits, files: tls, authority });
+	if (tls !== undefined) return GatewayTls.open({ fleet, limits, files: tls, authority });
 	if (authority === undefined) return undefined;
 	refuseOptions('clientCertificates() needs the option tls');
 }
@@ -243,7 +243,7 @@ async function openRates(
 /** Loads gRPC only where it is served. */
 async function loadGrpc(
 	options: NonNullable<GatewayOptions['grpc']>,
-): Promise<NonNullable<EdgeOptions['grpc']>> {
+): Promise<NonNullable<ServerOptions['grpc']>> {
 	const { GrpcHandler } = await import('./grpc/grpc-handler.ts');
 	const lock = options === true ? undefined : options.lock;
 	return (parts) => new GrpcHandler(parts, lock);
@@ -253,7 +253,7 @@ async function loadGrpc(
 async function loadGraphql(
 	fleet: Fleet,
 	options: NonNullable<GatewayOptions['graphql']>,
-): Promise<NonNullable<EdgeRules['graphql']>> {
+): Promise<NonNullable<RouterRules['graphql']>> {
 	const { graphqlSchema } = await import('./graphql/schema.ts');
 	const { GraphqlHandler } = await import('./graphql/graphql-handler.ts');
 	const schema = graphqlSchema(fleet.contracts, options === true ? [] : options.links);

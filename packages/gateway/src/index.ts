@@ -1,4 +1,4 @@
-// The edge.
+// The gateway.
 
 // Authentication.
 export { type ApiKeysOptions, apiKeys } from './credentials/api-keys.ts';
@@ -19,15 +19,15 @@ export {
 	type RouteOptions,
 	route,
 } from './custom-route.ts';
-export type { EdgeRoute } from './edge-routes.ts';
-export type { EdgeTlsOptions, RenewedTls } from './edge-tls.ts';
 export { type FoundRoute, findRoute } from './find-route.ts';
 export { type Gateway, type GatewayOptions, type GatewayRules, gateway } from './gateway.ts';
+export type { GatewayRoute } from './gateway-routes.ts';
+export type { GatewayTlsOptions, RenewedTls } from './gateway-tls.ts';
 // GraphQL.
 export { type Link, link } from './graphql/link.ts';
 // Limits.
 export { fixedLimits, type GatewayLimits, limitRanges } from './limits.ts';
-export { type EdgeListener, type ListenOptions, listen } from './listener.ts';
+export { type GatewayListener, type ListenOptions, listen } from './listener.ts';
 export type { Pages } from './pages/page-folder.ts';
 // Errors.
 export type { Problem } from './problem.ts';

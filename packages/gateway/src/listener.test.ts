@@ -3,21 +3,21 @@ import { test } from 'node:test';
 import { isFlotillaError } from 'flotilla';
 import { route } from './custom-route.ts';
 import { listen } from './listener.ts';
-import { openTestEdge, RawConnection } from './testing-edge.ts';
+import { openTestGateway, RawConnection } from './testing-gateway.ts';
 
-const request = 'GET /v1/probe/early HTTP/1.1\r\nhost: edge\r\n\r\n';
+const request = 'GET /v1/probe/early HTTP/1.1\r\nhost: gateway\r\n\r\n';
 
 test('a connection that comes before the gateway waits and is answered', async () => {
 	const listener = await listen({ port: 0 });
 	using early = await RawConnection.open(listener.address.port);
 	using silent = await RawConnection.open(listener.address.port);
 	early.write(request + request);
-	await using edge = await openTestEdge({ listener });
+	await using gateway = await openTestGateway({ listener });
 	assert.equal((await early.answer()).status, 200);
 	assert.equal((await early.answer()).status, 200);
 	silent.write(request);
 	assert.equal((await silent.answer()).status, 200);
-	assert.equal(edge.edge.url, listener.url);
+	assert.equal(gateway.gateway.url, listener.url);
 });
 
 test('a large request that comes before the gateway is whole', async () => {
@@ -25,11 +25,11 @@ test('a large request that comes before the gateway is whole', async () => {
 	using early = await RawConnection.open(listener.address.port);
 	const body = `{"name":"${'a'.repeat(20)}","marks":{${Array.from({ length: 9_000 }, (_, index) => `"a-long-mark-${index}":${index}`).join(',')}}}`;
 	early.write(
-		`POST /v1/things HTTP/1.1\r\nhost: edge\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`,
+		`POST /v1/things HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`,
 	);
-	await using edge = await openTestEdge({ listener });
+	await using gateway = await openTestGateway({ listener });
 	assert.equal((await early.answer()).status, 201);
-	assert.deepEqual(edge.handlers.ran, ['write']);
+	assert.deepEqual(gateway.handlers.ran, ['write']);
 });
 
 test('only so many connections wait', async () => {
@@ -43,11 +43,11 @@ test('only so many connections wait', async () => {
 });
 
 test('only so many connections are open', async () => {
-	await using edge = await openTestEdge({ limits: { connections: 1 } });
-	using first = await edge.connect();
+	await using gateway = await openTestGateway({ limits: { connections: 1 } });
+	using first = await gateway.connect();
 	first.write(request);
 	assert.equal((await first.answer()).status, 200);
-	using second = await edge.connect();
+	using second = await gateway.connect();
 	assert.equal(await second.rest(), '');
 });
 
@@ -77,8 +77,8 @@ test('a URL can be opened whatever address was bound', async () => {
 
 test('a listener has one gateway', async () => {
 	const listener = await listen({ port: 0 });
-	await using _edge = await openTestEdge({ listener });
-	await assert.rejects(openTestEdge({ listener }), TypeError);
+	await using _gateway = await openTestGateway({ listener });
+	await assert.rejects(openTestGateway({ listener }), TypeError);
 });
 
 test('a gateway that cannot start leaves its port free', async () => {
@@ -86,7 +86,7 @@ test('a gateway that cannot start leaves its port free', async () => {
 	const { port } = free.address;
 	await free.close();
 	const routes = [1, 2].map(() => route('GET /twice', { auth: 'public' }, () => new Response()));
-	await assert.rejects(openTestEdge({ port, routes }), /already in use/);
+	await assert.rejects(openTestGateway({ port, routes }), /already in use/);
 	await using listener = await listen({ port });
 	assert.equal(listener.address.port, port);
 });
@@ -98,7 +98,7 @@ test('limits out of range are refused before anything is bound', async () => {
 		{ bodyByte: 5_000 },
 		{ headersTimeoutMs: 50_000, requestTimeoutMs: 10_000 },
 	]) {
-		await assert.rejects(openTestEdge({ limits: limits as never }), (error) =>
+		await assert.rejects(openTestGateway({ limits: limits as never }), (error) =>
 			isFlotillaError(error, 'FLOTILLA_CONFIGURATION'),
 		);
 	}

@@ -18,7 +18,7 @@ export interface ListenOptions {
 }
 
 /** A bound address whose connections wait for a gateway. */
-export interface EdgeListener extends AsyncDisposable {
+export interface GatewayListener extends AsyncDisposable {
 	/** The actual address. */
 	readonly address: { readonly host: string; readonly port: number };
 	/** The address as a URL, without a slash at the end. */
@@ -37,9 +37,9 @@ export interface EdgeListener extends AsyncDisposable {
  * @example
  * await using listener = await listen({ port: 8080 });
  * await using fleet = await run(shop, { dataDir: '.flotilla/shop' });
- * await using edge = await gateway(fleet, { listener });
+ * await using server = await gateway(fleet, { listener });
  */
-export async function listen(options: ListenOptions): Promise<EdgeListener> {
+export async function listen(options: ListenOptions): Promise<GatewayListener> {
 	const { port, host = '127.0.0.1' } = options;
 	const limits = completeLimits(options.limits);
 	// Half-open, because a client may end its side and still read. Without delay, because responses are
@@ -61,7 +61,7 @@ export async function listen(options: ListenOptions): Promise<EdgeListener> {
 	return new NetListener(server, limits.connectionsWaiting);
 }
 
-class NetListener implements EdgeListener {
+class NetListener implements GatewayListener {
 	readonly address: { readonly host: string; readonly port: number };
 	readonly url: string;
 	readonly #server: Server;

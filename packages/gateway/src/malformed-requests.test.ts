@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { openTestEdge, type TestEdge } from './testing-edge.ts';
+import { openTestGateway, type TestGateway } from './testing-gateway.ts';
 
-let edge: TestEdge;
+let gateway: TestGateway;
 before(async () => {
 	const limits = { bodyBytes: 4_096, headerBytes: 4_096, queryLength: 512, jsonDepth: 8 };
-	edge = await openTestEdge({ limits });
+	gateway = await openTestGateway({ limits });
 });
-after(() => edge[Symbol.asyncDispose]());
+after(() => gateway[Symbol.asyncDispose]());
 
 /** A request with a Host header that ends its connection, so that nothing is left behind. */
 function head(line: string, ...headers: readonly string[]): string {
-	return `${[`${line} HTTP/1.1`, 'host: edge', 'connection: close', ...headers].join('\r\n')}\r\n\r\n`;
+	return `${[`${line} HTTP/1.1`, 'host: gateway', 'connection: close', ...headers].join('\r\n')}\r\n\r\n`;
 }
 
 /** A request with a JSON body. Everything but the body is valid. */
@@ -260,10 +260,10 @@ const rows: readonly Row[] = [
 	['another method', head('DELETE /v1/probe/a'), 405, 'FLOTILLA_METHOD_NOT_ALLOWED'],
 	['an odd method', head('PROPFIND /v1/probe/a'), 405, 'FLOTILLA_METHOD_NOT_ALLOWED'],
 	['TRACE', head('TRACE /v1/probe/a'), 405, 'FLOTILLA_METHOD_NOT_ALLOWED'],
-	['CONNECT', head('CONNECT edge:443'), 405, 'FLOTILLA_METHOD_NOT_ALLOWED'],
+	['CONNECT', head('CONNECT gateway:443'), 405, 'FLOTILLA_METHOD_NOT_ALLOWED'],
 	[
 		'CONNECT without a host',
-		'CONNECT edge:443 HTTP/1.1\r\n\r\n',
+		'CONNECT gateway:443 HTTP/1.1\r\n\r\n',
 		400,
 		'FLOTILLA_REQUEST_MALFORMED',
 	],
@@ -415,14 +415,14 @@ const rows: readonly Row[] = [
 	['a null in a header', head('GET /v1/probe/a', 'x-a: b\x00c'), 400, 'FLOTILLA_REQUEST_MALFORMED'],
 	[
 		'a bare line feed',
-		'GET /v1/probe/a HTTP/1.1\nhost: edge\n\n',
+		'GET /v1/probe/a HTTP/1.1\nhost: gateway\n\n',
 		400,
 		'FLOTILLA_REQUEST_MALFORMED',
 	],
 	['no HTTP at all', 'hello\r\n\r\n', 400, 'FLOTILLA_REQUEST_MALFORMED'],
 	[
 		'another version of HTTP',
-		'GET /v1/probe/a HTTP/3.7\r\nhost: edge\r\n\r\n',
+		'GET /v1/probe/a HTTP/3.7\r\nhost: gateway\r\n\r\n',
 		400,
 		'FLOTILLA_REQUEST_MALFORMED',
 	],
@@ -463,8 +463,8 @@ const rows: readonly Row[] = [
 
 for (const [what, request, status, code, field] of rows) {
 	test(`${what}: ${status}, and nothing is called`, async () => {
-		using connection = await edge.connect();
-		edge.handlers.ran.length = 0;
+		using connection = await gateway.connect();
+		gateway.handlers.ran.length = 0;
 		connection.write(request);
 		const answer = await connection.answer();
 		assert.equal(answer.status, status, answer.body);
@@ -474,7 +474,7 @@ for (const [what, request, status, code, field] of rows) {
 		const fields = answer.problem.errors?.map(({ path }) => path);
 		if (field === undefined) assert.equal(fields, undefined);
 		else assert.ok(fields?.includes(field), answer.body);
-		assert.deepEqual(edge.handlers.ran, []);
+		assert.deepEqual(gateway.handlers.ran, []);
 		assert.ok(!/node_modules|\.[jt]s:\d|FST_/.test(answer.body), answer.body);
 	});
 }
@@ -485,7 +485,7 @@ for (const [what, request] of [
 	['a kind of JSON', write(ok, 'content-type: application/vnd.thing+json')],
 	['no compression, said aloud', write(ok, 'content-encoding: identity')],
 	['a chunked body', chunked(`c\r\n${ok}\r\n0\r\n\r\n`)],
-	['an absolute target', body('POST http://edge/v1/things', ok)],
+	['an absolute target', body('POST http://gateway/v1/things', ok)],
 	['an encoded path', body('POST /v1/th%69ngs', ok)],
 	['an empty query', body('POST /v1/things?', ok)],
 	[
@@ -494,7 +494,7 @@ for (const [what, request] of [
 	],
 ] as const) {
 	test(`${what} is taken`, async () => {
-		using connection = await edge.connect();
+		using connection = await gateway.connect();
 		connection.write(request);
 		const answer = await connection.answer();
 		assert.equal(answer.status, 201, answer.body);
@@ -502,14 +502,14 @@ for (const [what, request] of [
 }
 
 test('a body that comes byte by byte is taken', async () => {
-	using connection = await edge.connect();
+	using connection = await gateway.connect();
 	for (const byte of Buffer.from(write(ok))) connection.write(Uint8Array.of(byte));
 	assert.equal((await connection.answer()).status, 201);
 });
 
 test('requests that are sent all at once are answered one after another', async () => {
-	using connection = await edge.connect();
-	const get = (id: string): string => `GET /v1/probe/${id} HTTP/1.1\r\nhost: edge\r\n\r\n`;
+	using connection = await gateway.connect();
+	const get = (id: string): string => `GET /v1/probe/${id} HTTP/1.1\r\nhost: gateway\r\n\r\n`;
 	connection.write(get('a') + get('missing') + get('c'));
 	const answers = [await connection.answer(), await connection.answer(), await connection.answer()];
 	assert.deepEqual(
@@ -519,16 +519,16 @@ test('requests that are sent all at once are answered one after another', async 
 });
 
 test('a request behind a malformed one never runs', async () => {
-	using connection = await edge.connect();
-	const ran = edge.handlers.ran.length;
-	connection.write(`GET /v1/probe/a HTTP/1.1\r\nhost: edge\r\nhost: other\r\n\r\n${write(ok)}`);
+	using connection = await gateway.connect();
+	const ran = gateway.handlers.ran.length;
+	connection.write(`GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\nhost: other\r\n\r\n${write(ok)}`);
 	assert.equal((await connection.answer()).status, 400);
 	assert.equal(await connection.rest(), '');
-	assert.deepEqual(edge.handlers.ran.slice(ran), []);
+	assert.deepEqual(gateway.handlers.ran.slice(ran), []);
 });
 
 test('a request line of HTTP/1.1 cannot claim another version, whose features it lacks', async () => {
-	await using own = await openTestEdge({ grpc: true });
+	await using own = await openTestGateway({ grpc: true });
 	for (const version of ['2.0', '0.9']) {
 		using connection = await own.connect();
 		const request = body('POST /probe.v1.Probe/Ping', '', 'content-type: application/grpc');
@@ -538,18 +538,18 @@ test('a request line of HTTP/1.1 cannot claim another version, whose features it
 });
 
 test('a refused body does not spoil the next request on its connection', async () => {
-	using connection = await edge.connect();
+	using connection = await gateway.connect();
 	const large = ' '.repeat(20_000);
-	const keep = 'content-type: application/json\r\nhost: edge\r\n';
+	const keep = 'content-type: application/json\r\nhost: gateway\r\n';
 	connection.write(`POST /v1/things HTTP/1.1\r\n${keep}content-length: ${large.length}\r\n\r\n`);
 	assert.equal((await connection.answer()).status, 413);
 	connection.write(large);
-	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: edge\r\n\r\n');
+	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\n\r\n');
 	assert.equal((await connection.answer()).status, 200);
 });
 
 test('a list of issues is bounded', async () => {
-	using connection = await edge.connect();
+	using connection = await gateway.connect();
 	const fields = Array.from({ length: 200 }, (_, index) => `"x${index}":1`);
 	connection.write(write(`{"name":"a",${fields.join(',')}}`));
 	const { problem } = await connection.answer();
@@ -557,10 +557,10 @@ test('a list of issues is bounded', async () => {
 });
 
 test('the error for a malformed request is not mistaken for the response of an earlier one', async () => {
-	using connection = await edge.connect();
-	connection.write('GET /v1/held/first HTTP/1.1\r\nhost: edge\r\n\r\nno request\r\n\r\n');
-	await edge.handlers.begun('first');
-	edge.handlers.release('first');
+	using connection = await gateway.connect();
+	connection.write('GET /v1/held/first HTTP/1.1\r\nhost: gateway\r\n\r\nno request\r\n\r\n');
+	await gateway.handlers.begun('first');
+	gateway.handlers.release('first');
 	const first = await connection.answer();
 	assert.equal(first.status, 200);
 	assert.equal(first.body, '{"name":"first"}');
@@ -568,18 +568,18 @@ test('the error for a malformed request is not mistaken for the response of an e
 });
 
 test('the end of a body that is refused is not waited for longer than a moment', async () => {
-	using connection = await edge.connect();
+	using connection = await gateway.connect();
 	connection.write(
-		'POST /v1/things HTTP/1.1\r\nhost: edge\r\ncontent-type: application/json\r\ncontent-length: 9000\r\n\r\n{',
+		'POST /v1/things HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/json\r\ncontent-length: 9000\r\n\r\n{',
 	);
 	assert.equal((await connection.answer()).status, 413);
 	assert.equal(await connection.rest(), '');
 });
 
 test('a client that asks before it sends a large body is refused before it does', async () => {
-	using connection = await edge.connect();
+	using connection = await gateway.connect();
 	const ask = (length: number): string =>
-		`POST /v1/things HTTP/1.1\r\nhost: edge\r\ncontent-type: application/json\r\nexpect: 100-continue\r\ncontent-length: ${length}\r\n\r\n`;
+		`POST /v1/things HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/json\r\nexpect: 100-continue\r\ncontent-length: ${length}\r\n\r\n`;
 	connection.write(ask(ok.length));
 	assert.equal((await connection.answer()).status, 100);
 	connection.write(ok);
@@ -589,12 +589,12 @@ test('a client that asks before it sends a large body is refused before it does'
 });
 
 test('CONNECT is answered after what came before it, and ends its connection', async () => {
-	using connection = await edge.connect();
+	using connection = await gateway.connect();
 	connection.write(
-		'GET /v1/held/tunnel HTTP/1.1\r\nhost: edge\r\n\r\nCONNECT edge:443 HTTP/1.1\r\nhost: edge\r\nx-request-id: tunnel\r\n\r\nbytes',
+		'GET /v1/held/tunnel HTTP/1.1\r\nhost: gateway\r\n\r\nCONNECT gateway:443 HTTP/1.1\r\nhost: gateway\r\nx-request-id: tunnel\r\n\r\nbytes',
 	);
-	await edge.handlers.begun('tunnel');
-	edge.handlers.release('tunnel');
+	await gateway.handlers.begun('tunnel');
+	gateway.handlers.release('tunnel');
 	assert.equal((await connection.answer()).body, '{"name":"tunnel"}');
 	const refused = await connection.answer();
 	assert.equal(refused.status, 405);
@@ -605,21 +605,21 @@ test('CONNECT is answered after what came before it, and ends its connection', a
 });
 
 test('a client that goes away after CONNECT leaves the others alone', async () => {
-	const connection = await edge.connect();
-	connection.write('GET /v1/held/gone HTTP/1.1\r\nhost: edge\r\n\r\n');
-	connection.write(head('CONNECT edge:443'));
-	await edge.handlers.begun('gone');
+	const connection = await gateway.connect();
+	connection.write('GET /v1/held/gone HTTP/1.1\r\nhost: gateway\r\n\r\n');
+	connection.write(head('CONNECT gateway:443'));
+	await gateway.handlers.begun('gone');
 	connection.socket.resetAndDestroy();
-	edge.handlers.release('gone');
-	assert.equal((await edge.fetch('/health/live')).status, 200);
+	gateway.handlers.release('gone');
+	assert.equal((await gateway.fetch('/health/live')).status, 200);
 });
 
 test('an expectation that is not met does not spoil the next request on its connection', async () => {
-	using connection = await edge.connect();
+	using connection = await gateway.connect();
 	connection.write(
-		`POST /v1/things HTTP/1.1\r\nhost: edge\r\nexpect: a-miracle\r\ncontent-type: application/json\r\ncontent-length: ${ok.length}\r\n\r\n${ok}`,
+		`POST /v1/things HTTP/1.1\r\nhost: gateway\r\nexpect: a-miracle\r\ncontent-type: application/json\r\ncontent-length: ${ok.length}\r\n\r\n${ok}`,
 	);
 	assert.equal((await connection.answer()).status, 417);
-	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: edge\r\n\r\n');
+	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\n\r\n');
 	assert.equal((await connection.answer()).status, 200);
 });

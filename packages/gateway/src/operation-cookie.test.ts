@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { app, contract, service } from 'flotilla';
-import { openApiDocument } from 'flotilla/edge';
 import { nodeHost } from 'flotilla/engine';
+import { openApiDocument } from 'flotilla/gateway';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { type Gateway, gateway } from './gateway.ts';
@@ -53,7 +53,7 @@ const keeper = service(Keeper, () => ({
 	},
 }));
 
-let edge: Gateway;
+let server: Gateway;
 const opened = new AsyncDisposableStack();
 before(async () => {
 	const data = opened.use(await mkdtempDisposable(join(tmpdir(), 'cookies-')));
@@ -69,13 +69,13 @@ before(async () => {
 		}),
 	);
 	const routes = [proxy('/v1/erp/*', { to: erp.origin, auth: 'public' })];
-	edge = opened.use(await gateway(fleet, { port: 0, cors, routes }));
+	server = opened.use(await gateway(fleet, { port: 0, cors, routes }));
 });
 after(() => opened.disposeAsync());
 
 async function send(route: string, headers: Record<string, string> = {}, body?: unknown) {
 	const [method = '', path] = route.split(' ');
-	const response = await fetch(`${edge.url}/v1${path}`, {
+	const response = await fetch(`${server.url}/v1${path}`, {
 		method,
 		headers: { ...headers, ...(body !== undefined && { 'content-type': 'application/json' }) },
 		...(body !== undefined && { body: JSON.stringify(body) }),
@@ -135,12 +135,12 @@ test('the secret is refused in a body, and one that is no cookie is a bug', asyn
 });
 
 test('a page of another origin can neither use the cookie nor plant one', async () => {
-	const { host } = new URL(edge.url);
+	const { host } = new URL(server.url);
 	const cookie = '__Host-keeper.kept=mine';
 	for (const [headers, isAllowed] of [
-		[{ 'sec-fetch-site': 'same-origin', origin: edge.url }, true],
+		[{ 'sec-fetch-site': 'same-origin', origin: server.url }, true],
 		[{ 'sec-fetch-site': 'cross-site', origin: 'https://app.example' }, true],
-		[{ origin: edge.url }, true],
+		[{ origin: server.url }, true],
 		[{}, true],
 		[{ 'sec-fetch-site': 'cross-site', origin: 'https://evil.example' }, false],
 		[{ 'sec-fetch-site': 'same-site', origin: 'https://blog.app.example' }, false],

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { FastifyReply } from 'fastify';
 import { type Contract, FlotillaError } from 'flotilla';
-import { allowedTypes, cookieName, knownFields, type Operation } from 'flotilla/edge';
+import { allowedTypes, cookieName, knownFields, type Operation } from 'flotilla/gateway';
 import { type CrossOrigin, refuseForged } from './cross-origin.ts';
 import type { Route } from './routes.ts';
 

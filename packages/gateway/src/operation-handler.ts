@@ -1,6 +1,6 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { FlotillaError } from 'flotilla';
-import { successStatus } from 'flotilla/edge';
+import { successStatus } from 'flotilla/gateway';
 import { type BodySize, largestBody } from './body-size.ts';
 import { tellDeprecation } from './deprecation.ts';
 import { eventText, writeEvents } from './event-stream.ts';
@@ -56,8 +56,8 @@ export class OperationHandler {
 		context.operation = operation;
 		this.#cookie?.refuseForged(request);
 		context.bodyBytes = this.#largestBody.bytes;
-		const edgeRequest = context.edgeRequest(this.#preferencesOf(context));
-		context.admission = await this.#parts.pipeline.admit(operation, edgeRequest);
+		const gatewayRequest = context.gatewayRequest(this.#preferencesOf(context));
+		context.admission = await this.#parts.pipeline.admit(operation, gatewayRequest);
 		if (hasBody(request)) checkContent(request);
 	}
 

@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyReply } from 'fastify';
-import { openApiDocument } from 'flotilla/edge';
+import { openApiDocument } from 'flotilla/gateway';
 import type { HandlerParts } from './handler-parts.ts';
 import { contextOf } from './request-context.ts';
 import { transformedContracts } from './responses/transform.ts';

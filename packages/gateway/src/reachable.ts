@@ -1,4 +1,4 @@
-import type { Operation } from 'flotilla/edge';
+import type { Operation } from 'flotilla/gateway';
 
 /** The aim of a request: an operation, or a route beside the contracts, which has no kind. */
 export interface Reachable {

@@ -1,7 +1,7 @@
 import { type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import { type ErrorCode, FlotillaError } from 'flotilla';
-import { uuidV7 } from 'flotilla/edge';
+import { uuidV7 } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import { fixedLimits } from './limits.ts';
 import { problemOf } from './problem.ts';

@@ -78,10 +78,10 @@ async function openGifts(opened: AsyncDisposableStack, options: GatewayOptions =
 	});
 	const logs = { dataDir, logLevel: 'error' } as const;
 	const fleet = opened.use(await run(app('gifts', [bank, gifts]), logs));
-	const edge = opened.use(await gateway(fleet, { port: 0, auth, ...options }));
+	const server = opened.use(await gateway(fleet, { port: 0, auth, ...options }));
 	/** Returns the total in the response, or the code of the problem. */
 	const give = async (who: string | undefined, key = 'gift-1', amountMinor = 5) => {
-		const response = await fetch(`${edge.url}/v1/gifts`, {
+		const response = await fetch(`${server.url}/v1/gifts`, {
 			method: 'POST',
 			headers: {
 				'content-type': 'application/json',

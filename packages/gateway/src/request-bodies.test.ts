@@ -4,46 +4,49 @@ import { connect, createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { RequestBodies } from './request-bodies.ts';
-import { openTestEdge, type RawConnection, type TestEdge } from './testing-edge.ts';
+import { openTestGateway, type RawConnection, type TestGateway } from './testing-gateway.ts';
 
 const head = (path: string, length: number): string =>
-	`POST ${path} HTTP/1.1\r\nhost: edge\r\ncontent-type: application/json\r\ncontent-length: ${length}\r\n\r\n`;
+	`POST ${path} HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/json\r\ncontent-length: ${length}\r\n\r\n`;
 
 /** The body of a command that accepts text of any length. */
 const large = `{"name":"a","parts":[{"sku":"${'x'.repeat(500_000)}"}]}`;
 
 test('half-sent bodies of many connections share a bounded memory, and others are served', async () => {
-	await using edge = await openTestEdge({ limits: { bodiesBytes: 4_194_304 } });
-	const senders = await Promise.all(Array.from({ length: 64 }, () => edge.connect()));
+	await using gateway = await openTestGateway({ limits: { bodiesBytes: 4_194_304 } });
+	const senders = await Promise.all(Array.from({ length: 64 }, () => gateway.connect()));
 	for (const sender of senders) sender.write(head('/v1/things', large.length) + large.slice(0, -1));
 	// The gateway refuses all but the newest, and keeps half a megabyte for each of the others.
 	const refused = senders.slice(0, 40).map((sender) => sender.answer());
 	for (const { status, problem } of await Promise.all(refused)) {
 		assert.deepEqual([status, problem.code], [503, 'FLOTILLA_OVERLOADED']);
 	}
-	assert.equal(await write(edge, large), 201);
-	assert.deepEqual(edge.handlers.ran, ['write']);
+	assert.equal(await write(gateway, large), 201);
+	assert.deepEqual(gateway.handlers.ran, ['write']);
 	for (const sender of senders) sender.socket.destroy();
 });
 
 test('a body keeps its memory until its response, then gives it back', async () => {
-	await using edge = await openTestEdge({ limits: { bodiesBytes: 1_048_576 } });
-	for (let time = 0; time < 5; time++) assert.equal(await write(edge, large), 201);
+	await using gateway = await openTestGateway({ limits: { bodiesBytes: 1_048_576 } });
+	for (let time = 0; time < 5; time++) assert.equal(await write(gateway, large), 201);
 	const senders: RawConnection[] = [];
 	for (let time = 0; time < 5; time++) {
-		const sender = await edge.connect();
+		const sender = await gateway.connect();
 		sender.write(head('/v1/things', large.length) + large.slice(0, 1_000));
 		sender.socket.destroy();
 		senders.push(sender);
 	}
-	assert.equal(await write(edge, large), 201);
+	assert.equal(await write(gateway, large), 201);
 });
 
 test('streams with large bodies end when others need the memory, and those with small ones go on', async () => {
-	await using edge = await openTestEdge({ graphql: true, limits: { bodiesBytes: 1_048_576 } });
+	await using gateway = await openTestGateway({
+		graphql: true,
+		limits: { bodiesBytes: 1_048_576 },
+	});
 	const query = '{"query":"subscription { probeCount(to: 1, thenFail: false) { number } }"}';
-	using small = await edge.connect();
-	using padded = await edge.connect();
+	using small = await gateway.connect();
+	using padded = await gateway.connect();
 	for (const [connection, length] of [
 		[small, 16_384],
 		[padded, 400_000],
@@ -51,14 +54,14 @@ test('streams with large bodies end when others need the memory, and those with 
 		connection.write(head('/graphql', length) + query.padEnd(length));
 		await connection.until('"number":1');
 	}
-	assert.equal(await write(edge, large), 201);
+	assert.equal(await write(gateway, large), 201);
 	assert.doesNotMatch(await padded.rest(), /event: complete/);
-	edge.handlers.release('count');
+	gateway.handlers.release('count');
 	await small.until('event: complete');
 });
 
 test('a body with more than its operation can need is refused before it is parsed', async () => {
-	await using edge = await openTestEdge();
+	await using gateway = await openTestGateway();
 	const keys = Array.from({ length: 90_000 }, (_, index) => `"k${index}":0`).join();
 	const items = '0,'.repeat(300_000);
 	for (const [body, path, status, detail] of [
@@ -68,17 +71,17 @@ test('a body with more than its operation can need is refused before it is parse
 		[`{"a":${'['.repeat(4)}${']'.repeat(4)}}`, '/v1/ping', 400, /deeper than 4 levels/],
 		[`{${keys}}`, '/v1/ping', 413, /more than 4096 bytes/],
 	] as const) {
-		const response = await edge.fetch(path, { method: 'POST', headers: json, body });
+		const response = await gateway.fetch(path, { method: 'POST', headers: json, body });
 		assert.equal(response.status, status);
 		assert.match(((await response.json()) as { detail: string }).detail, detail);
 	}
-	assert.deepEqual(edge.handlers.ran, []);
+	assert.deepEqual(gateway.handlers.ran, []);
 });
 
 const json = { 'content-type': 'application/json' };
 
-async function write(edge: TestEdge, body: string): Promise<number> {
-	return (await edge.fetch('/v1/things', { method: 'POST', headers: json, body })).status;
+async function write(gateway: TestGateway, body: string): Promise<number> {
+	return (await gateway.fetch('/v1/things', { method: 'POST', headers: json, body })).status;
 }
 
 for (const moment of ['before', 'while']) {

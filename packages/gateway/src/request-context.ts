@@ -1,6 +1,6 @@
 import { IncomingMessage, type ServerResponse } from 'node:http';
 import { isFlotillaError } from 'flotilla';
-import { type Operation, type SpanShape, TraceContext } from 'flotilla/edge';
+import { type Operation, type SpanShape, TraceContext } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import { consistencyOf, sessionOf } from './consistency-headers.ts';
 import { Credentials } from './credentials/credentials.ts';
@@ -8,7 +8,7 @@ import type { CrossOrigin } from './cross-origin.ts';
 import type { HandlerParts } from './handler-parts.ts';
 import { fixedLimits } from './limits.ts';
 import type { Attempt } from './pipeline/attempts.ts';
-import type { Admission, EdgeRequest, RequestRecord } from './pipeline/operation-pipeline.ts';
+import type { Admission, GatewayRequest, RequestRecord } from './pipeline/operation-pipeline.ts';
 import { isBug, type Problem, problemOf } from './problem.ts';
 import { rateHeaders, type UsedRates } from './rates/rates.ts';
 import type { Reachable } from './reachable.ts';
@@ -101,9 +101,9 @@ export class RequestContext implements RequestRecord {
 	}
 
 	/** The request as the pipeline takes it, with what its protocol adds. */
-	edgeRequest(
-		more: Pick<EdgeRequest, 'idempotencyKey' | 'timeoutMs' | 'waitMs'> = {},
-	): EdgeRequest {
+	gatewayRequest(
+		more: Pick<GatewayRequest, 'idempotencyKey' | 'timeoutMs' | 'waitMs'> = {},
+	): GatewayRequest {
 		return {
 			...more,
 			credentials: credentialsOf(this.request, this.#crossOrigin),
@@ -243,7 +243,7 @@ export class RequestDuration {
 			const name = route === '' ? method : `${method} ${route}`;
 			series = {
 				durations,
-				shape: { name, kind: 'server', service: 'edge', outcome: 'ok', attributes },
+				shape: { name, kind: 'server', service: 'gateway', outcome: 'ok', attributes },
 			};
 			this.#series.set(key, series);
 		}

@@ -9,7 +9,7 @@ import {
 	knownFields,
 	type Operation,
 	unknownFields,
-} from 'flotilla/edge';
+} from 'flotilla/gateway';
 import type { Query } from './query-string.ts';
 import { malformed } from './refusals.ts';
 import { isObject, shortened } from './strict-json.ts';

@@ -1,5 +1,5 @@
 import { FlotillaError } from 'flotilla';
-import { allowedTypes, knownFields } from 'flotilla/edge';
+import { allowedTypes, knownFields } from 'flotilla/gateway';
 import { eventText } from './event-stream.ts';
 import type { Route } from './routes.ts';
 

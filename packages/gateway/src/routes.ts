@@ -1,6 +1,6 @@
 import type { Contract } from 'flotilla';
 import { FlotillaError } from 'flotilla';
-import type { HttpOperation, Operation } from 'flotilla/edge';
+import type { HttpOperation, Operation } from 'flotilla/gateway';
 import { reachableOperations } from './pipeline/operation-pipeline.ts';
 import { RequestInput } from './request-input.ts';
 

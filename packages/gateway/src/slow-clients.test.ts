@@ -2,116 +2,116 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { test } from 'node:test';
-import { openTestEdge, type RawConnection } from './testing-edge.ts';
+import { openTestGateway, type RawConnection } from './testing-gateway.ts';
 
 const limits = { headersTimeoutMs: 200, requestTimeoutMs: 400, keepAliveTimeoutMs: 200 };
 
 test('a connection whose headers never arrive is closed', async () => {
-	await using edge = await openTestEdge({ limits });
-	using connection = await edge.connect();
-	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: edge\r\n');
+	await using gateway = await openTestGateway({ limits });
+	using connection = await gateway.connect();
+	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\n');
 	const answer = await connection.answer();
 	assert.equal(answer.status, 408);
 	assert.equal(answer.problem.code, 'FLOTILLA_REQUEST_TIMEOUT');
 });
 
 test('a connection whose headers arrive too slowly is closed', async () => {
-	await using edge = await openTestEdge({ limits });
-	using connection = await edge.connect();
-	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: edge\r\n');
+	await using gateway = await openTestGateway({ limits });
+	using connection = await gateway.connect();
+	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\n');
 	using _drops = dripping(connection, 'x-a: b\r\n');
 	assert.equal((await connection.answer()).status, 408);
 });
 
 test('a connection without data is closed', async () => {
-	await using edge = await openTestEdge({ limits });
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway({ limits });
+	using connection = await gateway.connect();
 	assert.match(await connection.rest(), /^HTTP\/1\.1 408 |^$/);
 });
 
 test('a body that arrives too slowly is refused, and its operation does not run', async () => {
-	await using edge = await openTestEdge({ limits });
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway({ limits });
+	using connection = await gateway.connect();
 	connection.write(
-		'POST /v1/things HTTP/1.1\r\nhost: edge\r\ncontent-type: application/json\r\ncontent-length: 1000\r\n\r\n',
+		'POST /v1/things HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/json\r\ncontent-length: 1000\r\n\r\n',
 	);
 	using _drops = dripping(connection, ' ');
 	assert.equal((await connection.answer()).status, 408);
-	assert.deepEqual(edge.handlers.ran, []);
+	assert.deepEqual(gateway.handlers.ran, []);
 });
 
 test('a connection that is idle between requests is closed', async () => {
-	await using edge = await openTestEdge({ limits });
-	using connection = await edge.connect();
-	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: edge\r\n\r\n');
+	await using gateway = await openTestGateway({ limits });
+	using connection = await gateway.connect();
+	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\n\r\n');
 	assert.equal((await connection.answer()).status, 200);
 	assert.equal(await connection.rest(), '');
 });
 
 test('many slow clients do not keep others from being served', async () => {
-	await using edge = await openTestEdge();
-	const slow = await Promise.all(Array.from({ length: 200 }, () => edge.connect()));
+	await using gateway = await openTestGateway();
+	const slow = await Promise.all(Array.from({ length: 200 }, () => gateway.connect()));
 	for (const connection of slow) connection.write('POST /v1/things HTTP/1.1\r\nhost: ed');
-	assert.equal((await edge.fetch('/v1/probe/a')).status, 200);
+	assert.equal((await gateway.fetch('/v1/probe/a')).status, 200);
 	for (const connection of slow) connection.socket.destroy();
 });
 
 test('an address cannot hold all connections, so that health can be asked for', async () => {
-	await using edge = await openTestEdge({ limits: { connections: 100 } });
-	const held = await Promise.all(Array.from({ length: 100 }, () => edge.connect()));
-	const from = { host: '127.0.0.1', port: edge.edge.address.port, localAddress: '127.0.0.2' };
+	await using gateway = await openTestGateway({ limits: { connections: 100 } });
+	const held = await Promise.all(Array.from({ length: 100 }, () => gateway.connect()));
+	const from = { host: '127.0.0.1', port: gateway.gateway.address.port, localAddress: '127.0.0.2' };
 	const response = once(request({ ...from, path: '/health/ready' }).end(), 'response');
 	const [{ statusCode }] = (await response) as [IncomingMessage];
 	assert.equal(statusCode, 200);
-	const warnings = edge.logs.filter(({ fields }) => fields.client_address === '127.0.0.1');
+	const warnings = gateway.logs.filter(({ fields }) => fields.client_address === '127.0.0.1');
 	assert.equal(warnings.length, 1);
 	for (const connection of held) connection.socket.destroy();
 });
 
 test('requests that wait behind another one take nothing that their connection could leave behind', async () => {
-	await using edge = await openTestEdge({ limits: { streamsPerAddress: 1 } });
-	const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: edge\r\n\r\n`;
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway({ limits: { streamsPerAddress: 1 } });
+	const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: gateway\r\n\r\n`;
+	using connection = await gateway.connect();
 	connection.write(get('/v1/held/first') + get('/v1/count?to=1&thenFail=false').repeat(99));
-	const signal = await edge.handlers.begun('first');
+	const signal = await gateway.handlers.begun('first');
 	const cancelled = once(signal, 'abort');
-	assert.equal((await edge.fetch('/v1/probe/a')).status, 200);
-	assert.deepEqual(edge.handlers.ran, ['held', 'find']);
+	assert.equal((await gateway.fetch('/v1/probe/a')).status, 200);
+	assert.deepEqual(gateway.handlers.ran, ['held', 'find']);
 	assert.ok(!signal.aborted);
 	// The 101st ends the connection.
 	connection.write(get('/v1/probe/a'));
 	await cancelled;
-	assert.equal((await edge.fetch('/v1/count?to=1')).status, 200);
+	assert.equal((await gateway.fetch('/v1/count?to=1')).status, 200);
 });
 
 test('a call may take longer than a request may', async () => {
-	await using edge = await openTestEdge({ limits });
-	using connection = await edge.connect();
-	connection.write('GET /v1/held/long HTTP/1.1\r\nhost: edge\r\n\r\n');
-	await edge.handlers.begun('long');
+	await using gateway = await openTestGateway({ limits });
+	using connection = await gateway.connect();
+	connection.write('GET /v1/held/long HTTP/1.1\r\nhost: gateway\r\n\r\n');
+	await gateway.handlers.begun('long');
 	// Meanwhile another connection reaches all limits.
-	using other = await edge.connect();
+	using other = await gateway.connect();
 	await other.rest();
-	edge.handlers.release('long');
+	gateway.handlers.release('long');
 	assert.equal((await connection.answer()).status, 200);
 });
 
 test('a client that does not read its answer is cut off', async () => {
-	await using edge = await openTestEdge({ limits: { stallTimeoutMs: 200 } });
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway({ limits: { stallTimeoutMs: 200 } });
+	using connection = await gateway.connect();
 	connection.socket.pause();
-	connection.write('GET /v1/large HTTP/1.1\r\nhost: edge\r\n\r\n');
+	connection.write('GET /v1/large HTTP/1.1\r\nhost: gateway\r\n\r\n');
 	const over = (): boolean =>
-		edge.fleet.telemetry.spans.list().some(({ name }) => name === 'GET /v1/large');
+		gateway.fleet.telemetry.spans.list().some(({ name }) => name === 'GET /v1/large');
 	while (!over()) await new Promise(setImmediate);
 	connection.socket.resume();
 	assert.ok((await connection.rest()).length < 30_000_000);
 });
 
 test('a client that reads its answer slowly gets all of it', async () => {
-	await using edge = await openTestEdge({ limits: { stallTimeoutMs: 1_000 } });
-	using connection = await edge.connect();
-	connection.write('GET /v1/large HTTP/1.1\r\nhost: edge\r\n\r\n');
+	await using gateway = await openTestGateway({ limits: { stallTimeoutMs: 1_000 } });
+	using connection = await gateway.connect();
+	connection.write('GET /v1/large HTTP/1.1\r\nhost: gateway\r\n\r\n');
 	// A pause after each tenth of the response: together longer than the limit.
 	let pauses = 0;
 	let received = 0;

@@ -12,7 +12,7 @@ import { credentials, type Verified } from './credentials/verifier.ts';
 import { gateway } from './gateway.ts';
 import { proxy } from './proxy/proxy.ts';
 import { Upstream } from './proxy/testing-upstream.ts';
-import { openTestEdge } from './testing-edge.ts';
+import { openTestGateway } from './testing-gateway.ts';
 
 const ada = { subject: 'ada', issuer: 'test', scopes: ['user'] };
 
@@ -30,22 +30,22 @@ function headersOf(tenant: unknown): Record<string, string> {
 
 test('a user has a separate rate in each tenant', async () => {
 	const rates = [{ by: 'principal', requests: 1, perSeconds: 3_600 }] as const;
-	await using edge = await openTestEdge({ auth, rates });
+	await using server = await openTestGateway({ auth, rates });
 	const statuses: number[] = [];
 	for (const tenant of ['acme', 'globex', undefined, 'acme']) {
-		statuses.push((await edge.fetch('/v1/probe/a', { headers: headersOf(tenant) })).status);
+		statuses.push((await server.fetch('/v1/probe/a', { headers: headersOf(tenant) })).status);
 	}
 	assert.deepEqual(statuses, [200, 200, 200, 429]);
 });
 
 test('a user has a separate share of streams in each tenant', async () => {
-	await using edge = await openTestEdge({ auth, limits: { streamsPerPrincipal: 1 } });
+	await using server = await openTestGateway({ auth, limits: { streamsPerPrincipal: 1 } });
 	using connections = new DisposableStack();
 	const statuses: string[] = [];
 	for (const tenant of ['acme', 'globex', 'acme']) {
-		const connection = connections.use(await edge.connect());
+		const connection = connections.use(await server.connect());
 		connection.write(
-			`GET /v1/count?to=1&thenFail=false HTTP/1.1\r\nhost: edge\r\nauthorization: ${headersOf(tenant).authorization}\r\n\r\n`,
+			`GET /v1/count?to=1&thenFail=false HTTP/1.1\r\nhost: server\r\nauthorization: ${headersOf(tenant).authorization}\r\n\r\n`,
 		);
 		statuses.push((await connection.until('\r\n\r\n')).slice(9, 12));
 	}
@@ -70,11 +70,11 @@ test('attempts count for each tenant, except at a public operation, whose caller
 	}));
 	await using data = await mkdtempDisposable(join(tmpdir(), 'tenants-'));
 	await using fleet = await run(app('doors', [doors]), { dataDir: data.path, logLevel: 'error' });
-	await using edge = await gateway(fleet, { port: 0, auth, limits: { attemptsPerAccount: 1 } });
+	await using server = await gateway(fleet, { port: 0, auth, limits: { attemptsPerAccount: 1 } });
 	const limited = async (path: string): Promise<boolean[]> => {
 		const results: boolean[] = [];
 		for (const tenant of ['acme', 'globex', 'acme']) {
-			const response = await fetch(`${edge.url}/v1/${path}`, {
+			const response = await fetch(`${server.url}/v1/${path}`, {
 				method: 'POST',
 				headers: { ...headersOf(tenant), 'content-type': 'application/json' },
 				body: '{"name":"admin"}',
@@ -90,9 +90,9 @@ test('attempts count for each tenant, except at a public operation, whose caller
 test('a proxied service gets exactly the tenant of the caller, and never one that a client claims', async () => {
 	await using erp = await Upstream.open((_request, response) => response.end());
 	const routes = [proxy('/erp/*', { to: erp.origin, auth: 'public' })];
-	await using edge = await openTestEdge({ auth, routes });
+	await using server = await openTestGateway({ auth, routes });
 	const seenWith = async (headers: Record<string, string>) => {
-		await edge.fetch('/erp/a', { headers: { ...headers, 'x-forwarded-tenant': 'forged' } });
+		await server.fetch('/erp/a', { headers: { ...headers, 'x-forwarded-tenant': 'forged' } });
 		return erp.requests.at(-1)?.headers['x-forwarded-tenant'];
 	};
 	assert.equal(await seenWith({}), undefined);
@@ -107,17 +107,17 @@ test('caches learn that a proxied response depends on the credentials', async ()
 		response.writeHead(200, { 'cache-control': 'max-age=60', vary: 'X-Forwarded-Tenant' }).end();
 	});
 	const routes = [proxy('/erp/*', { to: erp.origin, auth: 'user' })];
-	await using edge = await openTestEdge({ auth, routes });
-	const { headers } = await edge.fetch('/erp/a', { headers: headersOf('acme') });
+	await using server = await openTestGateway({ auth, routes });
+	const { headers } = await server.fetch('/erp/a', { headers: headersOf('acme') });
 	assert.equal(headers.get('vary'), 'X-Forwarded-Tenant, authorization, x-api-key');
 });
 
 test('credentials with an unusable tenant get 401, whichever verifier accepts them', async () => {
 	for (const tenant of ['', 7, null, ['acme'], 'a\0', 'a\ud83d', 'a'.repeat(256)]) {
 		const keys = apiKeys({ find: async () => ({ ...ada, tenant: tenant as string }) });
-		await using edge = await openTestEdge({ auth: credentials(auth, keys) });
+		await using server = await openTestGateway({ auth: credentials(auth, keys) });
 		for (const headers of [headersOf(tenant), { 'x-api-key': 'key' }]) {
-			assert.equal((await edge.fetch('/v1/probe/a', { headers })).status, 401, String(tenant));
+			assert.equal((await server.fetch('/v1/probe/a', { headers })).status, 401, String(tenant));
 		}
 	}
 });

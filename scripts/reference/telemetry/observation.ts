@@ -144,17 +144,17 @@ export async function observe(): Promise<Observation> {
 async function work(first: Fleet, second: Fleet): Promise<void> {
 	// The pages need not be built for this.
 	const options = { port: 0, docs: false } as const;
-	await using edge = await gateway(first, options);
+	await using server = await gateway(first, options);
 	const headers = { authorization: `Bearer ${TOKEN}` };
 	const place = (id: string) =>
-		fetch(`${edge.url}/v1/orders`, {
+		fetch(`${server.url}/v1/orders`, {
 			method: 'POST',
 			headers: { ...headers, 'content-type': 'application/json' },
 			body: JSON.stringify({ id }),
 		});
 	for (const id of [ORDER_ID, ORDER_ID]) await (await place(id)).text();
 	for (const path of [`/v1/orders/${ORDER_ID}`, '/v1/orders/bug', `/nowhere?q=${QUERY_SECRET}`]) {
-		await (await fetch(edge.url + path, { headers })).text();
+		await (await fetch(server.url + path, { headers })).text();
 	}
 	for await (const _order of first.client(Orders).watch({ id: ORDER_ID })) break;
 	const { paid } = second.client(Payments);

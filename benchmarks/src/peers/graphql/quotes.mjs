@@ -1,5 +1,5 @@
-// The schema and the resolver of all peers, with the Zod schemas of ../../edge both ways.
-import { Quote, QuoteInput, Quotes } from '../../edge/quotes.ts';
+// The schema and the resolver of all peers, with the Zod schemas of ../../gateway both ways.
+import { Quote, QuoteInput, Quotes } from '../../gateway/quotes.ts';
 
 export const typeDefs = `
 	type Quote { sku: String! quantity: Int! currency: String! unitMinor: Int! totalMinor: Int! }

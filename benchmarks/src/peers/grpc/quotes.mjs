@@ -1,8 +1,8 @@
-// The query of ../../edge on grpc-js, and the client that calls every server of the benchmark grpc.
+// The query of ../../gateway on grpc-js, and the client that calls every server of the benchmark grpc.
 import assert from 'node:assert/strict';
 import { promisify } from 'node:util';
 import { credentials, status } from '@grpc/grpc-js';
-import { Quote, QuoteInput, Quotes, unitPrice } from '../../edge/quotes.ts';
+import { Quote, QuoteInput, Quotes, unitPrice } from '../../gateway/quotes.ts';
 import { forkServer } from '../../load/server-child.ts';
 import { listen, loadProto } from './server.mjs';
 

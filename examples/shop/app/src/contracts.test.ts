@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { compareLocks, lockAggregates, lockContracts } from 'flotilla/edge';
+import { compareLocks, lockAggregates, lockContracts } from 'flotilla/gateway';
 import shop from './app.ts';
 
 const lock = JSON.parse(readFileSync(new URL('../contracts.lock.json', import.meta.url), 'utf8'));

@@ -17,14 +17,14 @@ test('the log names no email address', async () => {
 	const logs = { write: (record: LogRecord) => void records.push(record), flush: async () => {} };
 	const host = { ...nodeHost(), logs };
 	const fleet = opened.use(await run(shop, { dataDir, host, logLevel: 'debug' }));
-	const edge = opened.use(await gateway(fleet, { port: 0 }));
+	const server = opened.use(await gateway(fleet, { port: 0 }));
 	const users = fleet.client(Users);
 	const ada = { email: 'ada@example.com', name: 'Ada', password: 'analytical engine' };
 	await users.register(ada);
 	assert.equal((await users.try.register(ada)).ok, false);
 	assert.equal((await users.try.signIn({ email: ada.email, password: 'wrong one' })).ok, false);
 	for (const email of [ada.email, encodeURIComponent(ada.email)]) {
-		assert.equal((await fetch(`${edge.url}/v1/user/${email}/orders`)).status, 404);
+		assert.equal((await fetch(`${server.url}/v1/user/${email}/orders`)).status, 404);
 	}
 	const text = JSON.stringify(records);
 	assert.match(text, /emailTaken/);

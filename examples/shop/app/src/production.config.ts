@@ -10,7 +10,7 @@ export default {
 	// The pods of the cluster's Gateway. FLOTILLA_TRUSTED_PROXIES overrides it; narrow it to your subnet.
 	trustedProxies: ['10.0.0.0/8'],
 	processes: {
-		edge: { serve: [], instances: [2, 10] },
+		gateway: { serve: [], instances: [2, 10] },
 		orders: { serve: ['orders'], instances: [2, 20], busy: 0.6, memoryMiB: 512, cpus: 1 },
 		back: {
 			serve: ['users', 'products', 'payments', 'cards', 'wallets'],

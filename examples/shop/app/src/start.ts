@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { openConsole } from '@flotilla/console';
-import { bearerToken, credentials, type EdgeListener, gateway, listen } from '@flotilla/gateway';
+import { bearerToken, credentials, type GatewayListener, gateway, listen } from '@flotilla/gateway';
 import { type EmbeddedCollector, embeddedCollector } from '@flotilla/opentelemetry/collector';
 import { fallback, folder as storefront } from '@shop/storefront';
 import { tokenIssuer } from '@shop/users';
@@ -63,7 +63,7 @@ export async function openShop(settings: Settings, processId: number): Promise<O
 		bearerToken({ token: operator.token, principal: operatorPrincipal }),
 		await customerTokens(fleet),
 	);
-	const edge = opened.use(
+	const server = opened.use(
 		await gateway(fleet, {
 			listener,
 			auth,
@@ -94,7 +94,7 @@ export async function openShop(settings: Settings, processId: number): Promise<O
 	}
 	const close = opened.move();
 	return {
-		url: edge.url,
+		url: server.url,
 		operationsUrl: fleet.operationsUrl,
 		consoleUrl: telemetry?.collector?.url,
 		mailsUrl: catcher?.url,
@@ -114,7 +114,7 @@ async function telemetryOf(
 }
 
 /** Adds to an error how to choose another port if this one is in use. */
-async function listenAt({ host, port }: Settings): Promise<EdgeListener> {
+async function listenAt({ host, port }: Settings): Promise<GatewayListener> {
 	try {
 		return await listen({ host, port });
 	} catch (error) {

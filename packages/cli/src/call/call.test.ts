@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { contract } from 'flotilla';
-import { openApiDocument } from 'flotilla/edge';
+import { openApiDocument } from 'flotilla/gateway';
 import { z } from 'zod';
 import { GREETER } from '../run/testing-greeter.ts';
 import { RunningCommand } from '../run/testing-running-command.ts';
@@ -95,7 +95,7 @@ async function refusals(t: TestContext, { call }: Place): Promise<void> {
 }
 
 async function unknowns(t: TestContext, { call }: Place): Promise<void> {
-	await t.test('what the edge does not have is exit code 2, with what it has', async () => {
+	await t.test('what the gateway does not have is exit code 2, with what it has', async () => {
 		const refused = async (pattern: RegExp, ...args: readonly string[]): Promise<void> => {
 			const { code, stdout, stderr } = await call(...args);
 			assert.equal(code, 2, stderr);

@@ -6,7 +6,7 @@ import type { CallArguments } from './call.ts';
 export function addCall(program: Command): void {
 	program
 		.command('call')
-		.description('Calls an operation of a running app through its edge')
+		.description('Calls an operation of a running app through its gateway')
 		.argument('<OPERATION>', 'SERVICE.OPERATION, such as orders.place')
 		.argument('[JSON]', 'the input, a JSON object; - reads it from standard input')
 		.option('--url <URL>', 'the address of the app (default: the app that runs here)')

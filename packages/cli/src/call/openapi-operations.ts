@@ -17,9 +17,9 @@ export interface DescribedOperation {
 }
 
 /**
- * Returns the operations of the edge at a URL.
+ * Returns the operations of the gateway at a URL.
  *
- * @throws {UsageError} The document is not one of an edge.
+ * @throws {UsageError} The document is not one of a gateway.
  */
 export function operationsOf(document: unknown, url: string): readonly DescribedOperation[] {
 	try {
@@ -27,7 +27,7 @@ export function operationsOf(document: unknown, url: string): readonly Described
 		return tags.flatMap(({ operations }) => operations.map(describe));
 	} catch {
 		throw new UsageError(
-			`${url} did not return an OpenAPI document. Check that the address is that of a Flotilla edge.`,
+			`${url} did not return an OpenAPI document. Check that the address is that of a Flotilla gateway.`,
 		);
 	}
 }
@@ -58,7 +58,7 @@ export async function findOperation(
 	const service = id.split('.')[0] ?? '';
 	const ofService = ids.filter((one) => one.startsWith(`${service}.`));
 	const services = [...new Set(ids.map((one) => one.split('.')[0]))];
-	const { nearest } = await import('flotilla/edge');
+	const { nearest } = await import('flotilla/gateway');
 	const candidate = nearest(id, ofService.length > 0 ? ofService : ids);
 	const question = candidate === undefined ? '' : ` Did you mean ${candidate}?`;
 	const list =
@@ -66,5 +66,5 @@ export async function findOperation(
 			? `${service} has: ${ofService.map((one) => one.slice(service.length + 1)).join(', ')}.`
 			: `The services are: ${services.join(', ')}.`;
 	const rule = 'An operation needs `http` in its contract to be called here.';
-	throw new UsageError(`There is no operation '${id}' at the edge.${question}\n${list} ${rule}`);
+	throw new UsageError(`There is no operation '${id}' at the gateway.${question}\n${list} ${rule}`);
 }

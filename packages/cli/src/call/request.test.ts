@@ -63,7 +63,7 @@ test('what has no place, or would change the path, is refused', () => {
 	refused({ ...rename, path: '/{toString}', pathFields: ['toString'] }, {}, /lacks 'toString'/);
 });
 
-test('the document of an edge tells where each field goes', () => {
+test('the document of a gateway tells where each field goes', () => {
 	const parameter = (name: string, place: string) => ({
 		name,
 		in: place,

@@ -10,7 +10,7 @@ export interface CallRequest {
 }
 
 export interface CallOptions {
-	/** The address of the edge, without a slash at the end. */
+	/** The address of the gateway, without a slash at the end. */
 	readonly url: string;
 	readonly token: string | undefined;
 	readonly idempotencyKey: string | undefined;

@@ -63,7 +63,7 @@ export function findTarget(
 
 function runningOn(data: string): RunningProcess {
 	const root = resolve(data);
-	// `flotilla up` gives the edge a folder in its own.
+	// `flotilla up` gives the gateway a folder in its own.
 	const found = [root, ...foldersIn(root)].flatMap((folder) => readRunning(folder) ?? []);
 	if (found.length > 0) return onlyOne(found) as RunningProcess;
 	throw new UsageError(
@@ -72,7 +72,7 @@ function runningOn(data: string): RunningProcess {
 }
 
 function onlyOne(candidates: readonly RunningProcess[]): RunningProcess | undefined {
-	// The edges of one fleet share their address.
+	// The gateways of one fleet share their address.
 	if (new Set(candidates.map(({ url }) => url)).size < 2) return candidates[0];
 	const list = candidates.map(({ app, data }) => `  ${app}  --data ${shownPath(data)}`);
 	throw new UsageError(`Several apps are running here. Choose one:\n${list.join('\n')}`);

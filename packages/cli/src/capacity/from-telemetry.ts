@@ -13,8 +13,8 @@ interface Range {
 	readonly toMs: number;
 }
 
-/** The name of the edge in telemetry. */
-const EDGE = 'edge';
+/** The name of the gateway in telemetry. */
+const GATEWAY = 'gateway';
 
 /**
  * Returns the mean rate and use of an app in the last part of its telemetry.
@@ -40,7 +40,7 @@ export async function measurementOfTelemetry(
 	// The store counts in whole steps, and its own rates include the parts of them in which the app did not run.
 	const { stepMs } = await store.metric({ ...wanted, name: 'process.cpu.time', limit: 1 });
 	const range = { fromMs: Math.max(wanted.fromMs - (wanted.fromMs % stepMs), startMs), toMs };
-	const routes = await allRows((page) => store.operations({ ...range, ...page, service: EDGE }));
+	const routes = await allRows((page) => store.operations({ ...range, ...page, service: GATEWAY }));
 	const rate = sum(routes, ({ calls }) => calls * 1_000) / (toMs - range.fromMs);
 	if (!(rate > 0 && toMs > range.fromMs))
 		refuse(`The last telemetry in ${shownPath(folder)} has no requests`);
@@ -66,7 +66,7 @@ async function usagesOf(store: Store, app: string, range: Range): Promise<readon
 		const own = databases.filter(({ from }) => services.includes(from));
 		const equals = threads.filter((one) => keyOf(one) === keyOf(thread)).length;
 		return {
-			services: services.filter((name) => name !== EDGE),
+			services: services.filter((name) => name !== GATEWAY),
 			// Each worker reports the CPU time of its whole process.
 			cores:
 				(lived * cores(instance)) / threads.filter((one) => one.process === thread.process).length,

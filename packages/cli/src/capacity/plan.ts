@@ -75,7 +75,7 @@ export function planCapacity(question: Question): CapacityPlan {
 
 /** Returns one text for the same services in any order. */
 export function keyOf({ services }: Pick<Usage, 'services'>): string {
-	return services.toSorted().join('+') || 'edge';
+	return services.toSorted().join('+') || 'gateway';
 }
 
 function planGroup(question: Question, group: ProcessGroup): PlannedGroup {

@@ -7,7 +7,7 @@ import {
 	type DocumentOptions,
 	jsonSchemaDocument,
 	openApiDocument,
-} from 'flotilla/edge';
+} from 'flotilla/gateway';
 import { exitCodes } from '../exit-codes.ts';
 import { findContracts } from './find-contracts.ts';
 import { firstDifference } from './first-difference.ts';
@@ -51,7 +51,7 @@ export async function exportContracts(
 	return exitCodes.ok;
 }
 
-/** The contracts with the outputs that the edge of the project gives them. */
+/** The contracts with the outputs that the gateway of the project gives them. */
 async function asServed(
 	contracts: readonly Contract[],
 	path: string | undefined,

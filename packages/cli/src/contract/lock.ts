@@ -8,7 +8,7 @@ import {
 	lockContracts,
 	type Party,
 	parties,
-} from 'flotilla/edge';
+} from 'flotilla/gateway';
 import { exitCodes } from '../exit-codes.ts';
 import { paint } from '../terminal/paint.ts';
 import { printRows } from '../terminal/print-rows.ts';

@@ -43,7 +43,7 @@ export function addDeploy(program: Command): void {
 		)
 		.option(
 			'--trusted-proxies <LIST>',
-			'the subnets of the proxies in front of the edge; kubernetes requires them (default: as configured)',
+			'the subnets of the proxies in front of the gateway; kubernetes requires them (default: as configured)',
 		)
 		.option(
 			'--prometheus <URL>',

@@ -63,7 +63,7 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 		// Only the container knows the name by which others reach it.
 		command: ['sh', '-c', `exec ${run} --listen $$HOSTNAME:${PORTS.transport}`],
 		environment: { ...container.environment, ...variablesOf(release, group) },
-		...(group.hasEdge && { ports: [`${PORTS.http}:${PORTS.http}`] }),
+		...(group.hasGateway && { ports: [`${PORTS.http}:${PORTS.http}`] }),
 		volumes: [
 			keepsData(release, group) ? `${group.name}-data:/data` : '/data',
 			...(registryOf(release) ? [`./${registryName(release)}:${REGISTRY_FILE}:ro`] : []),
@@ -76,7 +76,7 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 		stop_grace_period: `${STOP_SECONDS}s`,
 		deploy: {
 			// Only one container can publish a port, or lock a volume.
-			replicas: group.hasEdge || keepsData(release, group) ? 1 : group.min,
+			replicas: group.hasGateway || keepsData(release, group) ? 1 : group.min,
 			resources: { limits: { memory: `${group.memoryMiB}M` } },
 		},
 	};

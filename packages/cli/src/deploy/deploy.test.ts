@@ -20,7 +20,7 @@ const CLUSTER = { namespace: 'a', gateway: 'a', prometheus: 'http://a.b', mesh: 
 const CONFIG = `// processes: { back: { instances: 1 } }
 export default {
 	processes: {
-		edge: { serve: [], instances: 2 },
+		gateway: { serve: [], instances: 2 },
 		'back': {
 			serve: ['counter'],
 			instances: [2, 4],
@@ -40,16 +40,16 @@ test('processes that cannot run are refused', () => {
 		[orders({ cpus: 2 }), /orders.cpus: .* PostgreSQL .* replicated databases/],
 		[{ prices: { serve: ['prices'], instances: 2 } }, /prices.instances: .* PostgreSQL/],
 		[{ again: { serve: ['orders'] } }, /again: 'orders' serves 'orders' already/],
-		[{ edge: { serve: [], waitingSeconds: 5 } }, /No event waits for an edge/],
-		[{ front: { serve: [] } }, /front: 'edge' has the edge already/],
-		[{ myEdge: { serve: [] } }, /myEdge: Kubernetes does not take/],
+		[{ gateway: { serve: [], waitingSeconds: 5 } }, /No event waits for a gateway/],
+		[{ front: { serve: [] } }, /front: 'gateway' has the gateway already/],
+		[{ myGateway: { serve: [] } }, /myGateway: Kubernetes does not take/],
 		[{ ['a'.repeat(48)]: { serve: [] } }, /Kubernetes does not take/],
 	] as const) {
 		assert.throws(() => releaseOn('sqlite', { ...APART, ...change }), expected);
 	}
 	assert.throws(
 		() => releaseOn('sqlite', { all: { serve: ['orders', 'users', 'prices'] } }),
-		/No process has the edge/,
+		/No process has the gateway/,
 	);
 	assert.throws(() => releaseOn('replicated', APART), /runs the whole app/);
 	assert.throws(() => releaseOn('replicated', { app: { instances: [3, 5] } }), /3, 5 or 7/);
@@ -86,7 +86,7 @@ test('two runs make the same files, without secrets, and --check finds a change'
 	);
 });
 
-test('manifests with a route require valid trusted proxies, and pass them to the edge', () =>
+test('manifests with a route require valid trusted proxies, and pass them to the gateway', () =>
 	inFolder({}, async (folder) => {
 		for (const [more, expected] of [
 			[[], /trustedProxies is not set.* FLOTILLA_TRUSTED_PROXIES/],
@@ -149,7 +149,7 @@ test('each instance with shared values gets a lasting volume, also on PostgreSQL
 		return {};
 	});
 	const shop = app('shop', [visits]);
-	const processes = { edge: { serve: [] }, visits: { serve: ['visits'], instances: [2, 4] } };
+	const processes = { gateway: { serve: [] }, visits: { serve: ['visits'], instances: [2, 4] } };
 	const release = releaseOn('postgres', processes, shop);
 	const manifests = kubernetesFiles(release, CLUSTER)['processes/visits.yaml'] ?? '';
 	assert.match(manifests, /volumeClaimTemplates/);

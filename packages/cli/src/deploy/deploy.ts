@@ -87,7 +87,7 @@ export async function deploy(
 function requireTrustedProxies({ trustedProxies }: Release): void {
 	if (trustedProxies.length > 0) return;
 	throw new UsageError(
-		"The manifests put the edge behind a Gateway, but trustedProxies is not set, so nothing was written. All clients would share the rate limits and sign-in attempts of one address. Name the subnet of the Gateway's pods in the setting trustedProxies, in FLOTILLA_TRUSTED_PROXIES, or by --trusted-proxies 10.0.0.0/8.",
+		"The manifests put the gateway behind a Gateway, but trustedProxies is not set, so nothing was written. All clients would share the rate limits and sign-in attempts of one address. Name the subnet of the Gateway's pods in the setting trustedProxies, in FLOTILLA_TRUSTED_PROXIES, or by --trusted-proxies 10.0.0.0/8.",
 	);
 }
 

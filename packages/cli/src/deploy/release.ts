@@ -24,7 +24,7 @@ export interface Release {
 	readonly arguments: readonly string[];
 	/** The services that other programs run, with their configured addresses. */
 	readonly elsewhere: Readonly<Record<string, readonly object[]>>;
-	/** The addresses and subnets of the proxies in front of the edge. They need no quotes. */
+	/** The addresses and subnets of the proxies in front of the gateway. They need no quotes. */
 	readonly trustedProxies: readonly string[];
 }
 
@@ -35,7 +35,7 @@ export const USER = 1000;
 const LAUNCHER = 'node_modules/flotilla/bin/flotilla.js';
 export const REGISTRY_FILE = '/etc/flotilla/registry.json';
 
-/** A stop waits for the requests at the edge, then for calls, for deliveries, and for `stop` of the services. */
+/** A stop waits for the requests at the gateway, then for calls, for deliveries, and for `stop` of the services. */
 export const STOP_SECONDS: number = (4 * limits.drainMs) / 1_000 + 5;
 
 /**
@@ -89,7 +89,7 @@ function checkedProxy(entry: string): string {
 
 function checkAlone(group: ProcessGroup, refuse: Refuse): void {
 	checkSqlite(group, refuse);
-	if (group.hasEdge || group.max === 1) return;
+	if (group.hasGateway || group.max === 1) return;
 	refuse(
 		[group.name, 'instances'],
 		`On SQLite, no server lists ${group.max} instances for their callers. ${WAYS_OUT}`,
@@ -97,18 +97,18 @@ function checkAlone(group: ProcessGroup, refuse: Refuse): void {
 }
 
 function checkSharing(
-	{ name, hasEdge, sharedValues, max, cpus }: ProcessGroup,
+	{ name, hasGateway, sharedValues, max, cpus }: ProcessGroup,
 	refuse: Refuse,
 ): void {
-	if (!hasEdge || !sharedValues || max * cpus === 1) return;
+	if (!hasGateway || !sharedValues || max * cpus === 1) return;
 	refuse(
 		[name, max > 1 ? 'instances' : 'cpus'],
-		'Instances of the whole app do not connect to each other, so their shared values would differ. In `processes`, name the services in `serve`, and add `edge: { serve: [] }`.',
+		'Instances of the whole app do not connect to each other, so their shared values would differ. In `processes`, name the services in `serve`, and add `gateway: { serve: [] }`.',
 	);
 }
 
-function checkMembers({ name, hasEdge, min, max, cpus }: ProcessGroup, refuse: Refuse): void {
-	if (!hasEdge)
+function checkMembers({ name, hasGateway, min, max, cpus }: ProcessGroup, refuse: Refuse): void {
+	if (!hasGateway)
 		refuse(
 			[name, 'serve'],
 			'A member of replicated databases runs the whole app. Keep one process, without `serve`.',
@@ -163,8 +163,8 @@ export function variablesOf(
 	const serve = serveOf(group);
 	return {
 		...(serve && { FLOTILLA_SERVE: serve }),
-		...(group.hasEdge && { FLOTILLA_HOST: '0.0.0.0', FLOTILLA_PORT: `${PORTS.http}` }),
-		...(group.hasEdge && proxyVariables(release)),
+		...(group.hasGateway && { FLOTILLA_HOST: '0.0.0.0', FLOTILLA_PORT: `${PORTS.http}` }),
+		...(group.hasGateway && proxyVariables(release)),
 		// Telemetry then shows one deploy for each image, instead of one for each process.
 		FLOTILLA_RUN_ID: release.image,
 		FLOTILLA_CPUS: `${group.cpus}`,

@@ -15,7 +15,7 @@ const refuse: Refuse = (path, problem) => assert.fail(`${path.join('.')}: ${prob
 
 /** A process for each service. */
 export const APART: Readonly<Record<string, object>> = {
-	edge: { serve: [], instances: [2, 10] },
+	gateway: { serve: [], instances: [2, 10] },
 	orders: { serve: ['orders'] },
 	users: { serve: ['users'] },
 	prices: { serve: ['prices'], cpus: 2 },

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { exampleOf, type JsonObject } from '@flotilla/api-page';
 import { upwards } from '@flotilla/server/cli';
 import type { Contract } from 'flotilla';
-import { knownFields, type Operation } from 'flotilla/edge';
+import { knownFields, type Operation } from 'flotilla/gateway';
 import { shellWord, shownPath } from '../terminal/shown-path.ts';
 
 /** Among this many operations, at least one can be called. */

@@ -126,7 +126,7 @@ test('the line that is printed calls an operation, and the developer may call ev
 		const greeting = await fetch(`${url}/v1/greetings/Ada`, { headers: { authorization } });
 		assert.equal(greeting.status, 200);
 		const line = await dev.says('stderr', /.*GET \/v1\/greetings.*\n/);
-		assert.match(line, /^\d\d:\d\d:\d\d\.\d{3} INFO {2}edge .* 200 .* ms trace=[0-9a-f]{8}\n$/);
+		assert.match(line, /^\d\d:\d\d:\d\d\.\d{3} INFO {2}gateway .* 200 .* ms trace=[0-9a-f]{8}\n$/);
 		assert.equal(await dev.stop('SIGTERM'), 0);
 	});
 });

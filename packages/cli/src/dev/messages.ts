@@ -1,5 +1,5 @@
 import type { TypedSettings } from '@flotilla/server/cli';
-import type { EdgeAddresses } from '../run/addresses.ts';
+import type { GatewayAddresses } from '../run/addresses.ts';
 
 /** The request to the child process, as JSON in its first argument. */
 export interface DevRequest {
@@ -16,7 +16,7 @@ export type DevMessage =
 	| { readonly kind: 'program' }
 	| ({ readonly kind: 'running' } & RunningMessage);
 
-export interface RunningMessage extends EdgeAddresses {
+export interface RunningMessage extends GatewayAddresses {
 	readonly app: string;
 	readonly processId: number;
 	readonly data: string;

@@ -2,7 +2,7 @@ import { projectOf } from '@flotilla/server/cli';
 import { runProject, startApp } from '@flotilla/server/project';
 import { withConsole } from '../console/serve.ts';
 import { extendLock } from '../contract/write-lock.ts';
-import { edgeAddresses } from '../run/addresses.ts';
+import { gatewayAddresses } from '../run/addresses.ts';
 import { UsageError } from '../usage-error.ts';
 import { callLine } from './call-line.ts';
 import { developer, isLoopback } from './developer.ts';
@@ -41,25 +41,25 @@ async function run(request: DevRequest, tell: (message: DevMessage) => void): Pr
 				verifier: async (fleet, data, host) =>
 					isLoopback(host) ? developer(fleet, data) : undefined,
 			});
-			const { fleet, edge, data } = running;
-			if (edge === undefined) {
+			const { fleet, gateway, data } = running;
+			if (gateway === undefined) {
 				await running[Symbol.asyncDispose]();
 				throw new UsageError(
 					'`flotilla dev` runs the whole app. To run a part, use `flotilla run`.',
 				);
 			}
-			const isOpen = isLoopback(edge.address.host);
+			const isOpen = isLoopback(gateway.address.host);
 			const call = await callLine(fleet.contracts, { data, isOpen });
 			tell({
 				kind: 'running',
-				...edgeAddresses(edge.url, fleet.contracts, settings),
+				...gatewayAddresses(gateway.url, fleet.contracts, settings),
 				consoleUrl: running.collector?.url,
 				app: app.name,
 				processId: id,
 				data,
 				...(call !== undefined && { call }),
 				...(!isOpen && { noDeveloper: `${settings.host} can be reached from other machines` }),
-				...(settings.port === 0 && { chosenPort: edge.address.port }),
+				...(settings.port === 0 && { chosenPort: gateway.address.port }),
 			});
 			return withConsole(running, isOpen);
 		},

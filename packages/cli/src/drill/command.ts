@@ -20,7 +20,7 @@ export function addDrill(program: Command): void {
 				'restart',
 			]),
 		)
-		.argument('<SERVICE>', 'whose process it happens to; edge means the edge')
+		.argument('<SERVICE>', 'whose process it happens to; or gateway')
 		.argument('<OPERATION>', 'what callers call: SERVICE.OPERATION, such as products.search')
 		.argument('[JSON]', 'the input, a JSON object; - reads it from standard input')
 		.option('--rate <NUMBER>', 'calls a second (default: 100)', wholeNumber(1, RATE_MAX))
@@ -42,7 +42,7 @@ const EXAMPLES = `
 Examples:
   flotilla drill kill products products.search
   flotilla drill freeze products products.get '{"sku":"COF-001"}' --rate 200 --for 30s
-  flotilla drill restart edge products.search
+  flotilla drill restart gateway products.search
 
 The fleet runs by \`flotilla up\` in this folder. FLOTILLA_TOKEN is the bearer token of the calls.
 Exit codes: 0 the fleet recovered, 1 it did not, 2 the drill was impossible, 130 stopped by Ctrl-C`;

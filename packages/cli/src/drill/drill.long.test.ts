@@ -44,7 +44,7 @@ test('a drill breaks one process of a real fleet, and measures what its callers 
 		assert.equal(refused.code, 2);
 		assert.match(
 			refused.stderr,
-			/No process here runs 'nobody'. There are processes for: asker, edge, who\. The log of `flotilla up`/,
+			/No process here runs 'nobody'. There are processes for: asker, gateway, who\. The log of `flotilla up`/,
 		);
 		assert.equal(await up.stop('SIGTERM'), 0);
 	});

@@ -49,7 +49,7 @@ function page(code: ErrorCode): string {
 		`  ${when}`,
 		'',
 		`  Effect:      ${effect}: ${effects[effect]}, unless the error itself says otherwise`,
-		`  At the edge: HTTP ${status}`,
+		`  At the gateway: HTTP ${status}`,
 		`  What to do:  ${remedy}`,
 		`  Reference:   docs/reference/errors.md#${code.toLowerCase()}`,
 	].join('\n');

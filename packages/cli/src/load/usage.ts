@@ -8,7 +8,7 @@ import { UsageError } from '../usage-error.ts';
 
 /** The mean use of resources by one process. */
 export interface Usage {
-	/** None for an edge. */
+	/** None for a gateway. */
 	readonly services: readonly string[];
 	readonly cores: number;
 	/** The shares of time that its event loops were busy, added up. */

@@ -59,7 +59,7 @@ function addOperators(add: Add): void {
 		'Prints a token with which one process can join, within 10 minutes',
 		'flotilla mesh token orders,products',
 	)
-		.argument('<SERVICES>', 'the services that it may run; gateway for the edge')
+		.argument('<SERVICES>', 'the services that it may run, or gateway')
 		.option(...DATA)
 		.action(async (services, options) => (await load()).token(services, options));
 	add(

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-/** `flotilla route`: prints the way of a request through the edge. */
+/** `flotilla route`: prints the way of a request through the gateway. */
 export function addRoute(program: Command): void {
 	program
 		.command('route')

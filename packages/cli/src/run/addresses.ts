@@ -1,22 +1,22 @@
 import type { Settings } from '@flotilla/server/cli';
 import type { Contract } from 'flotilla';
 
-/** The addresses of an edge. */
-export interface EdgeAddresses {
+/** The addresses of a gateway. */
+export interface GatewayAddresses {
 	readonly url: string;
 	/** `/v1`, for each major version with HTTP operations. */
 	readonly apiPaths: readonly string[];
-	/** Whether the edge serves the API page. */
+	/** Whether the gateway serves the API page. */
 	readonly hasDocs: boolean;
 	readonly consoleUrl?: string | undefined;
 }
 
 /** Returns the addresses of an app. */
-export function edgeAddresses(
+export function gatewayAddresses(
 	url: string,
 	contracts: readonly Contract[],
 	{ docs }: Settings,
-): EdgeAddresses {
+): GatewayAddresses {
 	return {
 		url,
 		apiPaths: apiPaths(contracts),
@@ -31,8 +31,8 @@ function apiPaths(contracts: readonly Contract[]): readonly string[] {
 	return [...new Set(versions)].toSorted((a, b) => a - b).map((version) => `/v${version}`);
 }
 
-/** Formats the addresses of an edge, one per line. */
-export function addressLines({ url, apiPaths, hasDocs, consoleUrl }: EdgeAddresses): string {
+/** Formats the addresses of a gateway, one per line. */
+export function addressLines({ url, apiPaths, hasDocs, consoleUrl }: GatewayAddresses): string {
 	return [
 		...apiPaths.map((path) => `  API      ${url}${path}`),
 		...(hasDocs ? [`  Docs     ${url}/docs`] : []),

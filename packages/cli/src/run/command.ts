@@ -6,7 +6,7 @@ export function addRun(program: Command, programArguments: readonly string[]): v
 	addSettings(
 		program
 			.command('run')
-			.description('Runs an app and its edge in production, in one process')
+			.description('Runs an app and its gateway in production, in one process')
 			.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts'),
 	)
 		.option('--json', 'JSON: one object with the addresses')

@@ -3,7 +3,7 @@ import { projectOf } from '@flotilla/server/cli';
 import type { RunningApp } from '@flotilla/server/project';
 import { runProject, startInstances } from '@flotilla/server/project';
 import { withConsole } from '../console/serve.ts';
-import { addressLines, edgeAddresses } from './addresses.ts';
+import { addressLines, gatewayAddresses } from './addresses.ts';
 
 export interface RunRequest {
 	readonly path: string | undefined;
@@ -28,11 +28,11 @@ export async function runApp(request: RunRequest): Promise<void> {
 	});
 }
 
-function jsonOf({ edge, fleet, data }: RunningApp, processId: number): string {
+function jsonOf({ gateway, fleet, data }: RunningApp, processId: number): string {
 	const { name: app, address } = fleet;
 	return JSON.stringify({
 		app,
-		...(edge && { url: edge.url }),
+		...(gateway && { url: gateway.url }),
 		processId,
 		data,
 		...(address && { address: `${address.host}:${address.port}` }),
@@ -40,18 +40,18 @@ function jsonOf({ edge, fleet, data }: RunningApp, processId: number): string {
 }
 
 function textOf(
-	{ edge, fleet, data, collector }: RunningApp,
+	{ gateway, fleet, data, collector }: RunningApp,
 	settings: Settings,
 	processId: number,
 ): string {
 	const { name, address, operationsUrl } = fleet;
 	const lines =
-		edge &&
+		gateway &&
 		addressLines({
-			...edgeAddresses(edge.url, fleet.contracts, settings),
+			...gatewayAddresses(gateway.url, fleet.contracts, settings),
 			consoleUrl: collector?.url,
 		});
-	const what = edge === undefined ? `${String(settings.serve)} of ${name}` : name;
+	const what = gateway === undefined ? `${String(settings.serve)} of ${name}` : name;
 	return [
 		`${what} runs in process ${processId}, data in ${data}\n`,
 		...(lines === undefined ? [] : [lines]),

@@ -62,7 +62,7 @@ export class RunningCommand implements AsyncDisposable {
 		return found.promise.finally(() => clearTimeout(late));
 	}
 
-	/** Returns the address of the edge once it is printed. */
+	/** Returns the address of the gateway once it is printed. */
 	url(): Promise<string> {
 		return this.says('stdout', /OpenAPI +(http:\S+)\/openapi\.json/);
 	}

@@ -62,7 +62,7 @@ export async function status({ data, json }: AskedProcesses): Promise<void> {
 		app,
 		String(processId),
 		duration(Date.now() - startedAtMs),
-		serves.join(', ') || 'the edge',
+		serves.join(', ') || 'the gateway',
 	]);
 	const problems = [...unanswered, ...processes.flatMap(brokenLinks), ...readers.flatMap(backlog)];
 	const all = table([['APP', 'PROCESS', 'SINCE', 'RUNS'], ...rows]);

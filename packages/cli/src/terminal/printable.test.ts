@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { contract } from 'flotilla';
-import { openApiDocument } from 'flotilla/edge';
+import { openApiDocument } from 'flotilla/gateway';
 import { flotilla, inFolder } from '../sim/testing-command.ts';
 import { printable } from './printable.ts';
 
@@ -16,7 +16,7 @@ test('text of strangers can neither steer the terminal nor reverse a line', () =
 
 const Shop = contract('shop', { version: 1, queries: { get: { http: 'GET /a', auth: 'public' } } });
 
-test('no command prints the control characters of a process, an edge or a file', () =>
+test('no command prints the control characters of a process, a gateway or a file', () =>
 	inFolder({}, async (folder) => {
 		const text = 'evil\u001b]52;c;aWQK\u0007\u009b2J\u202e\r';
 		const link = { service: '', endpoint: '', instance: null, lastFailure: text };

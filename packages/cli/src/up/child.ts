@@ -3,7 +3,7 @@
 import { projectOf } from '@flotilla/server/cli';
 import { runProject, startInstances } from '@flotilla/server/project';
 import { endAfterParent } from '../process/orphan-watch.ts';
-import { edgeAddresses } from '../run/addresses.ts';
+import { gatewayAddresses } from '../run/addresses.ts';
 import { callDelay } from './call-delay.ts';
 import type { MemberMessage, MemberRequest } from './messages.ts';
 import { NetworkCut } from './network-cut.ts';
@@ -29,10 +29,10 @@ await runProject({
 			appDir,
 			sharesPort,
 		});
-		const { edge, fleet, addresses } = running;
+		const { gateway, fleet, addresses } = running;
 		const message: MemberMessage = {
 			addresses,
-			...(edge && { edge: edgeAddresses(edge.url, fleet.contracts, settings) }),
+			...(gateway && { gateway: gatewayAddresses(gateway.url, fleet.contracts, settings) }),
 		};
 		if (process.connected) process.send?.(message);
 		return running;

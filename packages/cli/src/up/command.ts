@@ -12,7 +12,7 @@ export function addUp(program: Command): void {
 	addSettings(
 		program
 			.command('up')
-			.description('Runs each service in a process of its own, and the edge in front')
+			.description('Runs each service in a process of its own, and the gateway in front')
 			.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts'),
 		partSettings,
 	)

@@ -26,7 +26,7 @@ export interface FleetProcess {
 /**
  * Finds the processes that run a service.
  *
- * @param service `edge` means the processes without a service.
+ * @param service `gateway` means the processes without a service.
  * @param fleet The data folder of the fleet; when absent, that of `flotilla up` in this folder.
  * @throws {UsageError} No process runs it here.
  */
@@ -38,7 +38,7 @@ export async function processesOf(
 		findOperationsPorts(fleet).map(async (port) => ({ port, ...(await processAt(port)) })),
 	);
 	const names = ({ serves }: ProcessStatus): readonly (string | undefined)[] =>
-		serves.length === 0 ? ['edge'] : serves.map((one) => one.split('@')[0]);
+		serves.length === 0 ? ['gateway'] : serves.map((one) => one.split('@')[0]);
 	const wanted = running.filter((one) => names(one).includes(service));
 	if (wanted.length > 0) {
 		return wanted.map(({ port, processId }) => ({ processId, data: port.data, fleet }));

@@ -7,7 +7,7 @@ import { Restarts } from './restarts.ts';
 /** How many of its last lines are repeated when a process is given up. */
 const LINES_KEPT = 20;
 
-/** Longer than an edge or a service waits for the calls in progress. */
+/** Longer than a gateway or a service waits for the calls in progress. */
 const STOP_MS = 15_000;
 
 export interface MemberOptions {

@@ -1,6 +1,6 @@
 import type { TypedSettings } from '@flotilla/server/cli';
 import type { Address } from 'flotilla/run';
-import type { EdgeAddresses } from '../run/addresses.ts';
+import type { GatewayAddresses } from '../run/addresses.ts';
 
 /** The request to a process of `flotilla up`, as JSON in its first argument. */
 export interface MemberRequest {
@@ -9,13 +9,13 @@ export interface MemberRequest {
 	readonly typed: TypedSettings;
 	/** The data directory of the whole app. */
 	readonly appDir: string;
-	/** Whether other edges listen on the same port. */
+	/** Whether other gateways listen on the same port. */
 	readonly sharesPort?: boolean;
 }
 
 /** Tells that a process runs. */
 export interface MemberMessage {
-	/** The address of each of its instances for other processes; none for the edge. */
+	/** The address of each of its instances for other processes; none for the gateway. */
 	readonly addresses: readonly Address[];
-	readonly edge?: EdgeAddresses;
+	readonly gateway?: GatewayAddresses;
 }

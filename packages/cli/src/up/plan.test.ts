@@ -11,10 +11,10 @@ const shop = {
 	refuse: (_: unknown, problem: string) => assert.fail(problem),
 };
 
-test('each instance is a process, and the edge is one', () => {
+test('each instance is a process, and the gateway is one', () => {
 	const names = (instances?: string) => planOf(shop, instances, false).map(({ name }) => name);
-	assert.deepEqual(names(), ['prices-1', 'orders-1', 'edge']);
-	assert.deepEqual(names('prices=2'), ['prices-1', 'prices-2', 'orders-1', 'edge']);
+	assert.deepEqual(names(), ['prices-1', 'orders-1', 'gateway']);
+	assert.deepEqual(names('prices=2'), ['prices-1', 'prices-2', 'orders-1', 'gateway']);
 	const spare = planOf(shop, 'prices=1..3', false).filter(({ isSpare }) => isSpare);
 	assert.deepEqual(
 		spare.map(({ name }) => name),

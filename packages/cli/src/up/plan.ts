@@ -6,12 +6,12 @@ import {
 	INSTANCES_MAX,
 	type ProcessGroup,
 } from '@flotilla/server/project';
-import { nearest } from 'flotilla/edge';
+import { nearest } from 'flotilla/gateway';
 import { UsageError } from '../usage-error.ts';
 
 /** A process of `flotilla up`. */
 export interface Planned {
-	/** The name in logs and of its data folder: `orders-1`, or `edge` if there is only one. */
+	/** The name in logs and of its data folder: `orders-1`, or `gateway` if there is only one. */
 	readonly name: string;
 	readonly group: ProcessGroup;
 	/** Whether it only runs while the load needs it. */
@@ -19,7 +19,7 @@ export interface Planned {
 }
 
 /**
- * Plans the configured processes, or else one for each service. Those of the edge come last.
+ * Plans the configured processes, or else one for each service. Those of the gateway come last.
  *
  * @param instances `products=3,orders=2..8`: other numbers of instances, or their bounds.
  * @throws {UsageError} A name is unknown, a number is out of range, or two instances have no common
@@ -32,7 +32,7 @@ export function planOf(
 ): readonly Planned[] {
 	const groups = configured ?? [
 		...app.services.map(({ contract: { name } }) => groupOf(app, name, { serve: [name] })),
-		groupOf(app, 'edge', { serve: [] }),
+		groupOf(app, 'gateway', { serve: [] }),
 	];
 	const counts = countsOf(instances);
 	const known = groups.map(({ name }) => name);
@@ -46,9 +46,9 @@ export function planOf(
 		const wanted = { ...given, ...counts.get(given.name) };
 		if (!hasServer) checkSqlite(wanted, refuse);
 		const group =
-			wanted.hasEdge && !CAN_SHARE_PORTS ? { ...wanted, min: 1, max: 1, cpus: 1 } : wanted;
+			wanted.hasGateway && !CAN_SHARE_PORTS ? { ...wanted, min: 1, max: 1, cpus: 1 } : wanted;
 		return Array.from({ length: group.max }, (_, index) => ({
-			name: group.hasEdge && group.max === 1 ? group.name : `${group.name}-${index + 1}`,
+			name: group.hasGateway && group.max === 1 ? group.name : `${group.name}-${index + 1}`,
 			group,
 			isSpare: index >= group.min,
 		}));

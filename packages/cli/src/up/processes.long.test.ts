@@ -27,7 +27,7 @@ async function processesOfTwoThreads(url: string): Promise<number> {
 }
 
 test(
-	'up runs the configured processes: two edges on one port, and two workers in a process',
+	'up runs the configured processes: two gateways on one port, and two workers in a process',
 	options,
 	() => {
 		const config = `export default { processes: {
@@ -42,7 +42,7 @@ test(
 	},
 );
 
-test('the workers of run share the port of the edge, and stop with their process', options, () =>
+test('the workers of run share the port of the gateway, and stop with their process', options, () =>
 	inFolder({ 'app.ts': THREADS }, async (folder) => {
 		await using run = new RunningCommand({ folder }, 'run', '--port', '0', '--cpus', '2');
 		assert.equal(await processesOfTwoThreads(await run.url()), 1);

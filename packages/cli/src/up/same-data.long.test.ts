@@ -34,7 +34,7 @@ for (const data of [[], ['--data', 'data']]) {
 			};
 			assert.deepEqual(await add('up', rejectsSecondWriter), { count: 1 });
 			assert.deepEqual(await add('run'), { count: 2 });
-			const processes = "{ core: { serve: ['notes'] }, edge: { serve: [] } }";
+			const processes = "{ core: { serve: ['notes'] }, gateway: { serve: [] } }";
 			writeFileSync(
 				join(folder, 'flotilla.config.ts'),
 				`export default { processes: ${processes} };`,

@@ -27,13 +27,13 @@ test('each instance is a process; one that is killed fails no call, and is repla
 		}
 		await up.says('stderr', /^who-\d +ended by SIGKILL, starts again in 0.1 s$/m);
 
-		const edge = () =>
-			JSON.parse(readFileSync(join(folder, '.flotilla/processes-edge/running.json'), 'utf8'));
-		const { processId } = edge();
+		const gateway = () =>
+			JSON.parse(readFileSync(join(folder, '.flotilla/processes-gateway/running.json'), 'utf8'));
+		const { processId } = gateway();
 		process.kill(processId, 'SIGKILL');
-		await up.says('stderr', /^edge +ended by SIGKILL/m);
-		while (edge().processId === processId) await setTimeout(20);
-		assert.equal(edge().url, url, 'the new edge has the port of the old one');
+		await up.says('stderr', /^gateway +ended by SIGKILL/m);
+		while (gateway().processId === processId) await setTimeout(20);
+		assert.equal(gateway().url, url, 'the new gateway has the port of the old one');
 		seen.add(await ask());
 
 		let isOver = false;
@@ -49,7 +49,7 @@ test('each instance is a process; one that is killed fails no call, and is repla
 		assert.match(restarted.stdout, /^(who: process \d+ has replaced \d+\n){2}$/, restarted.stderr);
 		const { stdout } = await flotilla(folder, 'status');
 		assert.equal(stdout.match(/^processes +\d+ +.* who@1$/gm)?.length, 2, stdout);
-		assert.match(stdout, /the edge/);
+		assert.match(stdout, /the gateway/);
 		assert.equal(await up.stop('SIGTERM'), 0);
 		for (const one of seen) await gone(one);
 		assert.ok(!existsSync(join(folder, '.flotilla/processes.instances.json')));
@@ -69,22 +69,22 @@ async function callersKnow(service: string, folder: string): Promise<void> {
 }
 
 /** An app that leaves its only service to another program, whose address the registry repeats. */
-const EDGE = `
+const GATEWAY = `
 import { app, contract } from 'flotilla';
 import { z } from 'zod';
 
 const Who = contract('who', { version: 1, queries: { am: { output: z.object({ i: z.int() }) } } });
-export default app('edge-alone', [], { elsewhere: [Who] });
+export default app('gateway-alone', [], { elsewhere: [Who] });
 `;
 
-test('an app whose services run elsewhere has an edge, and lists them to others', async () => {
+test('an app whose services run elsewhere has a gateway, and lists them to others', async () => {
 	const listed = { who: [{ host: '127.0.0.1', port: 7400 }] };
-	const files = { 'app.ts': EDGE, 'others.json': JSON.stringify(listed) };
+	const files = { 'app.ts': GATEWAY, 'others.json': JSON.stringify(listed) };
 	await inFolder(files, async (folder) => {
 		const place = { folder, variables: { FLOTILLA_REGISTRY: 'others.json' } };
 		await using up = new RunningCommand(place, 'up', '--port', '0');
 		assert.equal((await fetch(`${await up.url()}/openapi.json`)).status, 200);
-		const instances = readFileSync(join(folder, '.flotilla/edge-alone.instances.json'), 'utf8');
+		const instances = readFileSync(join(folder, '.flotilla/gateway-alone.instances.json'), 'utf8');
 		assert.deepEqual(JSON.parse(instances), { 'who@1': listed.who });
 		assert.equal(await up.stop('SIGTERM'), 0);
 	});
@@ -184,7 +184,7 @@ export default app(`,
 test('a service that cannot start is tried less and less often, and the others go on', async () => {
 	await inFolder({ 'app.ts': BROKEN }, async (folder) => {
 		await using up = new RunningCommand({ folder }, 'up', '--port', '0');
-		await up.says('stdout', /^processes runs in 3 of 4 processes: who-1, asker-1, edge$/m);
+		await up.says('stdout', /^processes runs in 3 of 4 processes: who-1, asker-1, gateway$/m);
 		assert.equal((await fetch(`${await up.url()}/v1/ask`)).status, 200);
 		await up.says('stderr', /^broken-1 +ended with exit code 0, starts again in 0.2 s$/m);
 		assert.equal(await up.stop('SIGTERM'), 0);

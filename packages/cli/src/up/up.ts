@@ -12,7 +12,7 @@ import { serveConsole } from '../console/serve.ts';
 import { isLoopback } from '../dev/developer.ts';
 import { faults } from '../drill/faults.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { addressLines, type EdgeAddresses } from '../run/addresses.ts';
+import { addressLines, type GatewayAddresses } from '../run/addresses.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
 import { admitData, admitFleet } from './admission.ts';
@@ -31,7 +31,7 @@ export interface UpRequest {
 }
 
 /**
- * Runs the configured processes of an app, or else one for each service and one for the edge.
+ * Runs the configured processes of an app, or else one for each service and one for the gateway.
  *
  * @returns The exit code, after a signal to stop.
  * @throws {UsageError} There is no such app, or the instances are impossible. Nothing was started.
@@ -73,19 +73,19 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 		});
 	const telemetry = settings.telemetry ?? collector?.url ?? 'off';
 	const always = plan.filter(({ isSpare }) => !isSpare);
-	const edges = always.filter(({ group }) => group.hasEdge);
-	const [firstEdge, ...otherEdges] = edges as [Planned, ...Planned[]];
+	const gateways = always.filter(({ group }) => group.hasGateway);
+	const [firstGateway, ...otherGateways] = gateways as [Planned, ...Planned[]];
 	const started = new Map<Planned, MemberMessage>();
 	/** Those that have run, or ended before. */
 	const tried = new Set<Planned>();
-	let edge: Promise<void> | undefined;
+	let gateway: Promise<void> | undefined;
 	/**
-	 * Before it opens, the edge may call services, for the keys of tokens. So it starts last, but does not wait for
+	 * Before it opens, the gateway may call services, for the keys of tokens. So it starts last, but does not wait for
 	 * services that cannot start.
 	 */
-	const startEdge = (): void => {
-		if (tried.size < always.length - edges.length || interruption.signal.aborted) return;
-		edge ??= processes.start(firstEdge);
+	const startGateway = (): void => {
+		if (tried.size < always.length - gateways.length || interruption.signal.aborted) return;
+		gateway ??= processes.start(firstGateway);
 	};
 	using scaling = new DisposableStack();
 	const processes = new Processes({
@@ -94,8 +94,8 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 		requestOf: (planned) => {
 			const { group } = planned;
 			const own = { serve: serveOf(group), cpus: `${group.cpus}`, data: dataOf(planned) };
-			// With port 0, clients keep the address that the first process of the edge got.
-			const url = started.get(firstEdge)?.edge?.url;
+			// With port 0, clients keep the address that the first process of the gateway got.
+			const url = started.get(firstGateway)?.gateway?.url;
 			const port = (url && new URL(url).port) || typed.port;
 			return {
 				path,
@@ -108,34 +108,34 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 			const isFirst = !started.has(planned);
 			if (isFirst) started.set(planned, message);
 			tried.add(planned);
-			startEdge();
-			if (message.edge === undefined || !isFirst || interruption.signal.aborted) return;
+			startGateway();
+			if (message.gateway === undefined || !isFirst || interruption.signal.aborted) return;
 			// Only now is their port known.
-			if (planned === firstEdge) for (const other of otherEdges) void processes.start(other);
-			if (planned.isSpare || !edges.every((one) => started.has(one))) return;
+			if (planned === firstGateway) for (const other of otherGateways) void processes.start(other);
+			if (planned.isSpare || !gateways.every((one) => started.has(one))) return;
 			const running = always.filter((one) => started.has(one));
-			const addresses = { ...message.edge, consoleUrl: collector?.url };
-			greet(app, { running, missing: always.length - running.length, edge: addresses }, json);
+			const addresses = { ...message.gateway, consoleUrl: collector?.url };
+			greet(app, { running, missing: always.length - running.length, gateway: addresses }, json);
 			scaling.use(new Autoscaling({ plan, processes, dataOf }));
 		},
 		onEnded: (planned) => {
 			tried.add(planned);
-			startEdge();
+			startGateway();
 		},
 	});
 	interruption.onImpatience = () => processes.killAll();
 	const services = Promise.all(
-		always.filter(({ group }) => !group.hasEdge).map((planned) => processes.start(planned)),
+		always.filter(({ group }) => !group.hasGateway).map((planned) => processes.start(planned)),
 	);
-	startEdge();
-	await Promise.race([interruption.requested(), services.then(() => edge)]);
+	startGateway();
+	await Promise.race([interruption.requested(), services.then(() => gateway)]);
 	scaling.dispose();
 	// Ends all faults: a frozen process could not stop.
 	await served?.[Symbol.asyncDispose]();
-	// The last calls of the edge may still need any service.
-	await Promise.all(plan.filter(({ group }) => group.hasEdge).map((one) => processes.stop(one)));
+	// The last calls of the gateway may still need any service.
+	await Promise.all(plan.filter(({ group }) => group.hasGateway).map((one) => processes.stop(one)));
 	await processes.stopAll();
-	await Promise.all([services, edge]);
+	await Promise.all([services, gateway]);
 	// Without a request to stop, all processes stay down.
 	return interruption.signal.aborted ? interruption.endCode : exitCodes.found;
 }
@@ -144,17 +144,17 @@ interface Greeting {
 	readonly running: readonly Planned[];
 	/** The number of processes that could not start yet. */
 	readonly missing: number;
-	readonly edge: EdgeAddresses;
+	readonly gateway: GatewayAddresses;
 }
 
-function greet({ name }: App, { running, missing, edge }: Greeting, json: boolean): void {
+function greet({ name }: App, { running, missing, gateway }: Greeting, json: boolean): void {
 	const processes = running.map((planned) => planned.name);
 	if (json) {
-		console.log(JSON.stringify({ app: name, url: edge.url, processes }));
+		console.log(JSON.stringify({ app: name, url: gateway.url, processes }));
 		return;
 	}
 	const count =
 		missing === 0 ? processes.length : `${processes.length} of ${processes.length + missing}`;
 	const title = paint('bold', `${name} runs in ${count} processes`);
-	console.log(`${title}: ${processes.join(', ')}\n\n${addressLines(edge)}\n`);
+	console.log(`${title}: ${processes.join(', ')}\n\n${addressLines(gateway)}\n`);
 }

@@ -19,7 +19,7 @@ export interface RedisOptions {
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL is not one of Redis.
  * @example
- * await using edge = await gateway(fleet, { rates, rateStore: redis({ url: 'redis://localhost' }) });
+ * await using server = await gateway(fleet, { rates, rateStore: redis({ url: 'redis://localhost' }) });
  */
 export function redis({ url, prefix = 'flotilla:' }: RedisOptions): RateStore & LockStore {
 	if (!/^rediss?:\/\/[^/]/.test(url) || !URL.canParse(url)) {

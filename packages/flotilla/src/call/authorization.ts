@@ -4,7 +4,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 
 /**
  * The reason why a user may not call an operation; `undefined` if they may. It is checked where the operation
- * runs: the contract there may be newer than that of the edge.
+ * runs: the contract there may be newer than that of the gateway.
  */
 export function authorizationError(
 	{ address, auth = 'public' }: Operation,

@@ -23,7 +23,7 @@ export interface CallRequest {
 	readonly traceparent: string;
 	readonly tracestate: string | undefined;
 	readonly principal: Principal | undefined;
-	/** Only in a mesh: the principal as the edge has signed it. */
+	/** Only in a mesh: the principal as the gateway has signed it. */
 	readonly principalToken: string | undefined;
 	/** The calling service; `undefined` for calls from outside the fleet. */
 	readonly from: string | undefined;

@@ -59,7 +59,7 @@ export function notFromGateway(operation: Operation, status: number): CodedError
 	return failure('FLOTILLA_HTTP_FAILED', effectIfLost(operation), operation, text, more);
 }
 
-/** The edge's format for errors: problem details (RFC 9457). */
+/** The gateway's format for errors: problem details (RFC 9457). */
 interface Problem {
 	readonly type: string;
 	readonly detail: string;

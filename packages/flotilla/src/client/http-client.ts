@@ -1,7 +1,7 @@
 import { createClientWith } from '../call/client.ts';
 import type { Calls, Tries } from '../contract/client.ts';
 import type { Contract } from '../contract/contract.ts';
-import { Edge, type HttpCallOptions, type HttpClientOptions } from './edge.ts';
+import { Gateway, type HttpCallOptions, type HttpClientOptions } from './gateway.ts';
 import { web } from './web.ts';
 
 type Reachable<Operations> = {
@@ -46,10 +46,10 @@ export function httpClient<C extends Contract>(
 	options: HttpClientOptions = {},
 ): HttpClient<C> {
 	const reachable = [...contract.operations].filter(([, { http }]) => http !== undefined);
-	const edge = new Edge(options, web);
+	const gateway = new Gateway(options, web);
 	const calls = { ...contract, operations: new Map(reachable) };
 	// The gateway decides who calls, so no option needs to be dropped.
-	return createClientWith(calls, edge, (given: HttpCallOptions) => ({
+	return createClientWith(calls, gateway, (given: HttpCallOptions) => ({
 		...given,
 	})) as unknown as HttpClient<C>;
 }

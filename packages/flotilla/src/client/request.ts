@@ -3,7 +3,7 @@ import type { JsonSchema } from '../contract/schema.ts';
 import { allowedTypes, itemSchemas, knownFields } from '../contract/unknown-fields.ts';
 import { failure } from './failure.ts';
 
-/** A request to the edge. */
+/** A request to the gateway. */
 export interface HttpRequest {
 	readonly method: string;
 	/** Path and query: `/v1/orders/7?full=true`. */

@@ -1,4 +1,4 @@
-/** The authenticated caller. Only a verifier at the edge sets it; every call passes it on. */
+/** The authenticated caller. Only a verifier at the gateway sets it; every call passes it on. */
 export interface Principal {
 	/** The identifier of the caller, unique for its issuer: at most 255 characters. */
 	readonly subject: string;

@@ -42,13 +42,13 @@ export interface HttpBinding {
 	/** The status of a successful response; 200 when absent. */
 	readonly status?: number;
 	/**
-	 * For a command whose answer is not final yet, such as a pending order: the edge waits for the
+	 * For a command whose answer is not final yet, such as a pending order: the gateway waits for the
 	 * outcome before it responds, within a limit (RFC 7240, `Prefer: wait`).
 	 */
 	readonly awaitOutcome?: AwaitOutcome;
 	/**
 	 * The field of the input that names an account, for operations that check or hash a password: `email`. The
-	 * edge limits the attempts for each account and each client address, before it calls the service.
+	 * gateway limits the attempts for each account and each client address, before it calls the service.
 	 */
 	readonly limitAttemptsBy?: string;
 	/**
@@ -58,7 +58,7 @@ export interface HttpBinding {
 	 */
 	readonly version?: string;
 	/**
-	 * The field with a secret of a browser, such as `refreshToken`: an optional string. Between the edge and its clients
+	 * The field with a secret of a browser, such as `refreshToken`: an optional string. Between the gateway and its clients
 	 * it travels in a cookie that scripts cannot read, never in a body. After each answer the browser keeps what the
 	 * output has in this field, or nothing. Pages of other origins cannot use it. Needs `idempotent`, because recorded
 	 * answers would keep the secret.
@@ -66,12 +66,12 @@ export interface HttpBinding {
 	readonly cookie?: string;
 	/**
 	 * For a streaming query: the field with the token from which a client resumes, such as `token`. Each value has it,
-	 * and the input may. The edge sends it as the id of each server-sent event, and takes it from `Last-Event-ID`.
+	 * and the input may. The gateway sends it as the id of each server-sent event, and takes it from `Last-Event-ID`.
 	 */
 	readonly resume?: string;
 }
 
-/** How the edge waits for the outcome of a command. */
+/** How the gateway waits for the outcome of a command. */
 export interface AwaitOutcome {
 	/** A streaming query of the same contract that returns newer answers. The answer's fields are its input. */
 	readonly watch: string;
@@ -87,7 +87,7 @@ export interface Deprecation {
 	readonly since: string;
 	/** The day from which it may be removed: `2027-12-01`. */
 	readonly sunset?: string;
-	/** The address of a page that tells what to use instead: `https://…`, or a path of the edge. */
+	/** The address of a page that tells what to use instead: `https://…`, or a path of the gateway. */
 	readonly see?: string;
 }
 

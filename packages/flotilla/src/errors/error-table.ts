@@ -433,7 +433,7 @@ export const errorTable = {
 		status: 413,
 		remedy: 'Send less data, or raise the limit if both sides have the memory for it.',
 	},
-	// The edge.
+	// The gateway.
 	FLOTILLA_UPSTREAM_FAILED: {
 		when: 'A service behind a proxy route cannot be reached, or broke off.',
 		effect: 'unknown',
@@ -468,7 +468,7 @@ export const errorTable = {
 		when: 'A page of another origin made a browser call with a cookie of an operation or with a client certificate, or open a WebSocket.',
 		effect: 'none',
 		status: 403,
-		remedy: 'Call it from a page of the edge, or name the origin of the page in `cors`.',
+		remedy: 'Call it from a page of the gateway, or name the origin of the page in `cors`.',
 	},
 	FLOTILLA_CONTENT_TYPE_UNSUPPORTED: {
 		when: 'The content type of the body is not supported.',

@@ -97,12 +97,12 @@ function clockTime(time: string): string {
 }
 
 /**
- * Returns the service of a record: `orders` for `orders@1/place` and `orders transaction`, the edge
+ * Returns the service of a record: `orders` for `orders@1/place` and `orders transaction`, the gateway
  * for a request.
  */
 export function serviceOfRecord({ service, name, http_request_method: method }: LogFields): string {
 	if (typeof service === 'string') return service;
-	if (method !== undefined) return 'edge';
+	if (method !== undefined) return 'gateway';
 	return typeof name === 'string' ? (/^[a-z0-9-]+(?=[@ ])/.exec(name)?.[0] ?? '') : '';
 }
 

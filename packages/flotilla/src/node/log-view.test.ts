@@ -45,7 +45,7 @@ test('a request is its method, its route and its status', () => {
 	};
 	assert.equal(
 		shown(record(request)),
-		'TIME.123 INFO  edge       GET /v1/orders 401 FLOTILLA_UNAUTHENTICATED trace=6bb8ddc4\n',
+		'TIME.123 INFO  gateway    GET /v1/orders 401 FLOTILLA_UNAUTHENTICATED trace=6bb8ddc4\n',
 	);
 });
 

@@ -148,11 +148,11 @@ test('the scopes of a user are checked where the operation runs', async () => {
 	}
 	assert.deepEqual(await caller.client(Porter).ask(), { text: 'secret' });
 
-	// An edge with an older contract accepts guests.
-	using edge = await enterRaw(server.address as Endpoint);
+	// A gateway with an older contract accepts guests.
+	using gateway = await enterRaw(server.address as Endpoint);
 	const request = { to: 'greeter@1/secret', traceparent: '', depth: 0 };
-	edge.send([frameKind.request, 1, request]);
-	assert.match((await edge.next())?.body ?? '', /FLOTILLA_UNAUTHENTICATED/);
-	edge.send([frameKind.request, 2, { ...request, from: 'porter', internal: true }]);
-	assert.match((await edge.next())?.body ?? '', /FLOTILLA_FORBIDDEN/);
+	gateway.send([frameKind.request, 1, request]);
+	assert.match((await gateway.next())?.body ?? '', /FLOTILLA_UNAUTHENTICATED/);
+	gateway.send([frameKind.request, 2, { ...request, from: 'porter', internal: true }]);
+	assert.match((await gateway.next())?.body ?? '', /FLOTILLA_FORBIDDEN/);
 });

@@ -29,7 +29,7 @@ export interface Fleet extends AsyncDisposable {
 	/**
 	 * Creates a typed client for callers outside of services. All clients of a fleet are one session for `causal` reads.
 	 *
-	 * @param caller The principal on whose behalf it calls: their scopes must suffice, as at the edge; a guest when
+	 * @param caller The principal on whose behalf it calls: their scopes must suffice, as at the gateway; a guest when
 	 *   its principal is `undefined`. Without a caller, the program itself calls, and may call every operation.
 	 */
 	client<C extends Contract>(

@@ -96,7 +96,7 @@ test('a full disk makes a process unready', {
 	]);
 });
 
-test('a needed service that cannot be reached makes a process unready, an edge only when all are away', async () => {
+test('a needed service that cannot be reached makes a process unready, a gateway only when all are away', async () => {
 	await using opened = new AsyncDisposableStack();
 	const shop = app('shop', [stock, orders]);
 	const known: Record<string, Address[]> = { stock: [], orders: [] };
@@ -112,17 +112,17 @@ test('a needed service that cannot be reached makes a process unready, an edge o
 	};
 	const first = await start(['stock']);
 	const second = await start(['orders']);
-	const edge = await start([]);
+	const gateway = await start([]);
 	const [stockIsWell, ordersAreWell] = ['stock', 'orders'].map((name) => ({
 		name: `service ${name}@1`,
 		ok: true,
 	}));
 	assert.deepEqual(await second.health(), { ready: true, parts: [stockIsWell] });
-	assert.deepEqual(await edge.health(), { ready: true, parts: [stockIsWell, ordersAreWell] });
+	assert.deepEqual(await gateway.health(), { ready: true, parts: [stockIsWell, ordersAreWell] });
 	await first.close();
 	const stockIsAway = { name: 'service stock@1', ok: false, reason: 'FLOTILLA_UNAVAILABLE' };
 	assert.deepEqual(await second.health(), { ready: false, parts: [stockIsAway] });
-	assert.deepEqual(await edge.health(), { ready: true, parts: [stockIsAway, ordersAreWell] });
+	assert.deepEqual(await gateway.health(), { ready: true, parts: [stockIsAway, ordersAreWell] });
 	await second.close();
-	assert.equal((await edge.health()).ready, false);
+	assert.equal((await gateway.health()).ready, false);
 });

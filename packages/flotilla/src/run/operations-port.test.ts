@@ -23,7 +23,7 @@ async function open(options: Partial<RunOptions> = {}, features: readonly Featur
 	return { fleet, dataDir, ask, [Symbol.asyncDispose]: () => opened.disposeAsync() };
 }
 
-test('a process without an edge tells its operators its health and metrics', async () => {
+test('a process without a gateway tells its operators its health and metrics', async () => {
 	await using worker = await open();
 	assert.deepEqual(await (await worker.ask('/health/live')).json(), { live: true });
 	await worker.fleet.ready();

@@ -23,7 +23,7 @@ export interface App {
  * @param name 1 to 40 of `a-z`, `0-9` and `-`, starting with a letter.
  * @param services Services, and the older versions of their contracts that they serve too.
  * @param options.elsewhere The contracts of services that other programs run, also in several versions. Processes with
- *   a `transport` find their instances in its registry, and the edge serves their routes.
+ *   a `transport` find their instances in its registry, and the gateway serves their routes.
  * @param options.features Capabilities of each process, such as messaging: each a `FeatureFactory` of
  *   `flotilla/run`. They start in this order, after those of the platform.
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: an entry is no service, two have the same name, or nothing

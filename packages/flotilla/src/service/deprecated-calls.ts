@@ -14,7 +14,7 @@ export function countedIfDeprecated(
 		const labels = { 'rpc.service': `${service}@${version}`, 'rpc.method': name };
 		const counter = metrics.counter(
 			'flotilla.deprecated_calls',
-			'Calls of deprecated operations, by calling service; `outside` for callers through the edge.',
+			'Calls of deprecated operations, by calling service; `outside` for callers through the gateway.',
 			{ ...labels, caller: call.peer ?? 'outside' },
 		);
 		counter.value++;

@@ -15,7 +15,7 @@ export interface Mesh {
 	/**
 	 * Decides a call and counts it. Returns `FLOTILLA_FORBIDDEN` if no rule allows it.
 	 *
-	 * @param from `undefined` for the edge.
+	 * @param from `undefined` for the gateway.
 	 * @param operation Its name, or `:events`.
 	 */
 	refusal(from: string | undefined, to: string, operation: string): FlotillaError | undefined;
@@ -23,9 +23,9 @@ export interface Mesh {
 	withdrawal(from: string | undefined, operation: Operation): FlotillaError | undefined;
 	/** @throws {FlotillaError} `FLOTILLA_FORBIDDEN`: the sender cannot prove the caller or the principal. */
 	checkClaims(sender: CertifiedProcess, claims: CallClaims, operation: Operation): void;
-	/** Marks a principal that this process has authenticated. An edge signs no other. */
+	/** Marks a principal that this process has authenticated. A gateway signs no other. */
 	authenticated(principal: Principal): void;
-	/** The token of the edge for a principal of a running call; `undefined` for a stored one. */
+	/** The token of the gateway for a principal of a running call; `undefined` for a stored one. */
 	tokenOf(principal: Principal): string | undefined;
 }
 

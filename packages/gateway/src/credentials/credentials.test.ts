@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { openTestEdge } from '../testing-edge.ts';
+import { openTestGateway } from '../testing-gateway.ts';
 import { apiKeys } from './api-keys.ts';
 import { bearerTokenOf, Credentials } from './credentials.ts';
 import { bearerToken, credentials, type Verifier } from './verifier.ts';
@@ -71,11 +71,11 @@ test('the credentials of a request are verified once', async () => {
 });
 
 const get = (head: string, path = '/v1/member'): string =>
-	`GET ${path} HTTP/1.1\r\nhost: edge\r\n${head}\r\n`;
+	`GET ${path} HTTP/1.1\r\nhost: gateway\r\n${head}\r\n`;
 
 test('an API key is as good as a token, if it is the only credential and in its header', async () => {
-	await using edge = await openTestEdge({ auth: both });
-	using connection = await edge.connect();
+	await using gateway = await openTestGateway({ auth: both });
+	using connection = await gateway.connect();
 	const bearer = `authorization: Bearer ${token}\r\n`;
 	for (const [request, status, reason] of [
 		[get(`x-api-key: ${key}\r\n`), 200],
@@ -99,7 +99,7 @@ test('an API key is as good as a token, if it is the only credential and in its 
 		assert.ok(!answer.body.includes(key));
 		// A malformed head ends the connection, so it comes last.
 	}
-	assert.ok(edge.logs.every((record) => !JSON.stringify(record).includes(key)));
+	assert.ok(gateway.logs.every((record) => !JSON.stringify(record).includes(key)));
 });
 
 test('an API key counts only until the expiry that its place names', async () => {
@@ -112,17 +112,17 @@ test('an API key counts only until the expiry that its place names', async () =>
 });
 
 test('without a verifier for them, API keys mean nothing', async () => {
-	await using edge = await openTestEdge({ auth: knows });
+	await using gateway = await openTestGateway({ auth: knows });
 	const headers = { 'x-api-key': key };
-	assert.equal((await edge.fetch('/v1/probe/a', { headers })).status, 200);
-	assert.equal((await edge.fetch('/v1/member', { headers })).status, 401);
+	assert.equal((await gateway.fetch('/v1/probe/a', { headers })).status, 200);
+	assert.equal((await gateway.fetch('/v1/member', { headers })).status, 401);
 });
 
 test('each API key can have a rate of its own', async () => {
 	const rates = [{ by: 'apiKey', requests: 1, perSeconds: 60 }] as const;
-	await using edge = await openTestEdge({ auth: both, rates });
+	await using gateway = await openTestGateway({ auth: both, rates });
 	const status = async (headers: Record<string, string>): Promise<number> =>
-		(await edge.fetch('/v1/member', { headers })).status;
+		(await gateway.fetch('/v1/member', { headers })).status;
 	assert.equal(await status({ 'x-api-key': key }), 200);
 	assert.equal(await status({ 'x-api-key': key }), 429);
 	assert.equal(await status({ authorization: `Bearer ${token}` }), 200);

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { FlotillaError, isFlotillaError, type Principal } from 'flotilla';
-import { identityOf, isTenant, tenantLengthMax } from 'flotilla/edge';
+import { identityOf, isTenant, tenantLengthMax } from 'flotilla/gateway';
 import { type CrossOrigin, refuseForged } from '../cross-origin.ts';
 import { fixedLimits } from '../limits.ts';
 import { unauthenticated } from '../refusals.ts';
@@ -70,7 +70,7 @@ export class Credentials {
 	}
 
 	async #verified(verify: Verifier | undefined): Promise<Sender | undefined> {
-		// An edge without a verifier knows no principals, whatever a proxy adds to the request.
+		// A gateway without a verifier knows no principals, whatever a proxy adds to the request.
 		if (verify === undefined) return undefined;
 		const { authorization = '', apiKey, hasKeyInUrl, socket, headers = {} } = this.#given;
 		const hasToken = /^bearer\b/i.test(authorization);
@@ -88,7 +88,7 @@ export class Credentials {
 				unauthenticated('The certificate of the client is not accepted.');
 			// A browser shows its certificate for the forms and scripts of every page. Links name no origin.
 			if (headers.origin !== undefined)
-				refuseForged({ headers }, 'the edge with a certificate', this.#given.crossOrigin);
+				refuseForged({ headers }, 'the gateway with a certificate', this.#given.crossOrigin);
 			return senderOf(principal, {});
 		}
 		if (hasToken) return senderOfToken(authorization, verify);

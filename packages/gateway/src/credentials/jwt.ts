@@ -1,6 +1,6 @@
 import type { Principal } from 'flotilla';
 import { isFlotillaError } from 'flotilla';
-import { isTenant } from 'flotilla/edge';
+import { isTenant } from 'flotilla/gateway';
 import { errors, type JSONWebKeySet, type JWTPayload, jwtVerify } from 'jose';
 import { KeySet } from './key-set.ts';
 import { checkProviderUrl, providerKeys } from './provider-keys.ts';

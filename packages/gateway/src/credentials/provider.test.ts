@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { after, before, test } from 'node:test';
 // @ts-expect-error: the package has no types.
 import Provider from 'oidc-provider';
-import { openTestEdge } from '../testing-edge.ts';
+import { openTestGateway } from '../testing-gateway.ts';
 import { jwt } from './jwt.ts';
 
 const audience = 'https://shop.example/api';
@@ -111,9 +111,9 @@ async function signIn(login: string): Promise<{ access_token: string; id_token: 
 
 test('users of an OpenID Connect provider call operations with its access tokens', async () => {
 	const auth = jwt({ issuer: provider.url, audience, scopes: ['user'] });
-	await using edge = await openTestEdge({ auth });
+	await using gateway = await openTestGateway({ auth });
 	const ask = (token: string) =>
-		edge.fetch('/v1/member', { headers: { authorization: `Bearer ${token}` } });
+		gateway.fetch('/v1/member', { headers: { authorization: `Bearer ${token}` } });
 	const { access_token: access, id_token: identity } = await signIn('ada');
 	const answer = await ask(access);
 	assert.equal(answer.status, 200);

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { openTestEdge, type TestEdge } from '../testing-edge.ts';
+import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 import { ask, post } from './testing-graphql.ts';
 
-let edge: TestEdge;
+let gateway: TestGateway;
 before(async () => {
-	edge = await openTestEdge({ graphql: true });
+	gateway = await openTestGateway({ graphql: true });
 });
-after(() => edge[Symbol.asyncDispose]());
+after(() => gateway[Symbol.asyncDispose]());
 
 const ada = { authorization: 'Bearer user-token-ada' };
 
 test('a query gets the fields that it names', async () => {
-	const { data } = await ask(edge, '{ probeFind(id: "a", limit: 3) { input } }');
+	const { data } = await ask(gateway, '{ probeFind(id: "a", limit: 3) { input } }');
 	assert.deepEqual(data, { probeFind: { input: { id: 'a', limit: 3 } } });
 });
 
@@ -20,26 +20,26 @@ test('null counts as absent where the schema has no null', async () => {
 	const document = `query ($limit: Int, $tag: [String!]) {
 		probeFind(id: "a", limit: $limit, tag: $tag, open: null) { input }
 	}`;
-	const { data } = await ask(edge, document, { variables: { limit: null, tag: null } });
+	const { data } = await ask(gateway, document, { variables: { limit: null, tag: null } });
 	assert.deepEqual(data, { probeFind: { input: { id: 'a' } } });
 });
 
 test('a value of the type JSON has only fields that the contract knows', async () => {
 	const write = (by: string): string =>
 		`mutation { probeWrite(name: "a", by: ${by}, parts: [{ sku: "b" }], marks: { x: 1 }) { input } }`;
-	const { data } = await ask(edge, write('{ kind: "card", number: "1" }'));
+	const { data } = await ask(gateway, write('{ kind: "card", number: "1" }'));
 	const by = { kind: 'card', number: '1' };
 	assert.deepEqual(data, {
 		probeWrite: { input: { name: 'a', parts: [{ sku: 'b' }], by, marks: { x: 1 } } },
 	});
-	const { errors } = await ask(edge, write('{ kind: "card", number: "1", nubmer: "2" }'));
+	const { errors } = await ask(gateway, write('{ kind: "card", number: "1", nubmer: "2" }'));
 	assert.equal(errors?.[0]?.extensions.code, 'FLOTILLA_INPUT_INVALID');
 	assert.match(errors[0].message, /\/by\/nubmer/);
 });
 
 test('a declared error has its code, data and effect, and leaves the other fields', async () => {
 	const { data, errors } = await ask(
-		edge,
+		gateway,
 		'{ a: probeFind(id: "missing") { input } b: probeFind(id: "b") { input } }',
 	);
 	assert.deepEqual(data, { a: null, b: { input: { id: 'b' } } });
@@ -49,15 +49,15 @@ test('a declared error has its code, data and effect, and leaves the other field
 		effect: 'none',
 		data: { name: 'missing' },
 	});
-	const log = edge.logs.findLast(({ fields }) => fields?.http_route === '/graphql');
+	const log = gateway.logs.findLast(({ fields }) => fields?.http_route === '/graphql');
 	assert.equal(log?.fields?.outcome, 'notFound');
 });
 
 test('a bug in a service reveals nothing, and the log explains it', async () => {
-	const { errors } = await ask(edge, '{ probeBroken }');
+	const { errors } = await ask(gateway, '{ probeBroken }');
 	assert.equal(errors?.[0]?.extensions.code, 'FLOTILLA_HANDLER_FAILED');
 	assert.doesNotMatch(JSON.stringify(errors), /hunter2|secret\.ts/);
-	assert.ok(edge.logs.some((log) => JSON.stringify(log).includes('hunter2')));
+	assert.ok(gateway.logs.some((log) => JSON.stringify(log).includes('hunter2')));
 });
 
 test('a mistake in the document says where it is', async () => {
@@ -66,7 +66,11 @@ test('a mistake in the document says where it is', async () => {
 		['{ probeFnid(id: "a") { input } }', /Cannot query field "probeFnid"/],
 		['{ probeFind(id: 1) { input } }', /String cannot represent/],
 	] as const) {
-		const response = await post(edge, { query }, { accept: 'application/graphql-response+json' });
+		const response = await post(
+			gateway,
+			{ query },
+			{ accept: 'application/graphql-response+json' },
+		);
 		assert.equal(response.status, 400);
 		const { errors, ...rest } = (await response.json()) as Awaited<ReturnType<typeof ask>>;
 		assert.deepEqual(rest, {});
@@ -81,10 +85,10 @@ test('a mistake in the document says where it is', async () => {
 
 test('each field needs its own scope', async () => {
 	const query = '{ probeMember { subject } probeFind(id: "a") { subject } }';
-	const guest = await ask(edge, query);
+	const guest = await ask(gateway, query);
 	assert.deepEqual(guest.data, { probeMember: null, probeFind: { subject: null } });
 	assert.equal(guest.errors?.[0]?.extensions.code, 'FLOTILLA_UNAUTHENTICATED');
-	const user = await ask(edge, query, ada);
+	const user = await ask(gateway, query, ada);
 	assert.deepEqual(user, {
 		data: { probeMember: { subject: 'ada' }, probeFind: { subject: 'ada' } },
 	});
@@ -93,58 +97,58 @@ test('each field needs its own scope', async () => {
 test('each mutation of a request has its own idempotency key', async () => {
 	const document = 'mutation { a: jobsStart(id: "k1") { id } b: jobsStart(id: "k2") { id } }';
 	const headers = { ...ada, 'idempotency-key': '"try 1"' };
-	const first = await post(edge, { query: document }, headers);
+	const first = await post(gateway, { query: document }, headers);
 	assert.equal(first.headers.get('idempotency-replayed'), null);
-	const ran = edge.handlers.ran.filter((name) => name === 'start').length;
-	const second = await post(edge, { query: document }, headers);
+	const ran = gateway.handlers.ran.filter((name) => name === 'start').length;
+	const second = await post(gateway, { query: document }, headers);
 	assert.equal(second.headers.get('idempotency-replayed'), 'true');
 	const answer = { data: { a: { id: 'k1' }, b: { id: 'k2' } } };
 	assert.deepEqual([await first.json(), await second.json()], [answer, answer]);
-	assert.equal(edge.handlers.ran.filter((name) => name === 'start').length, ran);
-	const other = await ask(edge, document.replace('k1', 'k3'), headers);
+	assert.equal(gateway.handlers.ran.filter((name) => name === 'start').length, ran);
+	const other = await ask(gateway, document.replace('k1', 'k3'), headers);
 	assert.equal(other.errors?.[0]?.extensions.code, 'FLOTILLA_IDEMPOTENCY_KEY_REUSED');
-	const long = await ask(edge, document, { ...ada, 'idempotency-key': 'x'.repeat(254) });
+	const long = await ask(gateway, document, { ...ada, 'idempotency-key': 'x'.repeat(254) });
 	assert.equal(long.errors?.[0]?.extensions.code, 'FLOTILLA_IDEMPOTENCY_KEY_INVALID');
 });
 
 test('the outcome of a command is awaited as long as the client says', async () => {
-	const placed = ask(edge, 'mutation { jobsStart(id: "w1") { status } }', {
+	const placed = ask(gateway, 'mutation { jobsStart(id: "w1") { status } }', {
 		...ada,
 		prefer: 'wait=30',
 	});
 	// The subscription fails until the job exists.
 	const watch = { query: 'subscription { jobsWatch(id: "w1") { id } }' };
 	for (let type = 'json'; type.includes('json'); ) {
-		const response = await post(edge, watch, ada);
+		const response = await post(gateway, watch, ada);
 		type = response.headers.get('content-type') ?? '';
 		await response.body?.cancel();
 	}
-	await edge.advance('w1', true);
+	await gateway.advance('w1', true);
 	assert.deepEqual(await placed, { data: { jobsStart: { status: 'done' } } });
 });
 
 test('a subscription is server-sent events, each a response', async () => {
 	const text = await (
-		await post(edge, { query: 'subscription { probeCount(to: 2) { number } }' })
+		await post(gateway, { query: 'subscription { probeCount(to: 2) { number } }' })
 	).text();
 	const event = (number: number): string =>
 		`event: next\ndata: {"data":{"probeCount":{"number":${number}}}}\n\n`;
 	assert.equal(text, `${event(1)}${event(2)}event: complete\ndata:\n\n`);
 	const url = `/graphql?query=${encodeURIComponent('subscription { probeCount(to: 1) { number } }')}`;
-	assert.equal(await (await edge.fetch(url)).text(), `${event(1)}event: complete\ndata:\n\n`);
+	assert.equal(await (await gateway.fetch(url)).text(), `${event(1)}event: complete\ndata:\n\n`);
 });
 
 test('a subscription that fails says why, at once or later', async () => {
-	const early = await ask(edge, 'subscription { probeCount(to: -1) { number } }');
+	const early = await ask(gateway, 'subscription { probeCount(to: -1) { number } }');
 	assert.equal(early.errors?.[0]?.extensions.code, 'notFound');
 	const query = 'subscription { probeCount(to: 1, thenFail: true) { number } }';
-	const [, last = ''] = (await (await post(edge, { query })).text()).split('\n\n');
+	const [, last = ''] = (await (await post(gateway, { query })).text()).split('\n\n');
 	assert.match(last, /^event: next\ndata: \{"errors":.*"code":"notFound"/);
 });
 
 test('each call of a request counts for its rates', async () => {
 	const rates = [{ by: 'address', requests: 2, perSeconds: 60 }] as const;
-	await using limited = await openTestEdge({ graphql: true, rates });
+	await using limited = await openTestGateway({ graphql: true, rates });
 	const find = (name: string): string => `${name}: probeFind(id: "${name}") { subject }`;
 	const response = await post(limited, { query: `{ ${find('a')} ${find('b')} ${find('c')} }` });
 	assert.match(response.headers.get('ratelimit') ?? '', /a=0/);
@@ -157,7 +161,7 @@ test('each call of a request counts for its rates', async () => {
 
 test('documents that call nothing count for their address too', async () => {
 	const rates = [{ by: 'address', requests: 2, perSeconds: 3_600 }] as const;
-	await using limited = await openTestEdge({ graphql: true, rates });
+	await using limited = await openTestGateway({ graphql: true, rates });
 	assert.equal((await ask(limited, '{ __schema { types { name } } }')).errors, undefined);
 	assert.equal((await ask(limited, '{ nothing }')).errors?.length, 1);
 	const refused = await post(limited, { query: '{ __typename }' });
@@ -167,7 +171,7 @@ test('documents that call nothing count for their address too', async () => {
 
 test('only POST with JSON changes anything', async () => {
 	const query = encodeURIComponent('mutation { probePing }');
-	const response = await edge.fetch(`/graphql?query=${query}`);
+	const response = await gateway.fetch(`/graphql?query=${query}`);
 	assert.equal(response.status, 405);
 	assert.equal(response.headers.get('allow'), 'POST');
 	// Forms of other sites can send these types, and their scripts a body without one.
@@ -179,13 +183,13 @@ test('only POST with JSON changes anything', async () => {
 		'',
 	]) {
 		const headers = type === '' ? {} : { 'content-type': `${type}; a=application/json` };
-		assert.equal((await edge.fetch('/graphql', { method: 'POST', headers, body })).status, 415);
+		assert.equal((await gateway.fetch('/graphql', { method: 'POST', headers, body })).status, 415);
 	}
-	assert.ok(!edge.handlers.ran.includes('ping'));
-	assert.deepEqual(await ask(edge, 'mutation { probePing }'), { data: { probePing: true } });
+	assert.ok(!gateway.handlers.ran.includes('ping'));
+	assert.deepEqual(await ask(gateway, 'mutation { probePing }'), { data: { probePing: true } });
 });
 
 test('a gateway without the option has no /graphql', async () => {
-	await using plain = await openTestEdge();
+	await using plain = await openTestGateway();
 	assert.equal((await post(plain, { query: '{ __typename }' })).status, 404);
 });

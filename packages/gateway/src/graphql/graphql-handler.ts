@@ -64,7 +64,7 @@ export class GraphqlHandler {
 	): Promise<void> {
 		if (isBrowser(request)) return void reply.redirect('docs/#graphql', 303);
 		// Introspection and wrong documents call no operation, and cost more than most calls.
-		await this.#parts.pipeline.prepay(context.edgeRequest());
+		await this.#parts.pipeline.prepay(context.gatewayRequest());
 		const graphqlRequest = this.#read(context, request);
 		const { result, isQuery } = await this.#run(context, graphqlRequest);
 		if (Symbol.asyncIterator in result) {
@@ -129,7 +129,7 @@ export class GraphqlHandler {
 
 	#callsOf(context: RequestContext): RequestCalls {
 		const { prefer, 'idempotency-key': key } = context.request.headers;
-		const request = context.edgeRequest({
+		const request = context.gatewayRequest({
 			idempotencyKey: idempotencyKeyOf(key as string | undefined),
 			waitMs: preferredWaitMs(prefer as string | undefined),
 		});

@@ -1,4 +1,4 @@
-import type { Operation } from 'flotilla/edge';
+import type { Operation } from 'flotilla/gateway';
 import {
 	type GraphQLArgument,
 	type GraphQLInputField,

@@ -42,7 +42,7 @@ const Authors = contract('authors', {
 });
 
 interface Library extends AsyncDisposable {
-	readonly edge: Pick<Parameters<typeof ask>[0], 'fetch'>;
+	readonly gateway: Pick<Parameters<typeof ask>[0], 'fetch'>;
 	/** The authors that were asked for, level by level. */
 	readonly levels: readonly (readonly number[])[];
 }
@@ -97,7 +97,7 @@ async function openLibrary(): Promise<Library> {
 	}));
 	const host = { ...nodeHost(), logs: { write: () => {}, flush: async () => {} } };
 	const fleet = opened.use(await run(app('library', [books, authors]), { dataDir, host }));
-	const edge: Gateway = opened.use(
+	const server: Gateway = opened.use(
 		await gateway(fleet, {
 			port: 0,
 			limits: { graphqlValues: 5_000 },
@@ -115,7 +115,7 @@ async function openLibrary(): Promise<Library> {
 	);
 	const close = opened.move();
 	return {
-		edge: { fetch: (path, init) => fetch(`${edge.url}${path}`, init) },
+		gateway: { fetch: (path, init) => fetch(`${server.url}${path}`, init) },
 		levels,
 		[Symbol.asyncDispose]: () => close.disposeAsync(),
 	};
@@ -125,7 +125,7 @@ test('a link joins two services; a level is asked together, and equal inputs onc
 	await using library = await openLibrary();
 	const query =
 		'{ booksList(count: 4) { items { title writer { name enemy { name } } editedBy { name } } } }';
-	const { data, errors } = await ask(library.edge, query);
+	const { data, errors } = await ask(library.gateway, query);
 	assert.equal(errors, undefined);
 	const book = (title: string, author: number): unknown => ({
 		title,
@@ -143,7 +143,7 @@ test('a link joins two services; a level is asked together, and equal inputs onc
 test('a link needs the scope of its query, and leaves the rest without it', async () => {
 	await using library = await openLibrary();
 	const { data, errors } = await ask(
-		library.edge,
+		library.gateway,
 		'{ booksList(count: 1) { items { title secret { name } } } }',
 	);
 	assert.deepEqual(data, { booksList: { items: [{ title: '0', secret: null }] } });
@@ -153,7 +153,7 @@ test('a link needs the scope of its query, and leaves the rest without it', asyn
 test('a request gets at most 200 answers for its links', async () => {
 	await using library = await openLibrary();
 	const query = '{ booksList(count: 201) { items { writer { name } } } }';
-	const { errors } = await ask(library.edge, query);
+	const { errors } = await ask(library.gateway, query);
 	assert.deepEqual(
 		errors?.map(({ path, extensions }) => [path?.[2], extensions.code]),
 		[[200, 'FLOTILLA_QUERY_TOO_LARGE']],
@@ -166,7 +166,7 @@ test('lists, aliases and links cannot multiply an answer beyond its limit', asyn
 	const aliases = (count: number, field: string): string =>
 		Array.from({ length: count }, (_, index) => `a${index}: ${field}`).join(' ');
 	const books = (fields: string): string => `{ booksList(count: 100) { items { ${fields} } } }`;
-	assert.equal((await ask(library.edge, books(aliases(45, 'title')))).errors, undefined);
+	assert.equal((await ask(library.gateway, books(aliases(45, 'title')))).errors, undefined);
 	const long = 'x'.repeat(20_000);
 	for (const [query, effect = 'none'] of [
 		[books(aliases(50, 'title'))],
@@ -180,7 +180,7 @@ test('lists, aliases and links cannot multiply an answer beyond its limit', asyn
 			'unknown',
 		],
 	] as const) {
-		const answer = await ask(library.edge, query);
+		const answer = await ask(library.gateway, query);
 		const refusals = answer.errors?.filter(({ message }) => /more than 5000 values/.test(message));
 		assert.deepEqual(
 			refusals?.map(({ extensions }) => extensions),
@@ -195,9 +195,9 @@ test('links below a mutation see what it has changed, and those of each event ar
 	await using library = await openLibrary();
 	const rename = (name: string): string =>
 		`${name}: booksRename(id: 1, name: "${name}", rival: 0) { writer { name } }`;
-	const { data } = await ask(library.edge, `mutation { ${rename('b')} ${rename('c')} }`);
+	const { data } = await ask(library.gateway, `mutation { ${rename('b')} ${rename('c')} }`);
 	assert.deepEqual(data, { b: { writer: { name: 'b' } }, c: { writer: { name: 'c' } } });
-	const response = await library.edge.fetch(
+	const response = await library.gateway.fetch(
 		`/graphql?query=${encodeURIComponent('subscription { booksNews { title writer { name } } }')}`,
 	);
 	assert.match(await response.text(), /"title":"b","writer":\{"name":"c"\}/);

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { getIntrospectionQuery } from 'graphql';
-import { openTestEdge, type TestEdge } from '../testing-edge.ts';
+import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 import { ask, post } from './testing-graphql.ts';
 
-let edge: TestEdge;
+let gateway: TestGateway;
 before(async () => {
-	edge = await openTestEdge({ graphql: true });
+	gateway = await openTestGateway({ graphql: true });
 });
-after(() => edge[Symbol.asyncDispose]());
+after(() => gateway[Symbol.asyncDispose]());
 
 const many = (count: number, text: (index: number) => string): string =>
 	Array.from({ length: count }, (_, index) => text(index)).join(' ');
@@ -44,13 +44,13 @@ const documents: readonly (readonly [string, (count: number) => string, number])
 
 test('a document beyond a limit is refused, and one at the limit is not', async () => {
 	for (const [what, document, max] of documents) {
-		const fine = await ask(edge, document(max));
+		const fine = await ask(gateway, document(max));
 		assert.ok(
 			fine.errors?.every(({ extensions }) => extensions.code === 'FLOTILLA_REQUEST_MALFORMED') ??
 				true,
 			`${max} ${what}: ${fine.errors?.[0]?.message}`,
 		);
-		const { errors } = await ask(edge, document(max + 1));
+		const { errors } = await ask(gateway, document(max + 1));
 		assert.equal(errors?.[0]?.extensions.code, 'FLOTILLA_QUERY_TOO_LARGE', `${max + 1} ${what}`);
 		assert.match(errors[0].message, new RegExp(`${what}; the limit is ${max}`));
 	}
@@ -66,7 +66,7 @@ test('a variable cannot multiply the size of a request', async () => {
 		const codeOf = async (uses: number) => {
 			const query = `query ($v: String! ${standard}) { ...f }
 				fragment f on Query { probeFind(id: $v, tag: [${many(uses - 1, () => '$v')}]) { subject } }`;
-			return (await ask(edge, query, { variables })).errors?.[0]?.extensions.code;
+			return (await ask(gateway, query, { variables })).errors?.[0]?.extensions.code;
 		};
 		assert.equal(await codeOf(33), 'FLOTILLA_INPUT_INVALID');
 		assert.equal(await codeOf(34), 'FLOTILLA_QUERY_TOO_LARGE');
@@ -77,13 +77,13 @@ test('the errors of a wrong variable are few, and do not each repeat all of it',
 	const query =
 		'mutation ($v: [ProbeWritePartsInput!]) { probeWrite(name: "a", parts: $v) { input } }';
 	const v = [Object.fromEntries(Array.from({ length: 5_000 }, (_, index) => [`k${index}`, 1]))];
-	const { errors = [] } = await ask(edge, query, { variables: { v } });
+	const { errors = [] } = await ask(gateway, query, { variables: { v } });
 	assert.match(errors[0]?.message ?? '', /required field "sku"/);
 	assert.ok(JSON.stringify(errors).length < 5_000);
 });
 
 test('the query by which tools read the schema is not too large', async () => {
-	const { data } = await ask(edge, getIntrospectionQuery({ inputValueDeprecation: true }));
+	const { data } = await ask(gateway, getIntrospectionQuery({ inputValueDeprecation: true }));
 	assert.deepEqual(Object.keys(data ?? {}), ['__schema']);
 });
 
@@ -111,10 +111,10 @@ const attacks: readonly (readonly [string, string])[] = [
 ];
 
 test('small documents cannot keep the gateway busy', async () => {
-	await ask(edge, '{ __typename }');
+	await ask(gateway, '{ __typename }');
 	for (const [name, query] of attacks) {
 		const before = process.cpuUsage();
-		const response = await post(edge, { query });
+		const response = await post(gateway, { query });
 		const { errors = [] } = (await response.json()) as Awaited<ReturnType<typeof ask>>;
 		const { user, system } = process.cpuUsage(before);
 		assert.ok(errors.length > 0, name);
@@ -126,5 +126,5 @@ test('small documents cannot keep the gateway busy', async () => {
 			console.log(name, (user + system) / 1_000, errors.length, errors[0]?.message);
 		assert.ok(user + system < 500_000, `${name}: ${(user + system) / 1_000} ms`);
 	}
-	assert.deepEqual(edge.handlers.ran, []);
+	assert.deepEqual(gateway.handlers.ran, []);
 });

@@ -1,7 +1,11 @@
 import { FlotillaError } from 'flotilla';
-import type { Operation } from 'flotilla/edge';
+import type { Operation } from 'flotilla/gateway';
 import { fixedLimits } from '../limits.ts';
-import type { Admission, EdgeRequest, OperationPipeline } from '../pipeline/operation-pipeline.ts';
+import type {
+	Admission,
+	GatewayRequest,
+	OperationPipeline,
+} from '../pipeline/operation-pipeline.ts';
 import { AnswerSize } from './answer-size.ts';
 
 /** The calls that one request of GraphQL makes. */
@@ -9,14 +13,14 @@ export class RequestCalls {
 	readonly size: AnswerSize;
 	readonly #valuesMax: number;
 	readonly #pipeline: OperationPipeline;
-	readonly #request: EdgeRequest;
+	readonly #request: GatewayRequest;
 	/** The answers of queries, by address and input. */
 	readonly #answers = new Map<string, Promise<unknown>>();
 	/** The permissions to ask the queries of links. */
 	readonly #admissions = new Map<Operation, Promise<Admission>>();
 	#linked = 0;
 
-	constructor(pipeline: OperationPipeline, request: EdgeRequest, valuesMax: number) {
+	constructor(pipeline: OperationPipeline, request: GatewayRequest, valuesMax: number) {
 		this.size = new AnswerSize(valuesMax);
 		this.#valuesMax = valuesMax;
 		this.#pipeline = pipeline;

@@ -5,7 +5,7 @@ import {
 	type KnownField,
 	knownFields,
 	resolveReference,
-} from 'flotilla/edge';
+} from 'flotilla/gateway';
 import {
 	GraphQLBoolean,
 	GraphQLEnumType,

@@ -1,5 +1,5 @@
 import type { Contract } from 'flotilla';
-import type { Operation } from 'flotilla/edge';
+import type { Operation } from 'flotilla/gateway';
 import {
 	GraphQLBoolean,
 	GraphQLError,

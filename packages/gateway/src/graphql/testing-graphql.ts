@@ -1,4 +1,4 @@
-import type { TestEdge } from '../testing-edge.ts';
+import type { TestGateway } from '../testing-gateway.ts';
 
 /** A response of GraphQL. */
 export interface GraphqlAnswer {
@@ -18,20 +18,20 @@ export interface GraphqlAnswer {
 
 /** Sends a document. */
 export async function ask(
-	edge: Pick<TestEdge, 'fetch'>,
+	gateway: Pick<TestGateway, 'fetch'>,
 	query: string,
 	{ variables, ...headers }: Readonly<Record<string, unknown>> = {},
 ): Promise<GraphqlAnswer> {
-	const response = await post(edge, { query, variables }, headers as Record<string, string>);
+	const response = await post(gateway, { query, variables }, headers as Record<string, string>);
 	return (await response.json()) as GraphqlAnswer;
 }
 
 export function post(
-	edge: Pick<TestEdge, 'fetch'>,
+	gateway: Pick<TestGateway, 'fetch'>,
 	body: unknown,
 	headers: Readonly<Record<string, string>> = {},
 ): Promise<Response> {
-	return edge.fetch('/graphql', {
+	return gateway.fetch('/graphql', {
 		method: 'POST',
 		headers: { 'content-type': 'application/json', ...headers },
 		body: JSON.stringify(body),

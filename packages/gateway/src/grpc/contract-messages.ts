@@ -6,7 +6,7 @@ import {
 	type JsonSchema,
 	type LocatedSchema,
 	protocolKind,
-} from 'flotilla/edge';
+} from 'flotilla/gateway';
 import type { Field, FieldType, MessageType } from './message-type.ts';
 
 /** A schema as a message. A value that is no object travels in the field `value` of one. */

@@ -1,5 +1,5 @@
 import { FlotillaError, isDeclaredError, isFlotillaError } from 'flotilla';
-import type { ContractsLock, Operation } from 'flotilla/edge';
+import type { ContractsLock, Operation } from 'flotilla/gateway';
 import { drained } from '../event-stream.ts';
 import type { LastingParts } from '../handler-parts.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
@@ -119,7 +119,7 @@ export class GrpcHandler {
 		const { prefer, 'idempotency-key': key } = context.request.headers;
 		const idempotencyKey = recordsAnswers(operation) ? idempotencyKeyOf(key as string) : undefined;
 		const waitMs = preferredWaitMs(prefer as string | undefined);
-		const request = context.edgeRequest({ idempotencyKey, timeoutMs, waitMs });
+		const request = context.gatewayRequest({ idempotencyKey, timeoutMs, waitMs });
 		return this.#parts.pipeline.admit(operation, request);
 	}
 
@@ -155,7 +155,9 @@ export class GrpcHandler {
 			const message = onlyMessage(body, OWN_REQUEST_BYTES);
 			if (path.endsWith('/Check')) send(context, await this.health.check(message));
 			else
-				await this.health.watch(message, context.edgeRequest(), (status) => send(context, status));
+				await this.health.watch(message, context.gatewayRequest(), (status) =>
+					send(context, status),
+				);
 			return true;
 		}
 		for await (const message of messagesOf(context.request, OWN_REQUEST_BYTES)) {

@@ -1,5 +1,5 @@
 import type { Contract } from 'flotilla';
-import { type ContractsLock, lockContracts, type Operation } from 'flotilla/edge';
+import { type ContractsLock, lockContracts, type Operation } from 'flotilla/gateway';
 import { type BodySize, largestBody } from '../body-size.ts';
 import type { GatewayLimits } from '../limits.ts';
 import { reachableOperations } from '../pipeline/operation-pipeline.ts';

@@ -8,7 +8,7 @@ import { type Contract, FlotillaError } from 'flotilla';
 import type { Timer } from 'flotilla/engine';
 import type { Fleet, Health } from 'flotilla/run';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
-import type { EdgeRequest } from '../pipeline/operation-pipeline.ts';
+import type { GatewayRequest } from '../pipeline/operation-pipeline.ts';
 import { Shares } from '../shares.ts';
 import { decodeMessage } from './decode.ts';
 import type { DescribedFile } from './descriptors.ts';
@@ -59,7 +59,7 @@ export class GrpcHealth {
 	 */
 	async watch(
 		message: Uint8Array,
-		{ address, signal }: EdgeRequest,
+		{ address, signal }: GatewayRequest,
 		send: (message: Uint8Array) => void,
 	): Promise<void> {
 		const service = serviceOf(message);

@@ -7,18 +7,18 @@ import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { nodeHost } from 'flotilla/engine';
 import { completeLimits, fixedLimits } from '../limits.ts';
-import { openTestEdge, type TestEdge } from '../testing-edge.ts';
+import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 import { Http2Sessions } from './http2-sessions.ts';
 
-let edge: TestEdge;
+let gateway: TestGateway;
 before(async () => {
-	edge = await openTestEdge({
+	gateway = await openTestGateway({
 		limits: { keepAliveTimeoutMs: 400, requestTimeoutMs: 500, headersTimeoutMs: 500 },
 	});
 });
-after(() => edge[Symbol.asyncDispose]());
+after(() => gateway[Symbol.asyncDispose]());
 
-function open(url = edge.edge.url): ClientHttp2Session {
+function open(url = gateway.gateway.url): ClientHttp2Session {
 	const session = connect(url);
 	session.on('error', () => {});
 	return session;
@@ -33,7 +33,7 @@ async function answerOf(stream: ClientHttp2Stream): Promise<[number, { code?: st
 test('a host that differs from that of the request is refused', async () => {
 	const session = open();
 	const [status] = await answerOf(
-		session.request({ ':path': '/v1/probe/a', ':authority': 'edge', host: 'other' }),
+		session.request({ ':path': '/v1/probe/a', ':authority': 'gateway', host: 'other' }),
 	);
 	assert.equal(status, 400);
 	session.close();
@@ -94,8 +94,8 @@ for (const [name, attack] of [
 	['requests that are cancelled at once', (index: number) => cancelled(2 * index + 1)],
 ] as const) {
 	test(`a few ${name} are fine, and a flood of them ends the connection`, async () => {
-		// On a busy machine, the short timeouts of the shared edge would end the connection first.
-		await using own = await openTestEdge();
+		// On a busy machine, the short timeouts of the shared gateway would end the connection first.
+		await using own = await openTestGateway();
 		using connection = await own.connect();
 		const frames = (from: number, to: number): Buffer =>
 			Buffer.concat(Array.from({ length: to - from }, (_, index) => attack(from + index)));
@@ -111,7 +111,7 @@ for (const [name, attack] of [
 }
 
 test('a client cannot keep an idle connection by leaving its own side open', async () => {
-	const socket = createConnection({ ...edge.edge.address, allowHalfOpen: true });
+	const socket = createConnection({ ...gateway.gateway.address, allowHalfOpen: true });
 	socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 	socket.resume().write(settings);
 	// Only a write tells that the other side is gone.
@@ -121,22 +121,22 @@ test('a client cannot keep an idle connection by leaving its own side open', asy
 });
 
 test('a request that is cancelled before the gateway sees it gets no answer, not even 100 Continue', async () => {
-	using connection = await edge.connect();
+	using connection = await gateway.connect();
 	const expect = [0, 6, ...Buffer.from('expect'), 12, ...Buffer.from('100-continue')];
 	const headers = frame(1, 4, 1, [0x83, 0x86, 0x84, 1, 1, 0x61, ...expect]);
 	connection.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 	connection.write(Buffer.concat([settings, headers, frame(3, 0, 1, [0, 0, 0, 8]), ping]));
 	await connection.until(frame(6, 1, 0, [1, 2, 3, 4, 5, 6, 7, 8]).toString('latin1'));
-	assert.equal((await edge.fetch('/health/live')).status, 200);
+	assert.equal((await gateway.fetch('/health/live')).status, 200);
 });
 
 test('a closing gateway answers what is in progress, and leaves no connection', async () => {
-	await using closing = await openTestEdge();
-	const session = open(closing.edge.url);
+	await using closing = await openTestGateway();
+	const session = open(closing.gateway.url);
 	const held = answerOf(session.request({ ':path': '/v1/held/last' }));
 	await closing.handlers.begun('last');
 	const left = once(session, 'close');
-	const closed = closing.edge.close();
+	const closed = closing.gateway.close();
 	const [, lastStream] = await once(session, 'goaway');
 	assert.equal(lastStream, 1, 'it promises to answer requests that it will ignore');
 	closing.handlers.release('last');
@@ -170,7 +170,7 @@ test('a ping after data is no flood: clients of gRPC measure the bandwidth so', 
 });
 
 test('the 101st request at once on a connection is refused', async () => {
-	await using own = await openTestEdge();
+	await using own = await openTestGateway();
 	using connection = await own.connect();
 	const path = Buffer.from('/v1/held/many');
 	const held = (_: unknown, index: number) =>
@@ -184,8 +184,8 @@ test('the 101st request at once on a connection is refused', async () => {
 });
 
 test('an address has a limited number of requests on all its connections together', async () => {
-	await using own = await openTestEdge({ limits: { requestsPerAddress: 2 } });
-	const [first, second] = [open(own.edge.url), open(own.edge.url)];
+	await using own = await openTestGateway({ limits: { requestsPerAddress: 2 } });
+	const [first, second] = [open(own.gateway.url), open(own.gateway.url)];
 	const held = ['a', 'b'].map((name) => answerOf(first.request({ ':path': `/v1/held/${name}` })));
 	await own.handlers.begun('b');
 	const find = () => answerOf(second.request({ ':path': '/v1/probe/a' }));

@@ -11,8 +11,8 @@ import {
 } from 'node:http2';
 import type { Socket } from 'node:net';
 import { FlotillaError } from 'flotilla';
-import { RateLimiter } from 'flotilla/edge';
 import type { Clock, Timer } from 'flotilla/engine';
+import { RateLimiter } from 'flotilla/gateway';
 import type { ClientAddresses } from '../client-address.ts';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import { Shares } from '../shares.ts';

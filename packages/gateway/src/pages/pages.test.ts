@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import type { GatewayOptions } from '../gateway.ts';
-import { openTestEdge, type TestEdge } from '../testing-edge.ts';
+import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 import { type TestFolder, testFolder } from './testing-folder.ts';
 
 const SCRIPT = `export const words = '${'ahoy '.repeat(1_000)}';`;
@@ -15,7 +15,7 @@ const HTML =
 	'<!doctype html><link rel="stylesheet" href="./assets/index-BcdEf_1-.css"><h1>Shop</h1>';
 
 let folder: TestFolder;
-let edge: TestEdge;
+let gateway: TestGateway;
 before(async () => {
 	folder = await testFolder({
 		'index.html': HTML,
@@ -30,7 +30,7 @@ before(async () => {
 		'.git/config': 'hidden',
 	});
 	await symlink('/etc/hostname', join(folder.path, 'link.txt'));
-	edge = await openTestEdge({
+	gateway = await openTestGateway({
 		pages: [
 			{ at: '/', folder: folder.path, fallback: 'index.html' },
 			{ at: '/help', folder: pathToFileURL(`${folder.path}/`) },
@@ -38,7 +38,7 @@ before(async () => {
 	});
 });
 after(async () => {
-	await edge[Symbol.asyncDispose]();
+	await gateway[Symbol.asyncDispose]();
 	await folder[Symbol.asyncDispose]();
 });
 
@@ -52,7 +52,7 @@ interface Answer {
 function ask(path: string, headers: Record<string, string> = {}, method = 'GET'): Promise<Answer> {
 	return new Promise((resolve, reject) => {
 		const sent = request(
-			`${edge.edge.url}`,
+			`${gateway.gateway.url}`,
 			{ path, method, headers, agent: false },
 			(response) => {
 				const chunks: Buffer[] = [];
@@ -245,7 +245,7 @@ test('for an unknown path, a browser gets the fallback and a program a problem',
 test('files are counted together, and a thousand of them are one series', async () => {
 	for (const path of ['/icon.svg', '/guide/', '/orders/17']) await ask(path, browser);
 	await ask('/help');
-	const lines = edge.fleet.telemetry.metrics.prometheusText().split('\n');
+	const lines = gateway.fleet.telemetry.metrics.prometheusText().split('\n');
 	const routes = lines.flatMap((line) => {
 		const [, route] =
 			/^http_server_request_duration_seconds_count.*http_route="([^"]*)"/.exec(line) ?? [];
@@ -268,14 +268,14 @@ test('the API page is at /docs unless it is switched off', async () => {
 		assert.match(String(asset.headers['cache-control']), /immutable|no-cache/);
 	}
 	assert.equal((await ask('/docs')).headers.location, 'docs/');
-	await using without = await openTestEdge({ docs: false });
+	await using without = await openTestGateway({ docs: false });
 	assert.equal((await without.fetch('/docs/')).status, 404);
-	const wrong = openTestEdge({ docs: 'user' as 'public' });
+	const wrong = openTestGateway({ docs: 'user' as 'public' });
 	await assert.rejects(
 		wrong,
 		/FLOTILLA_CONFIGURATION.*docs is 'user', but must be 'public' or false/,
 	);
-	const twice = openTestEdge({ pages: [{ at: '/docs', folder: folder.path }] });
+	const twice = openTestGateway({ pages: [{ at: '/docs', folder: folder.path }] });
 	await assert.rejects(twice, /path \/docs\/index\.html of the pages is already in use/);
 });
 
@@ -309,7 +309,7 @@ test('pages that cannot be served keep the gateway from starting, and say what t
 		],
 	];
 	for (const [pages = [], complaint] of attempts) {
-		await assert.rejects(openTestEdge({ pages }), (error: Error & { code: string }) => {
+		await assert.rejects(openTestGateway({ pages }), (error: Error & { code: string }) => {
 			assert.equal(error.code, 'FLOTILLA_CONFIGURATION');
 			assert.match(error.message, complaint);
 			return true;
@@ -318,9 +318,9 @@ test('pages that cannot be served keep the gateway from starting, and say what t
 });
 
 test('a closing gateway serves what arrives, and says that the connection ends', async () => {
-	await using closing = await openTestEdge({ pages: [{ at: '/', folder: folder.path }] });
+	await using closing = await openTestGateway({ pages: [{ at: '/', folder: folder.path }] });
 	using connection = await closing.connect();
-	const closed = closing.edge.close();
+	const closed = closing.gateway.close();
 	connection.write('GET /icon.svg HTTP/1.1\r\nhost: a\r\n\r\n');
 	const head = await connection.until('\r\n\r\n');
 	assert.match(head, /^HTTP\/1\.1 200 /);

@@ -9,7 +9,7 @@ import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { gateway } from '../gateway.ts';
 import { completeLimits } from '../limits.ts';
-import { openTestEdge, type TestEdge } from '../testing-edge.ts';
+import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 import { Attempts, accountDigest } from './attempts.ts';
 
 const limits = { attemptsPerAddress: 5, attemptsPerAccount: 3 };
@@ -17,8 +17,8 @@ const limits = { attemptsPerAddress: 5, attemptsPerAccount: 3 };
 const trustedProxies = ['127.0.0.1'];
 
 /** Signs in as `name` from an address. Returns the status. */
-async function enter(edge: TestEdge, name: unknown, secret: string, from = '192.0.2.1') {
-	const response = await edge.fetch('/v1/enter', {
+async function enter(server: TestGateway, name: unknown, secret: string, from = '192.0.2.1') {
+	const response = await server.fetch('/v1/enter', {
 		method: 'POST',
 		headers: { 'content-type': 'application/json', 'x-forwarded-for': from },
 		body: JSON.stringify({ name, secret }),
@@ -28,25 +28,25 @@ async function enter(edge: TestEdge, name: unknown, secret: string, from = '192.
 }
 
 test('guesses for an account are limited, wherever they come from, and do not reach the service', async () => {
-	await using edge = await openTestEdge({ limits, trustedProxies });
+	await using server = await openTestGateway({ limits, trustedProxies });
 	const statuses: number[] = [];
 	for (let guess = 1; guess <= 5; guess++) {
 		const name = guess % 2 === 0 ? 'Ada' : 'ada';
-		statuses.push((await enter(edge, name, `guess ${guess}`, `192.0.2.${guess}`)).status);
+		statuses.push((await enter(server, name, `guess ${guess}`, `192.0.2.${guess}`)).status);
 	}
 	assert.deepEqual(statuses, [401, 401, 401, 429, 429]);
-	assert.equal(edge.handlers.ran.length, 3);
-	const refused = await enter(edge, 'ada', 'right');
+	assert.equal(server.handlers.ran.length, 3);
+	const refused = await enter(server, 'ada', 'right');
 	const seconds = Number(refused.headers.get('retry-after'));
 	assert.ok(seconds > 0 && seconds <= 20, `${seconds}`);
-	assert.equal((await enter(edge, 'bob', 'right')).status, 204);
+	assert.equal((await enter(server, 'bob', 'right')).status, 204);
 });
 
 test('all spellings that the schema reads as one account share its guesses', async () => {
-	await using edge = await openTestEdge({ limits, trustedProxies });
+	await using server = await openTestGateway({ limits, trustedProxies });
 	const statuses: number[] = [];
 	for (const name of ['ada', ' ada', 'ada ', 'ada\t']) {
-		statuses.push((await enter(edge, name, 'guess')).status);
+		statuses.push((await enter(server, name, 'guess')).status);
 	}
 	assert.deepEqual(statuses, [401, 401, 401, 429]);
 });
@@ -71,11 +71,11 @@ test('an account of the same name, in another service or in another case, gains 
 	await using data = await mkdtempDisposable(join(tmpdir(), 'attempts-'));
 	const desks = app('desks', [desk('customers', 'ada'), desk('staff', 'BOB')]);
 	await using fleet = await run(desks, { dataDir: data.path, logLevel: 'error' });
-	await using edge = await gateway(fleet, { port: 0, limits, trustedProxies });
+	await using server = await gateway(fleet, { port: 0, limits, trustedProxies });
 	const send = async (to: string, name: string, from: string): Promise<number> => {
 		const headers = { 'content-type': 'application/json', 'x-forwarded-for': from };
 		const body = JSON.stringify({ name });
-		const response = await fetch(`${edge.url}/v1/${to}`, { method: 'POST', headers, body });
+		const response = await fetch(`${server.url}/v1/${to}`, { method: 'POST', headers, body });
 		await response.arrayBuffer();
 		return response.status;
 	};
@@ -91,19 +91,19 @@ test('an account of the same name, in another service or in another case, gains 
 });
 
 test('an account that is no text is invalid input', async () => {
-	await using edge = await openTestEdge();
-	assert.equal((await enter(edge, { toString: 1 }, 'guess')).status, 422);
+	await using server = await openTestGateway();
+	assert.equal((await enter(server, { toString: 1 }, 'guess')).status, 422);
 });
 
 test('strangers at one address are refused, and others are not', async () => {
-	await using edge = await openTestEdge({ limits, trustedProxies });
-	assert.equal((await enter(edge, 'ada', 'right')).status, 204);
-	const strangers = Array.from({ length: 100 }, (_, index) => enter(edge, `${index}`, 'guess'));
+	await using server = await openTestGateway({ limits, trustedProxies });
+	assert.equal((await enter(server, 'ada', 'right')).status, 204);
+	const strangers = Array.from({ length: 100 }, (_, index) => enter(server, `${index}`, 'guess'));
 	const refused = (await Promise.all(strangers)).filter(({ status }) => status === 429);
 	assert.equal(refused.length, 100 - (limits.attemptsPerAddress - 1));
-	assert.equal((await enter(edge, 'bob', 'right', '192.0.2.2')).status, 204);
+	assert.equal((await enter(server, 'bob', 'right', '192.0.2.2')).status, 204);
 	// Ada has signed in before.
-	assert.equal((await enter(edge, 'ada', 'right')).status, 204);
+	assert.equal((await enter(server, 'ada', 'right')).status, 204);
 });
 
 test('strangers take turns, and those who have signed in before need not wait', async () => {
@@ -159,9 +159,9 @@ test('an address with many accounts of its own does not keep others from signing
 });
 
 test('the log tells the address and a digest of the account', async () => {
-	await using edge = await openTestEdge({ limits, trustedProxies });
-	for (let guess = 1; guess <= 4; guess++) await enter(edge, 'ada@example.com', 'guess');
-	const lines = edge.logs.filter(({ fields }) => fields.http_route === '/v1/enter');
+	await using server = await openTestGateway({ limits, trustedProxies });
+	for (let guess = 1; guess <= 4; guess++) await enter(server, 'ada@example.com', 'guess');
+	const lines = server.logs.filter(({ fields }) => fields.http_route === '/v1/enter');
 	const seen = lines.map(({ level, fields }) => [
 		level,
 		fields.client_address,
@@ -170,5 +170,5 @@ test('the log tells the address and a digest of the account', async () => {
 	const digest = accountDigest('ADA@example.com');
 	assert.deepEqual(seen.at(0), ['info', '192.0.2.1', digest]);
 	assert.deepEqual(seen.at(-1), ['warn', '192.0.2.1', digest]);
-	assert.ok(!JSON.stringify(edge.logs).includes('ada@example.com'));
+	assert.ok(!JSON.stringify(server.logs).includes('ada@example.com'));
 });

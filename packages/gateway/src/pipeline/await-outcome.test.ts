@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { openTestEdge, type TestEdge } from '../testing-edge.ts';
+import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 
-let edge: TestEdge;
+let gateway: TestGateway;
 before(async () => {
-	edge = await openTestEdge();
+	gateway = await openTestGateway();
 });
-after(() => edge[Symbol.asyncDispose]());
+after(() => gateway[Symbol.asyncDispose]());
 
 interface Started {
 	readonly response: Response;
@@ -14,7 +14,7 @@ interface Started {
 }
 
 async function start(id: string, headers: Record<string, string> = {}): Promise<Started> {
-	const response = await edge.fetch('/v1/jobs', {
+	const response = await gateway.fetch('/v1/jobs', {
 		method: 'POST',
 		headers: {
 			authorization: 'Bearer user-token-ada',
@@ -37,8 +37,8 @@ test('a client that waits gets the outcome as soon as it is known', async () => 
 	const started = start('finishes', { prefer: 'wait=30' });
 	// The watch is open once it has shown the first state; moving on before that is seen as well.
 	await jobExists('finishes');
-	await edge.advance('finishes', false);
-	await edge.advance('finishes', true);
+	await gateway.advance('finishes', false);
+	await gateway.advance('finishes', true);
 	const { response, job } = await started;
 	assert.deepEqual(job, { id: 'finishes', status: 'done', steps: 2 });
 	assert.equal(response.headers.get('preference-applied'), 'wait=30');
@@ -48,7 +48,7 @@ test('a client that waits gets the outcome as soon as it is known', async () => 
 test('a client that waits in vain gets the newest answer', async () => {
 	const started = start('slow', { prefer: 'wait=1' });
 	await jobExists('slow');
-	await edge.advance('slow', false);
+	await gateway.advance('slow', false);
 	const { response, job } = await started;
 	assert.deepEqual(job, { id: 'slow', status: 'pending', steps: 1 });
 	assert.equal(response.headers.get('preference-applied'), 'wait=1');
@@ -57,7 +57,7 @@ test('a client that waits in vain gets the newest answer', async () => {
 test('a wait above 30 seconds counts as 30, and an invalid one is ignored', async () => {
 	const capped = start('capped', { prefer: 'wait=600' });
 	await jobExists('capped');
-	await edge.advance('capped', true);
+	await gateway.advance('capped', true);
 	assert.equal((await capped).response.headers.get('preference-applied'), 'wait=30');
 	const { response, job } = await start('ignored', { prefer: 'wait=soon, respond-async' });
 	assert.equal(job.status, 'pending');
@@ -66,19 +66,19 @@ test('a wait above 30 seconds counts as 30, and an invalid one is ignored', asyn
 
 test('a repeated idempotency key gets the current state, and runs nothing again', async () => {
 	const key = { 'idempotency-key': '"once-1"' };
-	edge.handlers.ran.length = 0;
+	gateway.handlers.ran.length = 0;
 	assert.equal((await start('again', key)).job.steps, 0);
-	await edge.advance('again', false);
+	await gateway.advance('again', false);
 	assert.deepEqual((await start('again', { ...key, prefer: 'wait=0' })).job, {
 		id: 'again',
 		status: 'pending',
 		steps: 1,
 	});
-	await edge.advance('again', true);
+	await gateway.advance('again', true);
 	const { response, job } = await start('again', { 'idempotency-key': 'once-1' });
 	assert.deepEqual(job, { id: 'again', status: 'done', steps: 2 });
 	assert.equal(response.status, 201);
-	assert.deepEqual(edge.handlers.ran, ['start']);
+	assert.deepEqual(gateway.handlers.ran, ['start']);
 });
 
 test('the same idempotency key with another input is refused', async () => {
@@ -109,7 +109,7 @@ test('two principals can use the same key', async () => {
 /** Follows a job's events until it has been written. */
 async function jobExists(id: string): Promise<void> {
 	for (;;) {
-		const response = await edge.fetch(`/v1/jobs/${id}/events`, {
+		const response = await gateway.fetch(`/v1/jobs/${id}/events`, {
 			headers: { authorization: 'Bearer user-token-ada' },
 		});
 		await response.body?.cancel();

@@ -1,17 +1,17 @@
 import type { Contract } from 'flotilla';
-import { type HttpOperation, knownFields, type Operation } from 'flotilla/edge';
+import { type HttpOperation, knownFields, type Operation } from 'flotilla/gateway';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import { fixedLimits } from '../limits.ts';
 import { withTimeout } from '../with-timeout.ts';
 
-/** How the edge waits for the outcome of a command, from its contract. */
+/** How the gateway waits for the outcome of a command, from its contract. */
 export interface OutcomeWait {
 	readonly condition: NonNullable<HttpOperation['awaitOutcome']>;
 	/** The streaming query that returns newer answers. */
 	readonly watch: Operation;
 }
 
-/** The commands whose outcome the edge waits for. */
+/** The commands whose outcome the gateway waits for. */
 export function outcomeWaitsOf(
 	contracts: readonly Contract[],
 ): ReadonlyMap<Operation, OutcomeWait> {

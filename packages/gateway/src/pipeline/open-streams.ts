@@ -1,6 +1,6 @@
 import { FlotillaError, type Principal } from 'flotilla';
-import { identityOf } from 'flotilla/edge';
 import type { Clock, Timer } from 'flotilla/engine';
+import { identityOf } from 'flotilla/gateway';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import { Shares } from '../shares.ts';
 import { withTimeout } from '../with-timeout.ts';

@@ -1,21 +1,25 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import type { Operation } from 'flotilla/edge';
-import { TraceContext } from 'flotilla/edge';
 import { nodeHost } from 'flotilla/engine';
+import type { Operation } from 'flotilla/gateway';
+import { TraceContext } from 'flotilla/gateway';
 import { apiKeys } from '../credentials/api-keys.ts';
 import { Credentials } from '../credentials/credentials.ts';
 import { completeLimits } from '../limits.ts';
 import { LocalRateCounter } from '../rates/rate-counter.ts';
 import { Rates } from '../rates/rates.ts';
-import { openTestEdge, type TestEdge } from '../testing-edge.ts';
-import { type EdgeRequest, OperationPipeline, reachableOperations } from './operation-pipeline.ts';
+import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
+import {
+	type GatewayRequest,
+	OperationPipeline,
+	reachableOperations,
+} from './operation-pipeline.ts';
 
-let edge: TestEdge;
+let gateway: TestGateway;
 let pipeline: OperationPipeline;
 before(async () => {
-	edge = await openTestEdge();
-	const { fleet } = edge;
+	gateway = await openTestGateway();
+	const { fleet } = gateway;
 	pipeline = new OperationPipeline({
 		fleet,
 		limits: completeLimits(),
@@ -23,18 +27,18 @@ before(async () => {
 		rates: new Rates([], new LocalRateCounter(fleet.host.clock)),
 	});
 });
-after(() => edge[Symbol.asyncDispose]());
+after(() => gateway[Symbol.asyncDispose]());
 
 function operation(name: string): Operation {
-	const all = edge.fleet.contracts.flatMap(({ operations }) => [...operations.values()]);
+	const all = gateway.fleet.contracts.flatMap(({ operations }) => [...operations.values()]);
 	return all.find((one) => one.name === name) as Operation;
 }
 
-function guest(more: Partial<EdgeRequest> = {}): EdgeRequest {
+function guest(more: Partial<GatewayRequest> = {}): GatewayRequest {
 	return {
 		credentials: new Credentials({}),
 		address: '192.0.2.1',
-		trace: TraceContext.root(edge.fleet.host.random),
+		trace: TraceContext.root(gateway.fleet.host.random),
 		signal: new AbortController().signal,
 		record: { attempt: undefined, isReplay: false, rates: undefined },
 		...more,
@@ -42,7 +46,7 @@ function guest(more: Partial<EdgeRequest> = {}): EdgeRequest {
 }
 
 test('an operation without auth is internal for every protocol', async () => {
-	const reachable = edge.fleet.contracts.flatMap(reachableOperations).map(({ name }) => name);
+	const reachable = gateway.fleet.contracts.flatMap(reachableOperations).map(({ name }) => name);
 	assert.ok(reachable.includes('start'));
 	assert.ok(!reachable.includes('advance'));
 	await assert.rejects(pipeline.admit(operation('advance'), guest()), TypeError);
@@ -57,7 +61,7 @@ test('a client can shorten the time of an operation, but not extend it', async (
 		const admission = await pipeline.admit(called, guest({ timeoutMs }));
 		const answer = pipeline.invoke(called, { name: 'ada' }, admission);
 		await assert.rejects(answer, { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
-		edge.handlers.release(name === 'held' ? 'held' : 'ada');
+		gateway.handlers.release(name === 'held' ? 'held' : 'ada');
 	}
 });
 
@@ -80,10 +84,10 @@ for (const [change, find, ends] of [
 			monotonicMs: () => 0,
 			setTimer,
 		});
-		const { contracts, host } = edge.fleet;
+		const { contracts, host } = gateway.fleet;
 		const rates = new Rates([], new LocalRateCounter(clock));
 		const own = new OperationPipeline({
-			fleet: { ...edge.fleet, contracts, host: { ...host, clock } },
+			fleet: { ...gateway.fleet, contracts, host: { ...host, clock } },
 			limits: completeLimits(),
 			verify: apiKeys({ find: async () => till }),
 			rates,

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { type Contract, FlotillaError, type Principal } from 'flotilla';
-import type { Operation, TraceContext } from 'flotilla/edge';
+import type { Operation, TraceContext } from 'flotilla/gateway';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import type { Credentials, Sender } from '../credentials/credentials.ts';
 import type { Verifier } from '../credentials/verifier.ts';
@@ -13,7 +13,7 @@ import { awaitOutcome, type OutcomeWait, outcomeWaitsOf } from './await-outcome.
 import { type OpenStream, OpenStreams, type StreamReader } from './open-streams.ts';
 
 /** A request as its protocol describes it. The pipeline does the rest. */
-export interface EdgeRequest extends Pick<CallOrigin, 'consistency' | 'seen'> {
+export interface GatewayRequest extends Pick<CallOrigin, 'consistency' | 'seen'> {
 	readonly credentials: Credentials;
 	/** The address of the client, as `ClientAddresses` finds it. */
 	readonly address: string;
@@ -41,7 +41,7 @@ export interface RequestRecord extends RateRecord {
 
 /** A request that may call an operation. */
 export interface Admission {
-	readonly request: EdgeRequest;
+	readonly request: GatewayRequest;
 	/** The authenticated caller; `undefined` for a guest. */
 	readonly principal: Principal | undefined;
 	/** When the credentials of the caller expire, in milliseconds since 1970. */
@@ -90,7 +90,7 @@ export class OperationPipeline {
 	 * @throws {FlotillaError} `FLOTILLA_RATE_LIMITED`, `FLOTILLA_UNAUTHENTICATED`, `FLOTILLA_FORBIDDEN`;
 	 *   `FLOTILLA_UNAVAILABLE`: the credentials cannot be verified now.
 	 */
-	async admit(operation: Reachable, request: EdgeRequest): Promise<Admission> {
+	async admit(operation: Reachable, request: GatewayRequest): Promise<Admission> {
 		const { address, auth } = operation;
 		if (auth === undefined) throw new TypeError(`${address} is internal, because it has no auth.`);
 		// A request keeps its rules when they are replaced meanwhile.
@@ -113,7 +113,7 @@ export class OperationPipeline {
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_RATE_LIMITED`
 	 */
-	async prepay(request: EdgeRequest): Promise<void> {
+	async prepay(request: GatewayRequest): Promise<void> {
 		await this.#rates.countAddress({ address: '', auth: 'public' }, request);
 		request.record.isPrepaid = true;
 	}

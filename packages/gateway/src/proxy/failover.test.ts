@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { limits } from 'flotilla/engine';
-import { openTestEdge, type TestEdge } from '../testing-edge.ts';
+import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 import { type ProxyOptions, proxy } from './proxy.ts';
 import { Upstream } from './testing-upstream.ts';
 
@@ -19,12 +19,12 @@ async function stopped(): Promise<Upstream> {
 	return upstream;
 }
 
-function edgeTo(to: ProxyOptions['to'], more: Partial<ProxyOptions> = {}): Promise<TestEdge> {
-	return openTestEdge({ routes: [proxy('/*', { to, auth: 'public', ...more })] });
+function gatewayTo(to: ProxyOptions['to'], more: Partial<ProxyOptions> = {}): Promise<TestGateway> {
+	return openTestGateway({ routes: [proxy('/*', { to, auth: 'public', ...more })] });
 }
 
-async function post(edge: TestEdge, body: unknown = 'order'): Promise<string> {
-	const response = await edge.fetch('/a', { method: 'POST', body, duplex: 'half' } as never);
+async function post(gateway: TestGateway, body: unknown = 'order'): Promise<string> {
+	const response = await gateway.fetch('/a', { method: 'POST', body, duplex: 'half' } as never);
 	return `${response.status} ${await response.text()}`;
 }
 
@@ -40,8 +40,8 @@ test('a request passes over unreachable targets with its whole body, and is mirr
 		const dead = await stopped();
 		// The second target is a name that does not resolve.
 		const to = { [dead.origin]: 100, 'http://a..invalid': 100, [live.origin]: 1 };
-		await using edge = await edgeTo(to, { mirror: mirror.origin });
-		assert.equal(await post(edge, body), `200 ${sent}`);
+		await using gateway = await gatewayTo(to, { mirror: mirror.origin });
+		assert.equal(await post(gateway, body), `200 ${sent}`);
 		assert.equal(live.requests.length, 1);
 		const copies = sent === large ? 0 : 1;
 		while (mirror.requests.length < copies) await once(mirror.server, 'request');
@@ -52,12 +52,12 @@ test('a request passes over unreachable targets with its whole body, and is mirr
 test('an unreachable target is ejected, and gets its share again once it has recovered', async (t) => {
 	await using live = await echo();
 	await using flaky = await stopped();
-	await using edge = await edgeTo({ [flaky.origin]: 1, [live.origin]: 1 });
-	const { clock } = edge.fleet.host;
+	await using gateway = await gatewayTo({ [flaky.origin]: 1, [live.origin]: 1 });
+	const { clock } = gateway.fleet.host;
 	let nowMs = clock.monotonicMs();
 	t.mock.method(clock, 'monotonicMs', () => nowMs);
 	const postTen = async (): Promise<void> => {
-		const responses = await Promise.all(Array.from({ length: 10 }, () => post(edge)));
+		const responses = await Promise.all(Array.from({ length: 10 }, () => post(gateway)));
 		assert.deepEqual(new Set(responses), new Set(['200 order']));
 	};
 	await postTen();
@@ -69,7 +69,7 @@ test('an unreachable target is ejected, and gets its share again once it has rec
 	const probes = flaky.requests.length;
 	await postTen();
 	assert.equal(flaky.requests.length - probes, 5);
-	const lines = edge.logs.filter(({ fields }) => fields.target === flaky.origin);
+	const lines = gateway.logs.filter(({ fields }) => fields.target === flaky.origin);
 	assert.deepEqual(
 		lines.map(({ level }) => level),
 		['warn', 'info'],
@@ -82,29 +82,37 @@ test('a target that never completes a connection does not use up the time of the
 	await using silent = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
 	await once(silent, 'listening');
 	const origin = `https://127.0.0.1:${(silent.address() as AddressInfo).port}`;
-	await using edge = await edgeTo({ [origin]: 100, [live.origin]: 1 }, { timeoutMs: 2_000 });
-	assert.equal(await post(edge, new Blob(['order']).stream()), '200 order');
+	await using gateway = await gatewayTo({ [origin]: 100, [live.origin]: 1 }, { timeoutMs: 2_000 });
+	assert.equal(await post(gateway, new Blob(['order']).stream()), '200 order');
 });
 
 test('if all targets are down the response is 502 without effect, and the first to recover serves at once', async () => {
 	await using first = await stopped();
 	await using second = await stopped();
 	await using unused = await echo();
-	await using edge = await edgeTo({ [first.origin]: 9, [second.origin]: 1, [unused.origin]: 0 });
+	await using gateway = await gatewayTo({
+		[first.origin]: 9,
+		[second.origin]: 1,
+		[unused.origin]: 0,
+	});
 	for (let round = 0; round < 2; round++) {
-		assert.match(await post(edge), /^502 .*"FLOTILLA_UPSTREAM_FAILED".*"effect":"none"/);
+		assert.match(await post(gateway), /^502 .*"FLOTILLA_UPSTREAM_FAILED".*"effect":"none"/);
 	}
 	await second.restart();
-	assert.equal(await post(edge), '200 order');
+	assert.equal(await post(gateway), '200 order');
 });
 
 test('a request with a body that may have arrived is not repeated', async () => {
 	await using breaking = await Upstream.open((request) => request.socket.destroy());
 	await using live = await echo();
 	const dead = await stopped();
-	await using edge = await edgeTo({ [dead.origin]: 999, [breaking.origin]: 99, [live.origin]: 1 });
-	assert.match(await post(edge), /^502 .*"effect":"unknown"/);
-	using connection = await edge.connect();
+	await using gateway = await gatewayTo({
+		[dead.origin]: 999,
+		[breaking.origin]: 99,
+		[live.origin]: 1,
+	});
+	assert.match(await post(gateway), /^502 .*"effect":"unknown"/);
+	using connection = await gateway.connect();
 	connection.write(
 		'GET /a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n',
 	);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { test } from 'node:test';
-import { openTestEdge } from '../testing-edge.ts';
+import { openTestGateway } from '../testing-gateway.ts';
 import { proxy } from './proxy.ts';
 import { Upstream } from './testing-upstream.ts';
 
@@ -37,7 +37,7 @@ test('no spelling of a header that claims an identity passes, in any protocol, n
 		seen.push([...request.rawHeaders, ...request.rawTrailers].join());
 		response.end();
 	});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/*', { to: erp.origin, auth: 'public', webSockets: true })],
 	});
 	const lines = forgedNames.map((name) => `${name}: forged\r\n`).join('');
@@ -47,12 +47,12 @@ test('no spelling of a header that claims an identity passes, in any protocol, n
 		`GET ${head}Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: a\r\n\r\n`,
 		`POST ${head}Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n${lines}\r\n`,
 	]) {
-		using connection = await edge.connect();
+		using connection = await gateway.connect();
 		connection.write(request);
 		assert.equal((await connection.answer()).status, 200);
 	}
 	const forged = Object.fromEntries(forgedNames.map((name) => [name, 'forged']));
-	const session = connect(edge.edge.url);
+	const session = connect(gateway.gateway.url);
 	const stream = session.request(
 		{ ...forged, ':method': 'POST', ':path': '/a', 'x-own-1': 'kept' },
 		{ waitForTrailers: true },
@@ -71,8 +71,8 @@ test('a route can keep a header that the filter drops, but none that the gateway
 	await using erp = await Upstream.open((_request, response) => response.end());
 	const keeping = (name: string) =>
 		proxy('/*', { to: erp.origin, auth: 'public', headers: { keep: [name] } });
-	await using edge = await openTestEdge({ routes: [keeping('X-Tenant-Id')] });
-	await edge.fetch('/a', { headers: { 'x-tenant-id': 'acme', x_tenant_id: 'other' } });
+	await using gateway = await openTestGateway({ routes: [keeping('X-Tenant-Id')] });
+	await gateway.fetch('/a', { headers: { 'x-tenant-id': 'acme', x_tenant_id: 'other' } });
 	const [{ headers } = assert.fail()] = erp.requests;
 	assert.deepEqual([headers['x-tenant-id'], headers.x_tenant_id], ['acme', undefined]);
 	for (const name of ['X-Forwarded-Tenant', 'X_Forwarded_User', 'X.Forwarded.User']) {

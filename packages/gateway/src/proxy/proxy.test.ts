@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { isFlotillaError } from 'flotilla';
 import { fixedLimits } from '../limits.ts';
-import { openTestEdge } from '../testing-edge.ts';
+import { openTestGateway } from '../testing-gateway.ts';
 import { proxy } from './proxy.ts';
 import { Upstream } from './testing-upstream.ts';
 
@@ -35,8 +35,8 @@ test('a request passes to the service and its response back, without what belong
 		auth: 'user',
 		headers: { add: { 'X-Key': 'ours' }, drop: ['Cookie'] },
 	});
-	await using edge = await openTestEdge({ routes: [route] });
-	const response = await edge.fetch('/erp/orders?a=%2F..&b=1', {
+	await using gateway = await openTestGateway({ routes: [route] });
+	const response = await gateway.fetch('/erp/orders?a=%2F..&b=1', {
 		method: 'POST',
 		body: 'three',
 		headers: {
@@ -72,7 +72,7 @@ test('a request passes to the service and its response back, without what belong
 			'x-own': 'kept',
 			'x-key': 'ours',
 			'x-forwarded-for': '127.0.0.1',
-			'x-forwarded-host': edge.edge.url.slice('http://'.length),
+			'x-forwarded-host': gateway.gateway.url.slice('http://'.length),
 			'x-forwarded-proto': 'http',
 			'x-forwarded-user': 'ada',
 			'x-forwarded-issuer': 'test',
@@ -82,17 +82,17 @@ test('a request passes to the service and its response back, without what belong
 		},
 	);
 	assert.equal(headers['x-request-id'], response.headers.get('x-request-id'));
-	const line = edge.logs.find(({ fields }) => fields?.http_route === '/erp/*');
+	const line = gateway.logs.find(({ fields }) => fields?.http_route === '/erp/*');
 	assert.equal(line?.fields?.http_response_status_code, 201);
 });
 
 test('credentials, scopes and rates count for a proxy route as for operations', async () => {
 	await using erp = await Upstream.open((_request, response) => response.end());
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/erp/*', { to: erp.origin, auth: 'user' })],
 		rates: [{ by: 'principal', requests: 2, perSeconds: 60, operations: ['/erp/*'] }],
 	});
-	const get = (headers: Record<string, string>) => edge.fetch('/erp/a', { headers });
+	const get = (headers: Record<string, string>) => gateway.fetch('/erp/a', { headers });
 	assert.equal((await get({})).status, 401);
 	const refused = await get({ authorization: 'Bearer guest-token-bob' });
 	assert.equal(refused.status, 403);
@@ -106,7 +106,7 @@ test('credentials, scopes and rates count for a proxy route as for operations', 
 
 test('a path that two servers may read differently gets 400 and reaches nobody', async () => {
 	await using erp = await Upstream.open((_request, response) => response.end());
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/erp/*', { to: erp.origin, auth: 'public' })],
 	});
 	for (const path of [
@@ -123,12 +123,12 @@ test('a path that two servers may read differently gets 400 and reaches nobody',
 		'/erp//evil.example/',
 		`http://a/erp/../admin`,
 	]) {
-		using connection = await edge.connect();
+		using connection = await gateway.connect();
 		connection.write(`GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`);
 		assert.equal((await connection.answer()).status, 400, path);
 	}
 	assert.equal(erp.requests.length, 0);
-	assert.equal((await edge.fetch('/erp/a..b/...?c=../d')).status, 200);
+	assert.equal((await gateway.fetch('/erp/a..b/...?c=../d')).status, 200);
 });
 
 test('strip takes the part before * off the path, and puts it back into redirects', async () => {
@@ -139,11 +139,11 @@ test('strip takes the part before * off the path, and puts it back into redirect
 		});
 		response.end();
 	});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/erp/*', { to: erp.origin, auth: 'public', strip: true })],
 	});
 	const locationOf = async (path: string): Promise<string | null> => {
-		const { status, headers } = await edge.fetch(path, { redirect: 'manual' });
+		const { status, headers } = await gateway.fetch(path, { redirect: 'manual' });
 		assert.equal(status, 302);
 		return headers.get('location');
 	};
@@ -160,7 +160,7 @@ test('a service without a connection gives 502 and no effect, one that breaks of
 	await using gone = await Upstream.open(() => {});
 	await gone[Symbol.asyncDispose]();
 	await using breaking = await Upstream.open((request) => request.socket.destroy());
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [
 			proxy('/gone/*', { to: gone.origin, auth: 'public' }),
 			proxy('/breaking/*', { to: breaking.origin, auth: 'public' }),
@@ -170,14 +170,14 @@ test('a service without a connection gives 502 and no effect, one that breaks of
 		['/gone/a', 'none'],
 		['/breaking/a', 'unknown'],
 	] as const) {
-		const response = await edge.fetch(path, { method: 'POST', body: 'a' });
+		const response = await gateway.fetch(path, { method: 'POST', body: 'a' });
 		assert.equal(response.status, 502);
 		const problem = (await response.json()) as { code: string; effect: string; detail: string };
 		assert.equal(problem.code, 'FLOTILLA_UPSTREAM_FAILED');
 		assert.equal(problem.effect, effect);
 		assert.doesNotMatch(problem.detail, /127\.0\.0\.1/);
 	}
-	assert.ok(edge.logs.some(({ fields }) => String(fields?.error).includes(gone.origin)));
+	assert.ok(gateway.logs.some(({ fields }) => String(fields?.error).includes(gone.origin)));
 });
 
 test('a response that is no valid HTTP gives 502', async () => {
@@ -188,11 +188,11 @@ test('a response that is no valid HTTP gives 502', async () => {
 	await using odd = await Upstream.open((request) => {
 		request.socket.end(answers[Number(request.url?.slice('/odd/'.length))] ?? '');
 	});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/odd/*', { to: odd.origin, auth: 'public' })],
 	});
 	for (const index of answers.keys()) {
-		const response = await edge.fetch(`/odd/${index}`);
+		const response = await gateway.fetch(`/odd/${index}`);
 		assert.equal(response.status, 502);
 		assert.equal(response.headers.get('content-type'), 'application/problem+json');
 	}
@@ -202,25 +202,25 @@ test('only a read is tried again, once, and at another target if there is one', 
 	await using breaking = await Upstream.open((request) => request.socket.destroy());
 	await using working = await Upstream.open((_request, response) => response.end('fine'));
 	const to = { [breaking.origin]: 999, [working.origin]: 1 };
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [
 			proxy('/both/*', { to, auth: 'public' }),
 			proxy('/one/*', { to: breaking.origin, auth: 'public' }),
 		],
 	});
-	assert.equal(await (await edge.fetch('/both/a')).text(), 'fine');
-	assert.equal((await edge.fetch('/both/a', { method: 'DELETE' })).status, 502);
+	assert.equal(await (await gateway.fetch('/both/a')).text(), 'fine');
+	assert.equal((await gateway.fetch('/both/a', { method: 'DELETE' })).status, 502);
 	assert.equal(breaking.requests.length, 2);
-	assert.equal((await edge.fetch('/one/a')).status, 502);
+	assert.equal((await gateway.fetch('/one/a')).status, 502);
 	assert.equal(breaking.requests.length, 4);
 });
 
 test('a service that is too slow to respond gives 504', async () => {
 	await using slow = await Upstream.open(() => {});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/slow/*', { to: slow.origin, auth: 'public', timeoutMs: 50 })],
 	});
-	const response = await edge.fetch('/slow/a');
+	const response = await gateway.fetch('/slow/a');
 	assert.equal(response.status, 504);
 	assert.equal(((await response.json()) as { code: string }).code, 'FLOTILLA_DEADLINE_EXCEEDED');
 });
@@ -235,12 +235,12 @@ test('bodies stream both ways, and both ends notice when the other leaves', asyn
 			response.write('first', () => request.socket.destroy());
 		} else request.pipe(response);
 	});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/echo/*', { to: echo.origin, auth: 'public' })],
 	});
 	const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
 	const writer = writable.getWriter();
-	const pending = edge.fetch('/echo/a', {
+	const pending = gateway.fetch('/echo/a', {
 		method: 'POST',
 		body: readable,
 		duplex: 'half',
@@ -255,10 +255,10 @@ test('bodies stream both ways, and both ends notice when the other leaves', asyn
 	assert.equal((await reader.read()).done, true);
 
 	const leaving = new AbortController();
-	await edge.fetch('/echo/endless', { signal: leaving.signal });
+	await gateway.fetch('/echo/endless', { signal: leaving.signal });
 	leaving.abort();
 	await closed.promise;
-	await assert.rejects(async () => (await edge.fetch('/echo/broken')).text());
+	await assert.rejects(async () => (await gateway.fetch('/echo/broken')).text());
 });
 
 test('all bytes arrive as they were, with and without a length', async () => {
@@ -268,26 +268,26 @@ test('all bytes arrive as they were, with and without a length', async () => {
 		else response.write(bytes.subarray(0, 100));
 		response.end(request.url === '/b/length' ? bytes : bytes.subarray(100));
 	});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/b/*', { to: binary.origin, auth: 'public' })],
 	});
 	for (const path of ['/b/length', '/b/parts']) {
-		assert.deepEqual(Buffer.from(await (await edge.fetch(path)).arrayBuffer()), bytes);
+		assert.deepEqual(Buffer.from(await (await gateway.fetch(path)).arrayBuffer()), bytes);
 	}
 });
 
 test('clients of HTTP/2 reach a service of HTTP/1.1', async () => {
 	await using echo = await Upstream.open((request, response) => request.pipe(response));
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/echo/*', { to: echo.origin, auth: 'public' })],
 	});
-	const session = connect(edge.edge.url);
+	const session = connect(gateway.gateway.url);
 	const stream = session.request({ ':method': 'POST', ':path': '/echo/a', te: 'trailers' });
 	stream.end('over two');
 	assert.equal(await text(stream), 'over two');
 	session.close();
 	const [{ headers } = assert.fail()] = echo.requests;
-	assert.equal(headers['x-forwarded-host'], edge.edge.url.slice('http://'.length));
+	assert.equal(headers['x-forwarded-host'], gateway.gateway.url.slice('http://'.length));
 	assert.equal(headers.te, undefined);
 });
 
@@ -296,12 +296,12 @@ test('a closing gateway waits for the response of a service', async () => {
 	await using slow = await Upstream.open((_request, response) => {
 		held.resolve(() => response.end('complete'));
 	});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/slow/*', { to: slow.origin, auth: 'public' })],
 	});
-	const pending = edge.fetch('/slow/a');
+	const pending = gateway.fetch('/slow/a');
 	const finish = await held.promise;
-	const closed = edge.edge.close();
+	const closed = gateway.gateway.close();
 	finish();
 	assert.equal(await (await pending).text(), 'complete');
 	await closed;
@@ -312,7 +312,7 @@ test('a body beyond the limit gets 413, whether it says its size or not', async 
 		const size = (await text(request).catch(() => '')).length;
 		response.end(String(size));
 	});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		limits: { bodyBytes: 100_000 },
 		routes: [
 			proxy('/small/*', { to: sink.origin, auth: 'public' }),
@@ -321,7 +321,7 @@ test('a body beyond the limit gets 413, whether it says its size or not', async 
 	});
 	const big = 'x'.repeat(3_000_000);
 	const send = (path: string, body: unknown) =>
-		edge.fetch(path, { method: 'POST', body, duplex: 'half' } as never);
+		gateway.fetch(path, { method: 'POST', body, duplex: 'half' } as never);
 	assert.equal((await send('/small/a', big)).status, 413);
 	const streamed = await send('/small/a', new Blob([big]).stream());
 	assert.equal(streamed.status, 413);
@@ -338,15 +338,15 @@ test('a mirror gets copies, and callers do not notice how it fares', async () =>
 		if (copies.length === 2) copied.resolve();
 		response.writeHead(500).end();
 	});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/m/*', { to: main.origin, mirror: mirror.origin, auth: 'public' })],
 	});
-	assert.equal(await (await edge.fetch('/m/a', { method: 'POST', body: 'one' })).text(), 'one');
-	assert.equal((await edge.fetch('/m/b')).status, 200);
+	assert.equal(await (await gateway.fetch('/m/a', { method: 'POST', body: 'one' })).text(), 'one');
+	assert.equal((await gateway.fetch('/m/b')).status, 200);
 	await copied.promise;
 	assert.deepEqual(copies.toSorted(), ['GET /m/b ', 'POST /m/a one']);
 	await mirror[Symbol.asyncDispose]();
-	assert.equal((await edge.fetch('/m/c')).status, 200);
+	assert.equal((await gateway.fetch('/m/c')).status, 200);
 });
 
 test('at most 100 copies are under way', async () => {
@@ -355,27 +355,27 @@ test('at most 100 copies are under way', async () => {
 	await using mirror = await Upstream.open(() => {
 		if (mirror.requests.length === 100) full.resolve();
 	});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/m/*', { to: main.origin, mirror: mirror.origin, auth: 'public' })],
 	});
-	for (let number = 0; number < 103; number++) await (await edge.fetch('/m/a')).text();
+	for (let number = 0; number < 103; number++) await (await gateway.fetch('/m/a')).text();
 	await full.promise;
 	assert.equal(main.requests.length, 103);
 	assert.match(
-		edge.fleet.telemetry.metrics.prometheusText(),
+		gateway.fleet.telemetry.metrics.prometheusText(),
 		/^http_mirrored_requests_total\{http_route="\/m\/\*",outcome="dropped"\} 3$/m,
 	);
 });
 
 test('other routes and operations come before a proxy for everything', async () => {
 	await using old = await Upstream.open((_request, response) => response.end('old'));
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/*', { to: old.origin, auth: 'public' })],
 	});
-	assert.equal((await edge.fetch('/v1/probe/a')).status, 200);
-	assert.deepEqual(await (await edge.fetch('/health/live')).json(), { live: true });
-	assert.equal(await (await edge.fetch('/anything')).text(), 'old');
-	const options = await edge.fetch('/anything', { method: 'OPTIONS' });
+	assert.equal((await gateway.fetch('/v1/probe/a')).status, 200);
+	assert.deepEqual(await (await gateway.fetch('/health/live')).json(), { live: true });
+	assert.equal(await (await gateway.fetch('/anything')).text(), 'old');
+	const options = await gateway.fetch('/anything', { method: 'OPTIONS' });
 	assert.equal(options.headers.get('allow'), 'DELETE, GET, HEAD, OPTIONS, PATCH, POST, PUT');
 });
 
@@ -394,7 +394,7 @@ test('a route that cannot work is refused at the start', async () => {
 		assert.throws(make, (error) => isFlotillaError(error, 'FLOTILLA_CONFIGURATION'));
 	}
 	const twice = [proxy('/erp/*', { to, auth: 'public' }), proxy('/erp/*', { to, auth: 'a' })];
-	await assert.rejects(openTestEdge({ routes: twice }), (error) =>
+	await assert.rejects(openTestGateway({ routes: twice }), (error) =>
 		isFlotillaError(error, 'FLOTILLA_CONFIGURATION'),
 	);
 });
@@ -402,11 +402,11 @@ test('a route that cannot work is refused at the start', async () => {
 test('forwarded, identity and hop-by-hop headers of a client never reach the service', async () => {
 	await using erp = await Upstream.open((_request, response) => response.end());
 	const routes = [proxy('/erp/*', { to: erp.origin, auth: 'public' })];
-	await using edge = await openTestEdge({ routes });
+	await using gateway = await openTestGateway({ routes });
 	const names =
 		'Forwarded X-Forwarded-User x-FORWARDED-scopes X-Forwarded-Host X_Forwarded_For X-Real-IP X-Original-URL Remote-User Proxy Proxy-Authorization Keep-Alive TE Upgrade X-Hop';
 	const forged = names.split(' ').map((name) => `${name}: forged\r\n`);
-	using connection = await edge.connect();
+	using connection = await gateway.connect();
 	const send = async (lines: string) => {
 		connection.write(
 			`GET /erp/a HTTP/1.1\r\nHost: a\r\nConnection: X-Hop, X-Forwarded-For\r\nX-Forwarded-For: 6.6.6.6, 1.2.3.4\r\nX-Forwarded-For: 10.0.0.1\r\n${lines}\r\n`,
@@ -417,7 +417,7 @@ test('forwarded, identity and hop-by-hop headers of a client never reach the ser
 	const { rawHeaders, headers } = await send(forged.join(''));
 	assert.doesNotMatch(rawHeaders.join(), /forged/);
 	assert.equal(headers['x-forwarded-for'], '127.0.0.1');
-	await edge.edge.reconfigure({ routes, trustedProxies: ['127.0.0.1', '10.0.0.0/8'] });
+	await gateway.gateway.reconfigure({ routes, trustedProxies: ['127.0.0.1', '10.0.0.0/8'] });
 	assert.equal((await send('')).headers['x-forwarded-for'], '1.2.3.4');
 });
 
@@ -425,11 +425,11 @@ test('a redirect to a path of the service never becomes one to another host', as
 	await using erp = await Upstream.open(({ headers }, response) => {
 		response.writeHead(302, { location: `http://${headers.host}${headers['x-next']}` }).end();
 	});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/erp/*', { to: erp.origin, auth: 'public' })],
 	});
 	for (const next of ['//evil.example', '/\\evil.example']) {
-		const { headers } = await edge.fetch('/erp/a', {
+		const { headers } = await gateway.fetch('/erp/a', {
 			redirect: 'manual',
 			headers: { 'x-next': next },
 		});
@@ -439,14 +439,14 @@ test('a redirect to a path of the service never becomes one to another host', as
 
 test('requests that wait for a connection are bounded, and those that got none do not count', async () => {
 	await using stuck = await Upstream.open(() => {});
-	await using edge = await openTestEdge({
+	await using gateway = await openTestGateway({
 		routes: [proxy('/*', { to: stuck.origin, auth: 'public', timeoutMs: 600_000 })],
 		limits: { requestsPerAddress: 10_000 },
 	});
 	const { proxyConnections, proxyWaiting } = fixedLimits;
 	const statuses: Promise<number>[] = [];
 	const send = async (count: number): Promise<void> => {
-		const session = connect(edge.edge.url);
+		const session = connect(gateway.gateway.url);
 		for (let left = count; left > 0; left--) {
 			const response = once(session.request({ ':path': '/a' }).resume(), 'response');
 			statuses.push(response.then(([headers]) => headers[':status']));
@@ -458,8 +458,8 @@ test('requests that wait for a connection are bounded, and those that got none d
 	while (statuses.length < proxyConnections) await send(64);
 	while (stuck.requests.length < proxyConnections) await once(stuck.server, 'request');
 	while (statuses.length < proxyConnections + proxyWaiting) await send(80);
-	assert.equal((await edge.fetch('/a')).status, 503);
+	assert.equal((await gateway.fetch('/a')).status, 503);
 	await stuck[Symbol.asyncDispose]();
 	assert.deepEqual(new Set(await Promise.all(statuses)), new Set([502]));
-	assert.equal((await edge.fetch('/a')).status, 502);
+	assert.equal((await gateway.fetch('/a')).status, 502);
 });

@@ -1,5 +1,5 @@
-import { Ejections } from 'flotilla/edge';
 import type { Clock } from 'flotilla/engine';
+import { Ejections } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import { Agent } from 'undici';
 import { fixedLimits } from '../limits.ts';

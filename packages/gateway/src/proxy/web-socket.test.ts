@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import type { GatewayOptions } from '../gateway.ts';
-import { openTestEdge } from '../testing-edge.ts';
+import { openTestGateway } from '../testing-gateway.ts';
 import { proxy } from './proxy.ts';
 import { Upstream } from './testing-upstream.ts';
 
@@ -44,28 +44,30 @@ async function openChat(options: GatewayOptions = {}) {
 		proxy('/staff/*', { to, auth: 'user', webSockets: true }),
 		proxy('/plain/*', { to, auth: 'public' }),
 	];
-	const edge = opened.use(await openTestEdge({ routes, ...options }));
+	const gateway = opened.use(await openTestGateway({ routes, ...options }));
 	const send = async (bytes: string) => {
-		const connection = opened.use(await edge.connect());
+		const connection = opened.use(await gateway.connect());
 		connection.write(bytes);
 		return { connection, ...(await connection.answer()) };
 	};
-	return { ...edge, service, sockets, send, [Symbol.asyncDispose]: () => opened.disposeAsync() };
+	return { ...gateway, service, sockets, send, [Symbol.asyncDispose]: () => opened.disposeAsync() };
 }
 
 test('a WebSocket client reaches the service, and a closing gateway does not wait for it', async () => {
 	await using chat = await openChat({ limits: { drainTimeoutMs: 600_000 } });
-	const socket = new WebSocket(`${chat.edge.url}/chat/a`);
+	const socket = new WebSocket(`${chat.gateway.url}/chat/a`);
 	const [{ data }] = await once(socket, 'message');
 	assert.equal(data, 'hi you');
-	await Promise.all([once(socket, 'close'), chat.edge.close()]);
+	await Promise.all([once(socket, 'close'), chat.gateway.close()]);
 	assert.ok(chat.logs.some(({ fields }) => fields?.http_response_status_code === 101));
 });
 
 test('a WebSocket passes over targets that refuse connections', async () => {
 	await using chat = await openChat();
 	const to = { 'http://127.0.0.1:1': 9, 'http://127.0.0.1:2': 9, [chat.service.origin]: 1 };
-	await chat.edge.reconfigure({ routes: [proxy('/*', { to, auth: 'public', webSockets: true })] });
+	await chat.gateway.reconfigure({
+		routes: [proxy('/*', { to, auth: 'public', webSockets: true })],
+	});
 	assert.equal((await chat.send(handshake('/a'))).status, 101);
 });
 
@@ -77,7 +79,7 @@ test('a WebSocket needs the scope of its route, and passes all bytes until the s
 	const { connection } = await chat.send(
 		`${handshake('/staff/a', `${ada}X-Forwarded-User: eve\r\n`)}early`,
 	);
-	await chat.edge.reconfigure({});
+	await chat.gateway.reconfigure({});
 	const much = `${'\xff'.repeat(1_000_000)}!`;
 	connection.write(much);
 	assert.equal(await connection.until('!'), `\x81\x06hi adaearly${much}`);

@@ -1,5 +1,5 @@
-import { RateLimiter } from 'flotilla/edge';
 import type { Clock } from 'flotilla/engine';
+import { RateLimiter } from 'flotilla/gateway';
 import type { CountedRate } from './request-rate.ts';
 
 /** The state of a rate after a client tried to use it once. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openTestEdge, type TestEdge } from '../testing-edge.ts';
+import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 import type { RequestRate } from './request-rate.ts';
 
 const ada = { authorization: 'Bearer user-token-ada' };
@@ -8,11 +8,11 @@ const bob = { authorization: 'Bearer user-token-bob' };
 
 /** The statuses of requests that are sent at once. */
 async function statuses(
-	edge: TestEdge,
+	gateway: TestGateway,
 	count: number,
 	{ path = '/v1/probe/a', ...init }: RequestInit & { path?: string } = {},
 ): Promise<Readonly<Record<number, number>>> {
-	const all = await Promise.all(Array.from({ length: count }, () => edge.fetch(path, init)));
+	const all = await Promise.all(Array.from({ length: count }, () => gateway.fetch(path, init)));
 	await Promise.all(all.map((response) => response.text()));
 	const counts: Record<number, number> = {};
 	for (const { status } of all) counts[status] = (counts[status] ?? 0) + 1;
@@ -21,22 +21,22 @@ async function statuses(
 
 test('exactly as many requests of an address are served as its rate allows', async () => {
 	const rates: RequestRate[] = [{ by: 'address', requests: 40, perSeconds: 3_600 }];
-	await using edge = await openTestEdge({ rates, trustedProxies: ['127.0.0.1'] });
+	await using gateway = await openTestGateway({ rates, trustedProxies: ['127.0.0.1'] });
 	const from = (address: string) => ({ headers: { 'x-forwarded-for': address } });
-	assert.deepEqual(await statuses(edge, 64, from('192.0.2.1')), { 200: 40, 429: 24 });
-	assert.deepEqual(await statuses(edge, 8, from('192.0.2.2')), { 200: 8 });
-	assert.equal(edge.handlers.ran.length, 48);
+	assert.deepEqual(await statuses(gateway, 64, from('192.0.2.1')), { 200: 40, 429: 24 });
+	assert.deepEqual(await statuses(gateway, 8, from('192.0.2.2')), { 200: 8 });
+	assert.equal(gateway.handlers.ran.length, 48);
 });
 
 test('a refused request took no effect, and learns when to come again', async () => {
 	const rates: RequestRate[] = [{ by: 'address', requests: 2, perSeconds: 60 }];
-	await using edge = await openTestEdge({ rates });
-	const first = await edge.fetch('/v1/probe/a');
+	await using gateway = await openTestGateway({ rates });
+	const first = await gateway.fetch('/v1/probe/a');
 	assert.equal(first.headers.get('ratelimit-policy'), '"address";q=2;w=60');
 	assert.equal(first.headers.get('ratelimit'), '"address";a=1;w=30');
 	assert.equal(first.headers.get('retry-after'), null);
-	await edge.fetch('/v1/probe/a');
-	const refused = await edge.fetch('/v1/probe/a');
+	await gateway.fetch('/v1/probe/a');
+	const refused = await gateway.fetch('/v1/probe/a');
 	assert.equal(refused.status, 429);
 	assert.equal(refused.headers.get('ratelimit'), '"address";a=0;w=30');
 	assert.equal(refused.headers.get('retry-after'), '30');
@@ -47,7 +47,7 @@ test('a refused request took no effect, and learns when to come again', async ()
 		/^2 requests in 60 seconds are allowed for each address\. Try again in/,
 	);
 	// A flood must not fill the log with warnings.
-	assert.ok(!edge.logs.some(({ level }) => level === 'warn'));
+	assert.ok(!gateway.logs.some(({ level }) => level === 'warn'));
 });
 
 test('principals have counts of their own, and each request has only one', async () => {
@@ -55,13 +55,13 @@ test('principals have counts of their own, and each request has only one', async
 		{ by: 'address', requests: 8, perSeconds: 3_600 },
 		{ by: 'principal', requests: 3, perSeconds: 3_600 },
 	];
-	await using edge = await openTestEdge({ rates });
+	await using gateway = await openTestGateway({ rates });
 	const member = { path: '/v1/member' };
-	assert.deepEqual(await statuses(edge, 4, { ...member, headers: ada }), { 200: 3, 429: 1 });
-	assert.deepEqual(await statuses(edge, 2, { ...member, headers: bob }), { 200: 2 });
+	assert.deepEqual(await statuses(gateway, 4, { ...member, headers: ada }), { 200: 3, 429: 1 });
+	assert.deepEqual(await statuses(gateway, 2, { ...member, headers: bob }), { 200: 2 });
 	// Wrong tokens count for their address, so nobody can try them without end.
 	assert.deepEqual(
-		await statuses(edge, 4, { ...member, headers: { authorization: 'Bearer wrong' } }),
+		await statuses(gateway, 4, { ...member, headers: { authorization: 'Bearer wrong' } }),
 		{ 401: 2, 429: 2 },
 	);
 });
@@ -70,11 +70,11 @@ test('an operation may have a rate for all callers together', async () => {
 	const rates: RequestRate[] = [
 		{ by: 'operation', requests: 2, perSeconds: 3_600, operations: ['probe.member'] },
 	];
-	await using edge = await openTestEdge({ rates });
+	await using gateway = await openTestGateway({ rates });
 	const member = { path: '/v1/member' };
-	assert.deepEqual(await statuses(edge, 1, { ...member, headers: ada }), { 200: 1 });
-	assert.deepEqual(await statuses(edge, 2, { ...member, headers: bob }), { 200: 1, 429: 1 });
-	assert.deepEqual(await statuses(edge, 9), { 200: 9 });
+	assert.deepEqual(await statuses(gateway, 1, { ...member, headers: ada }), { 200: 1 });
+	assert.deepEqual(await statuses(gateway, 2, { ...member, headers: bob }), { 200: 1, 429: 1 });
+	assert.deepEqual(await statuses(gateway, 9), { 200: 9 });
 });
 
 test('a rate that cannot be meant is refused at the start', async () => {
@@ -85,6 +85,6 @@ test('a rate that cannot be meant is refused at the start', async () => {
 		{ by: 'planet', requests: 1, perSeconds: 60 },
 		{ by: 'operation', requests: 1, perSeconds: 60, operations: ['probe.unknown'] },
 	] as RequestRate[]) {
-		await assert.rejects(openTestEdge({ rates: [wrong] }), { code: 'FLOTILLA_CONFIGURATION' });
+		await assert.rejects(openTestGateway({ rates: [wrong] }), { code: 'FLOTILLA_CONFIGURATION' });
 	}
 });

@@ -1,5 +1,5 @@
 import type { Contract } from 'flotilla';
-import type { Rate } from 'flotilla/edge';
+import type { Rate } from 'flotilla/gateway';
 import type { Reachable } from '../reachable.ts';
 import { refuseOptions } from '../refusals.ts';
 

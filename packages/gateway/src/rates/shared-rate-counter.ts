@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { RateLimiter } from 'flotilla/edge';
 import type { Clock, Databases, RateGrant, RateStore, SharedRates, Timer } from 'flotilla/engine';
+import { RateLimiter } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import { fixedLimits } from '../limits.ts';
 import { withTimeout } from '../with-timeout.ts';

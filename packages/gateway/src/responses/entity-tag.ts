@@ -1,4 +1,4 @@
-import type { HttpOperation } from 'flotilla/edge';
+import type { HttpOperation } from 'flotilla/gateway';
 
 /** The `ETag` of a value with a version; no header when it has none. */
 export function entityTag(

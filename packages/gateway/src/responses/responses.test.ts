@@ -9,7 +9,7 @@ import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { type GatewayOptions, gateway } from '../gateway.ts';
 import { fixedLimits } from '../limits.ts';
-import { RawConnection, testTokens } from '../testing-edge.ts';
+import { RawConnection, testTokens } from '../testing-gateway.ts';
 import { transform } from './transform.ts';
 
 const Note = z.object({ text: z.string(), version: z.int() });
@@ -46,37 +46,37 @@ async function openNotes(options: GatewayOptions = {}) {
 }
 
 test('a client that has the answer gets 304, whether it got it compressed or not', async () => {
-	await using edge = await openNotes();
+	await using server = await openNotes();
 	for (const path of ['/v1/notes/1', '/v1/notes/5000', '/v1/versioned/5000', '/openapi.json']) {
-		const first = await edge.ask(path);
+		const first = await server.ask(path);
 		const known = { 'if-none-match': `"other", ${first.headers.get('etag')}` };
-		const again = await edge.ask(path, known);
+		const again = await server.ask(path, known);
 		assert.equal(again.status, 304);
 		for (const name of ['etag', 'vary'])
 			assert.equal(again.headers.get(name), first.headers.get(name));
 		assert.equal(
-			(await edge.ask(path, { ...known, 'accept-encoding': 'identity' }, 'HEAD')).status,
+			(await server.ask(path, { ...known, 'accept-encoding': 'identity' }, 'HEAD')).status,
 			304,
 		);
-		assert.equal((await edge.ask('/v1/notes/2', known)).status, 200);
+		assert.equal((await server.ask('/v1/notes/2', known)).status, 200);
 	}
-	assert.equal((await edge.ask('/v1/notes/x', { 'if-none-match': '*' })).status, 422);
+	assert.equal((await server.ask('/v1/notes/x', { 'if-none-match': '*' })).status, 422);
 });
 
 test('a browser that has the answer for guests gets that for its user after signing in', async () => {
-	await using edge = await openNotes({ auth: testTokens });
+	await using server = await openNotes({ auth: testTokens });
 	const headers = { 'if-none-match': '"7"', authorization: 'Bearer user-token-ada' };
-	const response = await edge.ask('/v1/versioned/1', headers);
+	const response = await server.ask('/v1/versioned/1', headers);
 	assert.deepEqual([response.status, response.headers.get('etag')], [200, '"7"']);
 });
 
 test('large answers to queries of GraphQL are compressed, and those of mutations never', async () => {
-	await using edge = await openNotes({ graphql: true });
+	await using server = await openNotes({ graphql: true });
 	for (const [query, coding] of [
 		['{ note: notesGet(size: 5000) { text version } }', 'gzip'],
 		['mutation { note: notesWrite(size: 5000) { text version } }', null],
 	]) {
-		const response = await fetch(`http://127.0.0.1:${edge.port}/graphql`, {
+		const response = await fetch(`http://127.0.0.1:${server.port}/graphql`, {
 			method: 'POST',
 			headers: { 'content-type': 'application/json', 'accept-encoding': 'gzip' },
 			body: JSON.stringify({ query }),
@@ -87,29 +87,29 @@ test('large answers to queries of GraphQL are compressed, and those of mutations
 });
 
 test('large answers to GET are compressed as the client likes, and those of commands never', async () => {
-	await using edge = await openNotes({ cors: { origins: [] } });
+	await using server = await openNotes({ cors: { origins: [] } });
 	for (const [accepted, coding, tag] of [
 		['gzip, br', 'br', 'W/"7"'],
 		['gzip', 'gzip', 'W/"7"'],
 		['gzip;q=0', null, '"7"'],
 	] as const) {
-		const response = await edge.ask('/v1/versioned/5000', { 'accept-encoding': accepted });
+		const response = await server.ask('/v1/versioned/5000', { 'accept-encoding': accepted });
 		const headers = ['content-encoding', 'etag', 'vary'].map((name) => response.headers.get(name));
 		assert.deepEqual(headers, [coding, tag, 'origin, accept-encoding']);
 		assert.deepEqual(await response.json(), note({ size: 5_000 }));
 	}
-	assert.equal((await edge.ask('/v1/notes/10')).headers.get('content-encoding'), null);
+	assert.equal((await server.ask('/v1/notes/10')).headers.get('content-encoding'), null);
 	assert.equal(
-		(await edge.ask('/v1/notes/5000', {}, 'POST')).headers.get('content-encoding'),
+		(await server.ask('/v1/notes/5000', {}, 'POST')).headers.get('content-encoding'),
 		null,
 	);
 });
 
 test('beyond the limit of compressions, answers are sent as they are', async () => {
-	await using edge = await openNotes();
+	await using server = await openNotes();
 	const connections: RawConnection[] = [];
 	while (connections.length <= fixedLimits.compressions) {
-		const connection = await RawConnection.open(edge.port);
+		const connection = await RawConnection.open(server.port);
 		connection.write('GET /v1/notes/1 HTTP/1.1\r\nHost: a\r\n\r\n');
 		await connection.answer();
 		connections.push(connection);
@@ -120,7 +120,7 @@ test('beyond the limit of compressions, answers are sent as they are', async () 
 	const all = (await Promise.all(connections.map((connection) => connection.rest()))).join('');
 	assert.equal(all.match(/content-encoding: gzip/g)?.length, fixedLimits.compressions);
 	assert.match(all, /x{900}/);
-	assert.equal((await edge.ask('/v1/notes/900')).headers.get('content-encoding'), 'gzip');
+	assert.equal((await server.ask('/v1/notes/900')).headers.get('content-encoding'), 'gzip');
 });
 
 const Envelope = z.object({ data: z.object({ body: z.string() }), requestId: z.string() });
@@ -130,15 +130,15 @@ const enveloped = transform(Notes, 'versioned', {
 });
 
 test('a transform renames, drops, adds and wraps, and OpenAPI describes the result', async () => {
-	await using edge = await openNotes({ transforms: [enveloped] });
-	const response = await edge.ask('/v1/versioned/2', {
+	await using server = await openNotes({ transforms: [enveloped] });
+	const response = await server.ask('/v1/versioned/2', {
 		'x-request-id': 'r1',
 		'if-none-match': '"7"',
 	});
 	assert.deepEqual(await response.json(), { data: { body: 'xx' }, requestId: 'r1' });
 	assert.equal(response.headers.get('etag'), '"7"');
-	assert.deepEqual(await (await edge.ask('/v1/notes/2')).json(), note({ size: 2 }));
-	const { paths } = JSON.parse(await (await edge.ask('/openapi.json')).text());
+	assert.deepEqual(await (await server.ask('/v1/notes/2')).json(), note({ size: 2 }));
+	const { paths } = JSON.parse(await (await server.ask('/openapi.json')).text());
 	const { $schema: _, ...schema } = z.toJSONSchema(Envelope, { io: 'input' });
 	assert.deepEqual(paths['/v1/versioned/{size}'].get.responses[200].content, {
 		'application/json': { schema },
@@ -146,7 +146,7 @@ test('a transform renames, drops, adds and wraps, and OpenAPI describes the resu
 });
 
 test('a transform that fails gives 500, which tells whether the call took effect', async () => {
-	await using edge = await openNotes({
+	await using server = await openNotes({
 		transforms: [
 			// @ts-expect-error The result does not match the output.
 			transform(Notes, 'get', { output: Envelope, map: (answer) => answer }),
@@ -158,12 +158,12 @@ test('a transform that fails gives 500, which tells whether the call took effect
 		['POST', 'done'],
 	]) {
 		const { status, effect, detail } = JSON.parse(
-			await (await edge.ask('/v1/notes/1', {}, method)).text(),
+			await (await server.ask('/v1/notes/1', {}, method)).text(),
 		);
 		assert.deepEqual([status, effect], [500, wanted]);
 		assert.doesNotMatch(detail, /secret/);
 	}
-	assert.match(edge.lines.join(), /notes@1\/get does not match its output at '\/data'/);
+	assert.match(server.lines.join(), /notes@1\/get does not match its output at '\/data'/);
 });
 
 test('a transform that cannot work is refused at the start', async () => {

@@ -1,5 +1,5 @@
 import { type Contract, FlotillaError, type InputOf, type Principal, type Schema } from 'flotilla';
-import { type Operation, wireForm, wireSchema } from 'flotilla/edge';
+import { type Operation, wireForm, wireSchema } from 'flotilla/gateway';
 
 /** The request whose answer is transformed. */
 export interface TransformCall {

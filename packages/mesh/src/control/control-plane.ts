@@ -62,7 +62,7 @@ export async function serveMesh(
 	const fleet = opened.use(
 		await run(own, { dataDir, logLevel: logLevel === 'info' ? 'warn' : logLevel }),
 	);
-	const edge = await gateway(fleet, {
+	const server = await gateway(fleet, {
 		listener,
 		limits,
 		docs: false,
@@ -89,9 +89,9 @@ export async function serveMesh(
 			},
 		],
 	});
-	opened.use(edge);
+	opened.use(server);
 	const running = opened.move();
-	return { url: edge.url, ...actions, [Symbol.asyncDispose]: () => running.disposeAsync() };
+	return { url: server.url, ...actions, [Symbol.asyncDispose]: () => running.disposeAsync() };
 }
 
 const limits = {

@@ -1,8 +1,8 @@
 import { hash, X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { type Contract, FlotillaError } from 'flotilla';
-import { RateLimiter } from 'flotilla/edge';
 import type { Host } from 'flotilla/engine';
+import { RateLimiter } from 'flotilla/gateway';
 import {
 	authorityId,
 	type Identity,
@@ -15,7 +15,7 @@ import { encodeJoinToken } from '../identity/join-token.ts';
 import { isDue } from '../identity/trust-store.ts';
 import { meshLimits } from '../limits.ts';
 import { checkedServices } from '../policy/names.ts';
-import { edgeName, type MeshPolicy, policyError, unknownName } from '../policy/policy.ts';
+import { gatewayName, type MeshPolicy, policyError, unknownName } from '../policy/policy.ts';
 import { CallCounts } from './call-counts.ts';
 import {
 	controlPlaneName,
@@ -219,7 +219,7 @@ export class ControlState {
 		);
 		const mustRenew = report.authority !== this.#signerId || isDue(report, this.#wallMs);
 		// Another process could turn the time back, and use expired tokens.
-		if (services.includes(edgeName)) this.#epochMs ??= meshTimeMs - this.#nowMs;
+		if (services.includes(gatewayName)) this.#epochMs ??= meshTimeMs - this.#nowMs;
 		return {
 			mustRenew,
 			meshTimeMs: this.#epochMs === undefined ? null : this.#epochMs + this.#nowMs,

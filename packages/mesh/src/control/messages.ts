@@ -55,7 +55,7 @@ export interface ReportAnswer {
 	readonly mustRenew: boolean;
 	/**
 	 * The time by which tokens of principals expire. It does not jump with a wall clock, nor with a restart of the control
-	 * plane, which learns it from the first edge that reports. `null` until then.
+	 * plane, which learns it from the first gateway that reports. `null` until then.
 	 */
 	readonly meshTimeMs: number | null;
 }

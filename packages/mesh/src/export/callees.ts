@@ -1,5 +1,5 @@
 import { covers, mayConnect, rulesBetween } from '../policy/decide.ts';
-import { edgeName, type MeshPolicy } from '../policy/policy.ts';
+import { gatewayName, type MeshPolicy } from '../policy/policy.ts';
 
 /** The ports that exports assume. */
 export const ports = { transport: 7400, grpc: 7402 } as const;
@@ -23,7 +23,7 @@ export const transportNote = `The mesh sees only bytes on port ${ports.transport
 
 export function calleesOf(policy: MeshPolicy, services: readonly string[]): Callee[] {
 	return services
-		.filter((name) => name !== edgeName)
+		.filter((name) => name !== gatewayName)
 		.map((to) => ({
 			name: to,
 			peers: services.filter((from) => mayConnect(policy, from, to)),

@@ -1,8 +1,8 @@
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { FlotillaError } from 'flotilla';
-import { Ejections } from 'flotilla/edge';
 import { limits } from 'flotilla/engine';
+import { Ejections } from 'flotilla/gateway';
 import type { Endpoint } from 'flotilla/run';
 import { meshLimits } from '../limits.ts';
 import { connected, type Exchange, send, unreachableHeader } from './relay.ts';

@@ -13,7 +13,7 @@ import type { DataPlane } from '../member/data-plane.ts';
 import { type JoinOptions, joinMesh } from '../member/join.ts';
 import { checkListed, endpointsIn, weighted } from '../member/registry.ts';
 import { decideVouched } from '../policy/decide.ts';
-import { edgeName } from '../policy/policy.ts';
+import { gatewayName } from '../policy/policy.ts';
 import { Failover } from './failover.ts';
 import { connected, peerHeader, relay, send, unreachableHeader } from './relay.ts';
 
@@ -72,9 +72,10 @@ function inbound(plane: DataPlane, service: string, to: Address): http.Server {
 			);
 			const refusal = plane.refusal(from, service, '*');
 			if (refusal !== undefined) throw refusal;
-			// As in calls, only the edge and a caller that vouches can name a user.
+			// As in calls, only the gateway and a caller that vouches can name a user.
 			const mayClaim =
-				from === edgeName || decideVouched(plane.snapshot.policy, from, service, '*') !== 'refused';
+				from === gatewayName ||
+				decideVouched(plane.snapshot.policy, from, service, '*') !== 'refused';
 			const headers = {
 				...forwardableHeaders(request.headers, () => mayClaim),
 				[peerHeader]: from,

@@ -13,7 +13,7 @@ const ada = { subject: 'ada', issuer: 'shop', scopes: ['user'] };
 function cachedToken(lifeMs: number) {
 	const authority = newAuthority(domain, startMs);
 	const privateKey = newPrivateKey();
-	const names = { uris: [`spiffe://${domain}/edge`], dnsNames: [`gateway.${domain}`] };
+	const names = { uris: [`spiffe://${domain}/gateway`], dnsNames: [`gateway.${domain}`] };
 	const subject = { publicKey: publicKeyOf(privateKey), ...names, nowMs: startMs, lifeMs };
 	let nowMs = startMs;
 	const trust = new TrustStore(domain, { wallMs: () => nowMs });

@@ -1,13 +1,13 @@
 import { sign, verify, X509Certificate } from 'node:crypto';
 import type { Principal } from 'flotilla';
 import { meshLimits } from '../limits.ts';
-import { edgeName } from '../policy/policy.ts';
+import { gatewayName } from '../policy/policy.ts';
 import type { Identity } from './certificates.ts';
 import type { Leaf, TrustStore } from './trust-store.ts';
 
 const TYPE = 'flotilla-principal+jwt';
 const TOKEN_LENGTH = 16_384;
-/** The edge uses a token for so long, so that the calls below it have the rest. */
+/** The gateway uses a token for so long, so that the calls below it have the rest. */
 const REUSE_MS = 10_000;
 const dsaEncoding = 'ieee-p1363';
 
@@ -18,7 +18,7 @@ interface Verified {
 }
 
 /**
- * Signs and verifies principals: a JWS with ES256 (RFC 7515) that carries the certificate of the edge. Both run inside a
+ * Signs and verifies principals: a JWS with ES256 (RFC 7515) that carries the certificate of the gateway. Both run inside a
  * call, so they are synchronous and remember their results.
  */
 export class PrincipalTokens {
@@ -50,7 +50,7 @@ export class PrincipalTokens {
 		return token;
 	}
 
-	/** Whether an edge has signed exactly this principal, less than a minute ago. */
+	/** Whether a gateway has signed exactly this principal, less than a minute ago. */
 	proves(token: string, principal: Principal, nowMs: number): boolean {
 		const verified = this.#verified.get(token) ?? this.#verify(token);
 		if (verified === undefined || nowMs >= verified.expiresAtMs) return false;
@@ -64,7 +64,7 @@ export class PrincipalTokens {
 			const { typ, x5c } = decode(header) as { typ: unknown; x5c: unknown[] };
 			const certificate = new X509Certificate(Buffer.from(String(x5c[0]), 'base64'));
 			const signer = this.#trust.identify(certificate.toString());
-			if (typ !== TYPE || !signer.services.includes(edgeName)) return undefined;
+			if (typ !== TYPE || !signer.services.includes(gatewayName)) return undefined;
 			const key = { key: certificate.publicKey, dsaEncoding } as const;
 			const content = Buffer.from(`${header}.${payload}`);
 			if (!verify('sha256', content, key, Buffer.from(signature, 'base64url'))) return undefined;

@@ -1,6 +1,6 @@
 import { FlotillaError, type Principal } from 'flotilla';
-import type { Operation } from 'flotilla/edge';
 import type { CallClaims, CertifiedProcess, Clock, Mesh } from 'flotilla/engine';
+import type { Operation } from 'flotilla/gateway';
 import type { TlsOptions } from 'flotilla/run';
 import { CallCounts } from '../control/call-counts.ts';
 import type { Snapshot } from '../control/messages.ts';
@@ -9,7 +9,7 @@ import { OwnTls } from '../identity/own-tls.ts';
 import { PrincipalTokens } from '../identity/principal-tokens.ts';
 import { type Leaf, TrustStore } from '../identity/trust-store.ts';
 import { type Decision, decide, decideVouched } from '../policy/decide.ts';
-import { edgeName } from '../policy/policy.ts';
+import { gatewayName } from '../policy/policy.ts';
 
 /** The identity of a process and its last snapshot. It decides every call from memory. */
 export class DataPlane implements Mesh {
@@ -101,7 +101,7 @@ export class DataPlane implements Mesh {
 	}
 
 	refusal(caller: string | undefined, to: string, operation: string): FlotillaError | undefined {
-		const from = caller ?? edgeName;
+		const from = caller ?? gatewayName;
 		const decision = decide(this.#snapshot.policy, from, to, operation);
 		this.#count(from, to, decision);
 		if (decision !== 'refused') return undefined;
@@ -113,7 +113,7 @@ export class DataPlane implements Mesh {
 		caller: string | undefined,
 		{ service, name, address }: Operation,
 	): FlotillaError | undefined {
-		const from = caller ?? edgeName;
+		const from = caller ?? gatewayName;
 		if (decide(this.#snapshot.policy, from, service, name) !== 'refused') return undefined;
 		this.#count(from, service, 'refused');
 		return forbidden(`The mesh no longer allows ${from} to call ${service}.${name}.`, {
@@ -122,13 +122,13 @@ export class DataPlane implements Mesh {
 	}
 
 	checkClaims(sender: CertifiedProcess, claims: CallClaims, { service, name }: Operation): void {
-		const { from = edgeName, principal, principalToken: token } = claims;
+		const { from = gatewayName, principal, principalToken: token } = claims;
 		if (!sender.services.includes(from))
 			throw forbidden(`The certificate of ${sender.uri} does not name ${from}.`);
 		if (principal === undefined) return;
 		if (token !== undefined) this.#received.set(principal, token);
-		// The edge could sign any principal, so its own calls need no verification.
-		if (sender.services.includes(edgeName)) return;
+		// The gateway could sign any principal, so its own calls need no verification.
+		if (sender.services.includes(gatewayName)) return;
 		const { policy } = this.#snapshot;
 		const decision = decideVouched(policy, from, service, name);
 		// A call without any rule is decided and counted later, once.
@@ -137,13 +137,13 @@ export class DataPlane implements Mesh {
 		this.#count(from, service, decision);
 		if (decision === 'wouldRefuse') return;
 		throw forbidden(
-			`${from} called ${service}.${name} for a principal without a valid token of the edge. For jobs and sagas, the rule needs \`vouches: true\`.`,
+			`${from} called ${service}.${name} for a principal without a valid token of the gateway. For jobs and sagas, the rule needs \`vouches: true\`.`,
 			{ from, to: service },
 		);
 	}
 
 	authenticated(principal: Principal): void {
-		if (this.#self.services.includes(edgeName)) this.#authenticated.add(principal);
+		if (this.#self.services.includes(gatewayName)) this.#authenticated.add(principal);
 	}
 
 	tokenOf(principal: Principal): string | undefined {

@@ -1,7 +1,7 @@
 import type { Gateway } from '@flotilla/gateway';
 import type { App } from 'flotilla';
-import type { ContractsLock } from 'flotilla/edge';
 import { makeDataFolder, nodeHost } from 'flotilla/engine';
+import type { ContractsLock } from 'flotilla/gateway';
 import {
 	checkOptions,
 	type Feature,
@@ -11,7 +11,7 @@ import {
 	run,
 	staticRegistry,
 } from 'flotilla/run';
-import { edgeName } from '../policy/policy.ts';
+import { gatewayName } from '../policy/policy.ts';
 import type { DataPlane } from './data-plane.ts';
 import { serveGrpc } from './grpc-server.ts';
 import { type JoinOptions, joinMesh } from './join.ts';
@@ -46,7 +46,7 @@ export async function runInMesh(app: App, { mesh, ...options }: MeshRunOptions):
 	const here = app.services
 		.map(({ contract }) => contract.name)
 		.filter((name) => serve?.includes(name) ?? true);
-	const services = serve?.length ? here : [edgeName, ...here];
+	const services = serve?.length ? here : [gatewayName, ...here];
 	await makeDataFolder(host.disk, dataDir);
 	await using opened = new AsyncDisposableStack();
 	const member = opened.use(await joinMesh({ ...mesh, folder: `${dataDir}/mesh`, services, host }));

@@ -1,4 +1,4 @@
-import { edgeName, type MeshPolicy, type MeshRule } from './policy.ts';
+import { gatewayName, type MeshPolicy, type MeshRule } from './policy.ts';
 
 /** `wouldRefuse`: no rule allows the call, but the policy is not enforced. */
 export type Decision = 'allowed' | 'refused' | 'wouldRefuse';
@@ -13,7 +13,7 @@ export function decide(policy: MeshPolicy, from: string, to: string, operation: 
 	return decisionOf(policy, isAllowed);
 }
 
-/** Like `decide`, for a call that names a principal without a token of the edge. */
+/** Like `decide`, for a call that names a principal without a token of the gateway. */
 export function decideVouched(
 	policy: MeshPolicy,
 	from: string,
@@ -32,9 +32,9 @@ export function decideVouched(
  * events, and asks about their transactions and sagas. Ignores `enforce`.
  */
 export function mayConnect(policy: MeshPolicy, from: string, to: string): boolean {
-	if (to === edgeName) return false;
+	if (to === gatewayName) return false;
 	if (rulesBetween(policy, from, to).length > 0) return true;
-	return from !== edgeName && rulesBetween(policy, to, from).length > 0;
+	return from !== gatewayName && rulesBetween(policy, to, from).length > 0;
 }
 
 /** The rules of each policy by `from` and `to`, so that a decision takes the same time with 10,000 of them. */

@@ -1,7 +1,7 @@
 import type { Contract } from 'flotilla';
 import { meshLimits } from '../limits.ts';
 import {
-	edgeName,
+	gatewayName,
 	type MeshPolicy,
 	mesh,
 	mistakesTold,
@@ -12,7 +12,7 @@ import {
 /**
  * Compares a policy with the contracts of its app.
  *
- * @returns The names of all services of the mesh, with the edge and the foreign programs.
+ * @returns The names of all services of the mesh, with the gateway and the foreign programs.
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: lists the unknown names, each with the nearest known one.
  */
 export function checkedServices(policy: MeshPolicy, contracts: readonly Contract[]): string[] {
@@ -23,7 +23,7 @@ export function checkedServices(policy: MeshPolicy, contracts: readonly Contract
 	}
 	const mistakes = mistakesIn(policy, operations).take(mistakesTold).toArray();
 	if (mistakes.length > 0) throw policyError(mistakes);
-	return [edgeName, ...[...operations.keys()].sort()];
+	return [gatewayName, ...[...operations.keys()].sort()];
 }
 
 function* mistakesIn(
@@ -32,13 +32,13 @@ function* mistakesIn(
 ): Generator<string> {
 	const services = [...operations.keys()];
 	const ofAll = [...new Set([...operations.values()].flat())];
-	if (operations.has(edgeName)) yield `'${edgeName}' names the edge. Rename the service.`;
+	if (operations.has(gatewayName)) yield `'${gatewayName}' is a reserved name. Rename the service.`;
 	if (services.length > meshLimits.services) {
 		yield `The mesh has ${services.length} services, but may have ${meshLimits.services}.`;
 	}
 	for (const [index, { from, to, operations: named = [] }] of allow.entries()) {
-		if (from !== '*' && from !== edgeName && !operations.has(from)) {
-			yield `allow.${index}.from: ${unknownName('service', from, [edgeName, ...services])}`;
+		if (from !== '*' && from !== gatewayName && !operations.has(from)) {
+			yield `allow.${index}.from: ${unknownName('service', from, [gatewayName, ...services])}`;
 		}
 		const known = to === '*' ? ofAll : operations.get(to);
 		if (known === undefined) {

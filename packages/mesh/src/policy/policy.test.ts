@@ -40,7 +40,7 @@ test('a service vouches for principals only in the operations of a rule that say
 	assert.equal(decideVouched(policy, 'orders', 'products', 'quote'), 'refused');
 });
 
-test('connections go both ways of a rule, but never to the edge', () => {
+test('connections go both ways of a rule, but never to the gateway', () => {
 	assert.ok(mayConnect(policy, 'users', 'orders') && mayConnect(policy, 'orders', 'users'));
 	assert.ok(!mayConnect(policy, 'users', 'products') && !mayConnect(policy, 'users', 'gateway'));
 });
@@ -58,7 +58,7 @@ test('a policy with a mistake is refused with the nearest name', () => {
 		[{ allow: [{ ...rule, to: 'products.other.example' }] }, /without a domain/],
 		[{ split: { products: { stable: 95, next: 4 } } }, /add up to 100/],
 		[{ split: { prodcts: { stable: 100 } } }, /Did you mean 'products'/],
-		[{ foreign: ['gateway'] }, /names the edge/],
+		[{ foreign: ['gateway'] }, /is a reserved name/],
 		[{ allow: Array(10_001).fill(rule) }, /10000/],
 		[{ foreign: names(1_000) }, /1001 services/],
 	] as const) {

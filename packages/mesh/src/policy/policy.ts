@@ -1,10 +1,10 @@
 import { FlotillaError } from 'flotilla';
-import { nearest } from 'flotilla/edge';
+import { nearest } from 'flotilla/gateway';
 import { Policy, Rule } from './schemas.ts';
 
 /** Allows one service to use another. Without `operations` and `events`, it allows all operations and the events. */
 export interface MeshRule {
-	/** The calling service; `gateway` for the edge, `*` for all. */
+	/** The calling service; `gateway` for external requests, `*` for all. */
 	readonly from: string;
 	/** The called service, in any version; `*` for all. */
 	readonly to: string;
@@ -13,7 +13,7 @@ export interface MeshRule {
 	/** Whether it may subscribe to the events of `to`, and read their log. */
 	readonly events?: true;
 	/**
-	 * Whether these calls may name a principal without a token of the edge. Jobs and sagas need it, because they outlive
+	 * Whether these calls may name a principal without a token of the gateway. Jobs and sagas need it, because they outlive
 	 * that token. The caller can then name any user.
 	 */
 	readonly vouches?: true;
@@ -33,8 +33,8 @@ export interface MeshPolicy {
 	readonly enforce?: boolean;
 }
 
-/** The name of the edge in rules and certificates. */
-export const edgeName = 'gateway';
+/** The name of the gateway in rules and certificates. */
+export const gatewayName = 'gateway';
 
 /**
  * Defines the rules of a mesh. The control plane and the exporters also compare its names with the contracts.

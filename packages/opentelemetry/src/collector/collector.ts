@@ -1,6 +1,6 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type EdgeListener, listen } from '@flotilla/gateway';
+import { type GatewayListener, listen } from '@flotilla/gateway';
 import { isFlotillaError } from 'flotilla';
 import type { FeatureFactory } from 'flotilla/run';
 import { type Batch, bytesOf } from '../batch.ts';
@@ -36,7 +36,7 @@ export interface Collector extends AsyncDisposable {
 	readonly url: string;
 	readonly store: Store;
 	/** The connections of the port that do not begin with OTLP, for the gateway of a console. */
-	readonly listener: EdgeListener;
+	readonly listener: GatewayListener;
 	/** Resolves at the first such connection, which waits up to 30 seconds for that gateway. */
 	readonly visited: Promise<void>;
 	/** For `run(app, { telemetry })` in this process: it reaches the store without OTLP. */
@@ -87,7 +87,7 @@ async function bind({
 	host = '127.0.0.1',
 	port = 4318,
 	orFreePort,
-}: CollectorOptions): Promise<EdgeListener> {
+}: CollectorOptions): Promise<GatewayListener> {
 	try {
 		return await listen({ host, port });
 	} catch (error) {

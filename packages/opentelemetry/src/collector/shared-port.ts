@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { EdgeListener } from '@flotilla/gateway';
+import type { GatewayListener } from '@flotilla/gateway';
 import { limits } from '../limits.ts';
 import { Allowance } from './allowance.ts';
 import type { Receivers } from './receivers.ts';
@@ -15,7 +15,7 @@ const waitMs = 30_000;
 /** One port for OTLP over HTTP, OTLP over gRPC and a console. The first bytes of a connection decide. */
 export class SharedPort implements AsyncDisposable {
 	/** Gets the connections that are not OTLP. */
-	readonly others: EdgeListener;
+	readonly others: GatewayListener;
 	/** Resolves at the first of them. */
 	readonly visited: PromiseWithResolvers<void> = Promise.withResolvers();
 	readonly #load: () => Promise<Receivers>;
@@ -27,7 +27,7 @@ export class SharedPort implements AsyncDisposable {
 	#receivers: Promise<Receivers> | undefined;
 
 	/** @param load Called at the first connection with OTLP, which most apps in development never get. */
-	constructor(listener: EdgeListener, load: () => Promise<Receivers>) {
+	constructor(listener: GatewayListener, load: () => Promise<Receivers>) {
 		this.#load = load;
 		const attach = (accept: (socket: Socket) => void): void => {
 			this.#console = accept;

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { errorTable } from 'flotilla';
-import { isErrorCode, type SpanShape } from 'flotilla/edge';
 import { type LogRecord, serviceOfRecord } from 'flotilla/engine';
+import { isErrorCode, type SpanShape } from 'flotilla/gateway';
 import type { FeatureParts } from 'flotilla/run';
 import {
 	type Attributes,
@@ -44,7 +44,7 @@ export class Recording {
 		const { app, services, peers, telemetry } = parts;
 		const names = services.map(({ contract }) => contract.name);
 		this.#parts = parts;
-		this.#name = names.length > 1 ? app.name : (names[0] ?? 'edge');
+		this.#name = names.length > 1 ? app.name : (names[0] ?? 'gateway');
 		this.#resource = {
 			'service.name': this.#name,
 			'service.namespace': app.name,

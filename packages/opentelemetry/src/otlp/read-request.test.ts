@@ -20,7 +20,7 @@ const line = {
 } as const;
 const batch = batchOf(
 	[
-		{ trace: 1, peer: 'edge', outcome: 'soldOut', attributes, durationMs: 4 },
+		{ trace: 1, peer: 'gateway', outcome: 'soldOut', attributes, durationMs: 4 },
 		{ trace: 1, id: 0xffff_ffff_ff, parent: 1, kind: 'internal', failed: true, durationMs: 4 },
 	],
 	{

@@ -61,7 +61,8 @@ test('a service that is down raises one alert, which reaches a webhook over its 
 	using kept = new TestStore({
 		webhook: `http://127.0.0.1:${(server.address() as AddressInfo).port}/secret`,
 	});
-	const down = () => ({ kind: 'client', service: 'edge', peer: 'orders', failed: true }) as const;
+	const down = () =>
+		({ kind: 'client', service: 'gateway', peer: 'orders', failed: true }) as const;
 	kept.store.mark({
 		id: 'f',
 		kind: 'fault',

@@ -11,6 +11,9 @@ type Operation = Pick<Output<'operations'>['rows'][number], 'service' | 'operati
 type NodeKind = Output<'map'>['nodes'][number]['kind'];
 
 const otherOperation: Operation = { service: 'other', operation: 'other', kind: 'server' };
+/** Earlier releases recorded the gateway as `edge`. */
+const gatewayNames = new Set(['gateway', 'edge']);
+
 const otherEdge: Edge = { from: 'other', to: 'other', kind: 'call' };
 
 const busiestFirst = (a: Figures, b: Figures): number => b.calls - a.calls;
@@ -24,7 +27,7 @@ export async function map(search: Search, input: Input<'map'>): Promise<Output<'
 	const runsIn = (name: string, process: number): void => {
 		const { instance = '', run } = period.processes.get(process) ?? {};
 		instances.set(name, (instances.get(name) ?? new Set<string>()).add(instance));
-		kinds.set(name, run === null ? 'foreign' : name === 'edge' ? 'gateway' : 'service');
+		kinds.set(name, run === null ? 'foreign' : gatewayNames.has(name) ? 'gateway' : 'service');
 	};
 	for (const { id, services } of period.processes.values()) {
 		for (const name of JSON.parse(services).map(boundedName)) {

@@ -1,8 +1,8 @@
 import type {
 	CorsOptions,
-	EdgeRoute,
-	EdgeTlsOptions,
 	GatewayOptions,
+	GatewayRoute,
+	GatewayTlsOptions,
 	Pages,
 	RequestRate,
 	Transform,
@@ -22,10 +22,10 @@ import type { Fleet, Registry, RunOptions } from 'flotilla/run';
 export interface Config {
 	/** The module that exports the app by default; `app.ts` or `src/app.ts` beside the file when absent. */
 	readonly app?: string;
-	/** The port of the edge: 0 to 65_535, 8080 when absent. 0 lets the operating system choose. */
+	/** The port of the gateway: 0 to 65_535, 8080 when absent. 0 lets the operating system choose. */
 	readonly port?: number;
 	/**
-	 * The address on which the edge listens; `127.0.0.1` when absent, which only this machine can
+	 * The address on which the gateway listens; `127.0.0.1` when absent, which only this machine can
 	 * reach.
 	 */
 	readonly host?: string;
@@ -47,8 +47,8 @@ export interface Config {
 	/** A server for locks and elections, such as `etcd({ endpoints })` of `@flotilla/etcd`. */
 	readonly lockStore?: NonNullable<RunOptions['lockStore']>;
 	/**
-	 * The services of this process: `orders,payments` or a list; all when absent. Their process has no edge.
-	 * `none` or an empty list: only the edge runs here.
+	 * The services of this process: `orders,payments` or a list; all when absent. Their process has no gateway.
+	 * `none` or an empty list: only the gateway runs here.
 	 */
 	readonly serve?: string | readonly string[];
 	/**
@@ -97,33 +97,33 @@ export interface Config {
 	readonly middleware?: NonNullable<RunOptions['middleware']>;
 	/** Verifies bearer tokens. Without it, only public operations can be called. */
 	readonly auth?: Verifier | VerifierOfFleet;
-	/** The files of a certificate, with which the edge speaks HTTPS; HTTP when absent, for a TLS proxy in front. */
-	readonly tls?: EdgeTlsOptions;
-	/** Pages that the edge serves beside the API. */
+	/** The files of a certificate, with which the gateway speaks HTTPS; HTTP when absent, for a TLS proxy in front. */
+	readonly tls?: GatewayTlsOptions;
+	/** Pages that the gateway serves beside the API. */
 	readonly pages?: readonly Pages[];
 	/**
-	 * Whether the edge serves a page at `/docs` that shows the operations and calls them; `public`
+	 * Whether the gateway serves a page at `/docs` that shows the operations and calls them; `public`
 	 * when absent.
 	 */
 	readonly docs?: 'public' | false;
 	/** Which other origins may call the operations from a browser; none when absent. */
 	readonly cors?: CorsOptions;
 	/**
-	 * Whether the edge serves the operations over gRPC too; not when absent. `contracts.lock.json` has the numbers of their
+	 * Whether the gateway serves the operations over gRPC too; not when absent. `contracts.lock.json` has the numbers of their
 	 * fields, where there is one.
 	 */
 	readonly grpc?: boolean;
 	/** Serves the operations at `/graphql` too, with links between their types; not served when absent. */
 	readonly graphql?: NonNullable<GatewayOptions['graphql']>;
 	/** Routes beside those of the contracts, such as `proxy('/erp/*', { ... })`; none when absent. */
-	readonly routes?: readonly EdgeRoute[];
+	readonly routes?: readonly GatewayRoute[];
 	/** Other forms for the REST responses of operations, made by `transform`; none when absent. */
 	readonly transforms?: readonly Transform[];
 	/** How often the operations may be called; any number of times when absent. */
 	readonly rates?: readonly RequestRate[];
-	/** Counts `rates` for all edges together, as `redis({ url })` or `postgres({ url })`; each edge counts for itself when absent. */
+	/** Counts `rates` for all gateways together, as `redis({ url })` or `postgres({ url })`; each gateway counts for itself when absent. */
 	readonly rateStore?: NonNullable<GatewayOptions['rateStore']>;
-	/** The proxies in front of the edge, as addresses or subnets in a list or separated by commas; none by default. */
+	/** The proxies in front of the gateway, as addresses or subnets in a list or separated by commas; none by default. */
 	readonly trustedProxies?: string | readonly string[];
 	/**
 	 * The address of the operations port, with health and `/metrics`, such as `0.0.0.0:9090`; a free
@@ -141,7 +141,7 @@ export interface Config {
 
 /** One kind of process of a fleet. */
 export interface ProcessConfig {
-	/** Its services. An empty list: only the edge. When absent, the whole app with its edge. */
+	/** Its services. An empty list: only the gateway. When absent, the whole app with its gateway. */
 	readonly serve?: readonly string[];
 	/** How many such processes run, or the bounds between which the load decides: 1 to 100, 1 when absent. */
 	readonly instances?: number | readonly [min: number, max: number];
@@ -165,6 +165,6 @@ export interface ProcessConfig {
 
 /** Makes a verifier that calls a service of the app, such as one that stores the keys. */
 export interface VerifierOfFleet {
-	/** Called after the services have started and before the edge opens, and after each change of the file. */
+	/** Called after the services have started and before the gateway opens, and after each change of the file. */
 	readonly verifier: (fleet: Fleet) => Verifier | Promise<Verifier>;
 }

@@ -41,12 +41,12 @@ test('the files of a certificate are relative to the configuration', async () =>
 	const configFile = join(folder, 'flotilla.config.mjs');
 	await writeFile(
 		configFile,
-		"export default { tls: { certificate: 'edge.pem', privateKey: 'keys/edge.key' } };",
+		"export default { tls: { certificate: 'gateway.pem', privateKey: 'keys/gateway.key' } };",
 	);
 	const project = { folder, configFile, module: 'app.ts', usualModule: undefined };
 	const { tls } = await readSettings(project, {});
 	assert.deepEqual(tls, {
-		certificate: join(folder, 'edge.pem'),
-		privateKey: join(folder, 'keys/edge.key'),
+		certificate: join(folder, 'gateway.pem'),
+		privateKey: join(folder, 'keys/gateway.key'),
 	});
 });

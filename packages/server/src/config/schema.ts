@@ -30,7 +30,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		...text('the path of a module'),
 	},
 	port: {
-		description: 'where the edge listens; 0 lets the operating system choose',
+		description: 'where the gateway listens; 0 lets the operating system choose',
 		placeholder: 'PORT',
 		default: 8080,
 		...whole(0, 65_535),
@@ -72,7 +72,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		accepts: (value) => value === 'raft' || value === 'paxos',
 	},
 	serve: {
-		description: 'the services of this process, such as orders,payments; none for an edge alone',
+		description: 'the services of this process, such as orders,payments; none for a gateway alone',
 		placeholder: 'SERVICES',
 		json: { type: 'string' },
 		wanted: "names of services, separated by commas, or 'none'",
@@ -175,7 +175,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		...inFile('a verifier, or { verifier: (fleet) => ... }', isVerifier),
 	},
 	tls: {
-		description: 'the files of a certificate, with which the edge speaks HTTPS',
+		description: 'the files of a certificate, with which the gateway speaks HTTPS',
 		wanted: '{ certificate, privateKey }, which only the file can hold',
 		accepts: (value) => {
 			const { certificate, privateKey } = (value ?? {}) as Readonly<Record<string, unknown>>;
@@ -183,7 +183,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		},
 	},
 	pages: {
-		description: 'folders that the edge serves to browsers',
+		description: 'folders that the gateway serves to browsers',
 		...inFile('a list of { at, folder, fallback }', listOf(isPages)),
 	},
 	docs: {
@@ -199,7 +199,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		...inFile('{ origins, credentials }', isCrossOrigins),
 	},
 	grpc: {
-		description: 'whether the edge serves the operations over gRPC too',
+		description: 'whether the gateway serves the operations over gRPC too',
 		...inFile('true or false', (value) => typeof value === 'boolean'),
 	},
 	graphql: {
@@ -207,7 +207,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		...inFile('true or { links }', (value) => value === true || Array.isArray(Object(value).links)),
 	},
 	routes: {
-		description: 'routes of the edge beside those of the contracts',
+		description: 'routes of the gateway beside those of the contracts',
 		...inFile("a list such as [proxy('/erp/*', { ... })]", listOf(isObject)),
 	},
 	transforms: {
@@ -219,12 +219,12 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		...inFile('a list of { by, requests, perSeconds }', listOf(isObject)),
 	},
 	rateStore: {
-		description: 'a server that counts the rates of all edges together',
+		description: 'a server that counts the rates of all gateways together',
 		wanted: 'redis({ url }) or postgres({ url }), which only the file can hold',
 		accepts: (value) => hasMethod(value, 'open') || 'openRates' in Object(value),
 	},
 	trustedProxies: {
-		description: 'the proxies in front of the edge, whose X-Forwarded-For counts',
+		description: 'the proxies in front of the gateway, whose X-Forwarded-For counts',
 		placeholder: 'LIST',
 		...text(
 			'addresses and subnets, as a list or separated by commas',

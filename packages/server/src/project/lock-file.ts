@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type App, FlotillaError } from 'flotilla';
-import { addFields, type ContractsLock } from 'flotilla/edge';
+import { addFields, type ContractsLock } from 'flotilla/gateway';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 import { contractsIn } from './app-module.ts';

@@ -1,5 +1,5 @@
 import type { App } from 'flotilla';
-import { nearest } from 'flotilla/edge';
+import { nearest } from 'flotilla/gateway';
 import type { ProcessConfig } from '../config/config.ts';
 import { CPUS_MAX } from '../config/schema.ts';
 
@@ -11,8 +11,8 @@ export interface ProcessGroup {
 	readonly databases: readonly string[];
 	/** Shared values stay in the data folder, also beside a database server. */
 	readonly sharedValues: boolean;
-	/** An edge with services is the whole app. */
-	readonly hasEdge: boolean;
+	/** A gateway with services is the whole app. */
+	readonly hasGateway: boolean;
 	readonly min: number;
 	readonly max: number;
 	readonly busy: number;
@@ -75,12 +75,12 @@ export function groupOf(app: App, name: string, config: ProcessConfig): ProcessG
 		// A service declares them when it starts, which needs its secrets.
 		sharedValues:
 			config.sharedValues ?? own.some(({ implement }) => /\bshared\(/.test(String(implement))),
-		hasEdge: serve === undefined || serve.length === 0,
+		hasGateway: serve === undefined || serve.length === 0,
 		memoryMiB: config.memoryMiB ?? 512 * cpus,
 	};
 }
 
-/** Checks the setting `processes` against an app. The group with the edge comes last. */
+/** Checks the setting `processes` against an app. The group with the gateway comes last. */
 export function groupsOf(
 	app: App,
 	processes: Readonly<Record<string, ProcessConfig>>,
@@ -102,11 +102,12 @@ export function groupsOf(
 			);
 		}
 	}
-	const [edge, second] = groups.filter(({ hasEdge }) => hasEdge);
-	if (edge === undefined) refuse([], 'No process has the edge. Add `edge: { serve: [] }`.');
+	const [gateway, second] = groups.filter(({ hasGateway }) => hasGateway);
+	if (gateway === undefined)
+		refuse([], 'No process has the gateway. Add `gateway: { serve: [] }`.');
 	if (second !== undefined)
-		refuse([second.name], `'${edge.name}' has the edge already. Remove one of them.`);
-	return [...groups.filter((group) => group !== edge), edge];
+		refuse([second.name], `'${gateway.name}' has the gateway already. Remove one of them.`);
+	return [...groups.filter((group) => group !== gateway), gateway];
 }
 
 /** Refuses a group whose instances would each have a database of their own. */
@@ -119,9 +120,9 @@ export function checkSqlite({ name, max, cpus, databases }: ProcessGroup, refuse
 }
 
 /** Returns the setting `serve` of a process; `undefined` for the whole app. */
-export function serveOf({ services, hasEdge }: ProcessGroup): string | undefined {
+export function serveOf({ services, hasGateway }: ProcessGroup): string | undefined {
 	if (services.length === 0) return 'none';
-	return hasEdge ? undefined : services.join(',');
+	return hasGateway ? undefined : services.join(',');
 }
 
 function checkEntry(config: ProcessConfig, services: readonly string[], refuse: Refuse): void {
@@ -141,7 +142,7 @@ function checkEntry(config: ProcessConfig, services: readonly string[], refuse: 
 		);
 	}
 	if (config.serve?.length === 0 && config.waitingSeconds !== undefined) {
-		refuse(['waitingSeconds'], 'No event waits for an edge. Remove it.');
+		refuse(['waitingSeconds'], 'No event waits for a gateway. Remove it.');
 	}
 	if (typeof instances === 'object' && instances[0] > instances[1]) {
 		refuse(['instances'], `The minimum ${instances[0]} is above the maximum ${instances[1]}.`);

@@ -20,7 +20,7 @@ export function directoriesOf(
 ): { readonly dataDir: string; readonly appDir?: string } {
 	const appDir = appDirOf(app, settings, project);
 	const { serve } = partOf(settings).options;
-	const name = settings.member || (serve && (serve[0] ?? 'edge'));
+	const name = settings.member || (serve && (serve[0] ?? 'gateway'));
 	if (settings.data !== undefined || !name) return { dataDir: appDir };
 	// The directory of an earlier start has the identity of the process, and its join token is used up.
 	if (!settings.member && settings.mesh !== undefined) return { dataDir: appDir };

@@ -59,7 +59,7 @@ async function takeOver(
 		const fixed = names.filter((name) => !changeable.has(name) && differs(name, settings, next));
 		if (fixed.length > 0) throw new Error(`A change of ${fixed.join(', ')} needs a restart.`);
 		await apply(next);
-		fleet.telemetry.log('info', 'the edge uses the changed configuration', {});
+		fleet.telemetry.log('info', 'the gateway uses the changed configuration', {});
 	} catch (cause) {
 		const error = cause instanceof Error ? cause.message : String(cause);
 		fleet.telemetry.log('error', 'the changed configuration is refused, so the old one stays', {

@@ -4,22 +4,22 @@ import { addressOf, type Settings } from '../config/schema.ts';
 /** The part of an app that one process runs. */
 export interface Part {
 	readonly options: Pick<RunOptions, 'serve' | 'transport'>;
-	/** Whether clients reach the app here. Processes that run some of the services have no edge. */
-	readonly hasEdge: boolean;
+	/** Whether clients reach the app here. Processes that run some of the services have no gateway. */
+	readonly hasGateway: boolean;
 }
 
 /** Returns the part that the settings describe: the whole app without them. */
 export function partOf(settings: Settings): Part {
 	const { serve, registry, listen, fleetToken, zone, release, weight } = settings;
 	const services = servicesOf(serve);
-	const hasEdge = services === undefined || services.length === 0;
+	const hasGateway = services === undefined || services.length === 0;
 	const serving = services !== undefined && { serve: services };
 	if (
 		registry === undefined &&
 		services === undefined &&
 		(settings.member ?? settings.mesh) === undefined
 	)
-		return { options: {}, hasEdge };
+		return { options: {}, hasGateway };
 	const listenAt = addressOf(listen);
 	const transport = {
 		...(registry && { registry: typeof registry === 'string' ? fileRegistry(registry) : registry }),
@@ -29,7 +29,7 @@ export function partOf(settings: Settings): Part {
 		...(release !== undefined && { release }),
 		...(weight !== undefined && { weight }),
 	};
-	return { options: { ...serving, transport }, hasEdge };
+	return { options: { ...serving, transport }, hasGateway };
 }
 
 function servicesOf(serve: Settings['serve']): readonly string[] | undefined {

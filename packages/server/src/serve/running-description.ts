@@ -13,7 +13,7 @@ export const DEVELOPER_TOKEN_FILE = 'developer-token';
 export interface RunningDescription {
 	/** The app's name. */
 	readonly app: string;
-	/** The address of its edge, without a slash at the end. */
+	/** The address of its gateway, without a slash at the end. */
 	readonly url: string;
 	readonly processId: number;
 	/** Whether the process accepts the developer token in its data folder. */

@@ -24,11 +24,11 @@ import { adviseOn } from './port-in-use.ts';
 import { DEVELOPER_TOKEN_FILE, describeRunning, RUNNING_FILE } from './running-description.ts';
 import { telemetryOf } from './telemetry.ts';
 
-/** A running app and its edge. */
+/** A running app and its gateway. */
 export interface RunningApp extends AsyncDisposable {
 	readonly fleet: Fleet;
 	/** `undefined` for a process that only runs services for other processes. */
-	readonly edge: Gateway | undefined;
+	readonly gateway: Gateway | undefined;
 	/** Its data folder, absolute. */
 	readonly data: string;
 	/** Its own collector, if it has one. */
@@ -37,11 +37,11 @@ export interface RunningApp extends AsyncDisposable {
 
 export interface StartOptions {
 	readonly project: Project;
-	/** The settings of the command line. With them, the edge follows changes of the configuration file. */
+	/** The settings of the command line. With them, the gateway follows changes of the configuration file. */
 	readonly typed?: TypedSettings;
 	/** The data directory of the whole app, if `data` is that of one of its processes. */
 	readonly appDir?: string | undefined;
-	/** Whether other edges may listen on the same port. */
+	/** Whether other gateways may listen on the same port. */
 	readonly sharesPort?: boolean;
 	/** How long closing waits for running calls; the default of the gateway when absent. */
 	readonly drainTimeoutMs?: number;
@@ -53,7 +53,7 @@ export interface StartOptions {
 }
 
 /**
- * Starts an app, or some of its services, and its edge. Binds the port before it opens any data, so that a
+ * Starts an app, or some of its services, and its gateway. Binds the port before it opens any data, so that a
  * misconfigured app changes nothing. If it rejects, everything is closed again.
  */
 export async function startApp(
@@ -66,7 +66,7 @@ export async function startApp(
 	const { host, port, logLevel, broker, lockStore, policies, middleware } = settings;
 	const { dataDir: data, appDir = options.appDir } = directoriesOf(app, settings, options.project);
 	const part = partOf(settings);
-	const listener = part.hasEdge
+	const listener = part.hasGateway
 		? opened.use(
 				await listen({ host, port, isShared: options.sharesPort ?? false }).catch(adviseOn(port)),
 			)
@@ -85,11 +85,11 @@ export async function startApp(
 	);
 	if (listener === undefined) {
 		const close = opened.move();
-		return { fleet, edge: undefined, data, [Symbol.asyncDispose]: () => close.disposeAsync() };
+		return { fleet, gateway: undefined, data, [Symbol.asyncDispose]: () => close.disposeAsync() };
 	}
 	const extra = await options.verifier?.(fleet, data, listener.address.host);
 	const { project, typed, drainTimeoutMs } = options;
-	const edge = opened.use(
+	const server = opened.use(
 		await gateway(fleet, {
 			listener,
 			...defined({ tls: settings.tls, rateStore: settings.rateStore }),
@@ -100,11 +100,11 @@ export async function startApp(
 		}),
 	);
 	const apply = async (next: Settings): Promise<void> =>
-		edge.reconfigure(await rulesOf(fleet, next, extra));
+		server.reconfigure(await rulesOf(fleet, next, extra));
 	opened.use(typed && followConfiguration({ project, typed, settings, fleet, apply }));
 	const description = describeRunning({
 		app: app.name,
-		url: edge.url,
+		url: server.url,
 		processId: process.pid,
 		hasDeveloper: extra !== undefined,
 	});
@@ -113,7 +113,13 @@ export async function startApp(
 	opened.defer(() => disk.remove(join(data, RUNNING_FILE)));
 	const collector = telemetry?.collector;
 	const close = opened.move();
-	return { fleet, edge, data, collector, [Symbol.asyncDispose]: () => close.disposeAsync() };
+	return {
+		fleet,
+		gateway: server,
+		data,
+		collector,
+		[Symbol.asyncDispose]: () => close.disposeAsync(),
+	};
 }
 
 /** Imports the mesh only where it is used. */
@@ -142,7 +148,7 @@ function developerHint(data: string): string {
 	return `In development, a token for all operations is in the file ${file}.`;
 }
 
-/** The options of the edge that can change while it runs. */
+/** The options of the gateway that can change while it runs. */
 async function rulesOf(
 	fleet: Fleet,
 	settings: Settings,

@@ -29,7 +29,7 @@ export interface RunningInstances extends RunningApp {
 
 /**
  * Starts an instance of an app for each of `cpus`: the first in this thread, the others in worker threads. They
- * share nothing but the port of the edge. If one ends by itself, the process ends.
+ * share nothing but the port of the gateway. If one ends by itself, the process ends.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, or an error of `startApp`. Everything is closed again.
  */
@@ -52,7 +52,7 @@ export async function startInstances(
 			telemetry: settings.telemetry ?? first.collector?.url ?? 'off',
 			listen: shifted(listen, index + 1),
 			...(operations && { operations: shifted(operations, index + 1) }),
-			...(first.edge && settings.port === 0 && { port: new URL(first.edge.url).port }),
+			...(first.gateway && settings.port === 0 && { port: new URL(first.gateway.url).port }),
 		};
 		return startWorker({ project: options.project, typed, appDir });
 	});
@@ -77,9 +77,9 @@ function checkWorkers(app: App, settings: Settings, cpus: number): void {
 	const refuse = (problem: string): never => {
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', `'cpus' is ${cpus}. ${problem}`);
 	};
-	const { options, hasEdge } = partOf(settings);
-	if (hasEdge && !CAN_SHARE_PORTS)
-		refuse('Only Linux lets several edges share a port. Set it to 1.');
+	const { options, hasGateway } = partOf(settings);
+	if (hasGateway && !CAN_SHARE_PORTS)
+		refuse('Only Linux lets several gateways share a port. Set it to 1.');
 	if (settings.member !== undefined) refuse('A member has one copy of the data. Set it to 1.');
 	if (settings.mesh !== undefined)
 		refuse('A join token admits one instance to a mesh. Set it to 1.');

@@ -1,6 +1,6 @@
 import type { App, Client, Contract, Principal, Result } from 'flotilla';
-import type { Operation } from 'flotilla/edge';
-import { identityOf } from 'flotilla/edge';
+import type { Operation } from 'flotilla/gateway';
+import { identityOf } from 'flotilla/gateway';
 import { isPromise } from '../kernel/assertions.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 

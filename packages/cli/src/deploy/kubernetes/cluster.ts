@@ -51,6 +51,6 @@ export function workloadKind({
 }
 
 /** Returns the names that a group has in the rules of a mesh. */
-export function meshNamesOf({ services, hasEdge }: ProcessGroup): readonly string[] {
-	return hasEdge ? ['gateway', ...services] : services;
+export function meshNamesOf({ services, hasGateway }: ProcessGroup): readonly string[] {
+	return hasGateway ? ['gateway', ...services] : services;
 }

@@ -98,7 +98,7 @@ test('embedded data gets a StatefulSet, and bounds get one autoscaler instead of
 			)
 			.flatMap(({ kind, spec }) => [kind, spec.replicas ?? []].flat())
 			.join(' ');
-	assert.equal(shapeOf(scaled, 'shop-edge'), 'Deployment HorizontalPodAutoscaler');
+	assert.equal(shapeOf(scaled, 'shop-gateway'), 'Deployment HorizontalPodAutoscaler');
 	assert.equal(shapeOf(scaled, 'shop-orders'), 'Deployment ScaledObject');
 	assert.equal(shapeOf(releaseOn('sqlite', APART), 'shop-orders'), 'StatefulSet 1');
 	assert.equal(shapeOf(releaseOn('sqlite', APART), 'shop-prices'), 'Deployment 1');
@@ -128,7 +128,7 @@ test('the rules of a mesh decide which pods reach a process', () => {
 			.join(' ');
 	};
 	assert.equal(reaching('shop-prices'), 'shop-orders shop-prices');
-	assert.equal(reaching('shop-orders'), 'shop-orders shop-prices shop-edge');
+	assert.equal(reaching('shop-orders'), 'shop-orders shop-prices shop-gateway');
 	assert.equal(reaching('shop-users'), 'shop-users');
-	assert.equal(reaching('shop-users', false), 'shop-orders shop-users shop-prices shop-edge');
+	assert.equal(reaching('shop-users', false), 'shop-orders shop-users shop-prices shop-gateway');
 });

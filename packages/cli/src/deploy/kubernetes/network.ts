@@ -5,10 +5,10 @@ import { head, labelsOf, meshNamesOf, type Placed } from './cluster.ts';
 /** Returns the objects that let traffic reach a group, and keep other traffic out. */
 export function networkOf(placed: Placed): readonly object[] {
 	const { release, group } = placed;
-	const hasPeers = !group.hasEdge || keepsData(release, group);
+	const hasPeers = !group.hasGateway || keepsData(release, group);
 	return [
 		...(hasPeers ? [peerService(placed)] : []),
-		...(group.hasEdge ? routeOf(placed) : []),
+		...(group.hasGateway ? routeOf(placed) : []),
 		policyOf(placed),
 	];
 }
@@ -60,7 +60,7 @@ function policyOf(placed: Placed): object {
 			podSelector: { matchLabels: labelsOf(placed) },
 			policyTypes: ['Ingress'],
 			ingress: [
-				...(group.hasEdge ? [rule([PORTS.http])] : []),
+				...(group.hasGateway ? [rule([PORTS.http])] : []),
 				...(group.services.length > 0 ? [rule(peerPorts(placed), peersOf(placed))] : []),
 				rule(portsFrom(PORTS.operations, group), [
 					{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': monitoring } } },

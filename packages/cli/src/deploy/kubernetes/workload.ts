@@ -15,7 +15,7 @@ import {
 } from '../release.ts';
 import { head, labelsOf, meshNamesOf, type Owner, type Placed, workloadKind } from './cluster.ts';
 
-/** How long an edge goes on after its pod was deleted, until the Gateway has noticed. */
+/** How long a gateway goes on after its pod was deleted, until the Gateway has noticed. */
 const LEAVE_SECONDS = 5;
 
 const POD = {
@@ -151,7 +151,7 @@ function processOf(placed: Placed): object {
 		startupProbe: probe('live', 2, 150),
 		livenessProbe: probe('live', 10, 6),
 		readinessProbe: probe('ready', 5, 3),
-		...(group.hasEdge && { lifecycle: { preStop: { sleep: { seconds: LEAVE_SECONDS } } } }),
+		...(group.hasGateway && { lifecycle: { preStop: { sleep: { seconds: LEAVE_SECONDS } } } }),
 		volumeMounts: [
 			mounted('tmp'),
 			mounted('data'),

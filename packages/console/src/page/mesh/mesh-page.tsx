@@ -168,10 +168,7 @@ function Cell({
 	const seen = counts.filter(([, calls]) => calls > 0);
 	if (granted.length === 0 && seen.length === 0) return null;
 	return (
-		<a
-			class={seen[0]?.[0] ?? 'plain'}
-			href={linkTo('traces', { from: from === 'gateway' ? 'edge' : from, to })}
-		>
+		<a class={seen[0]?.[0] ?? 'plain'} href={linkTo('traces', { from, to })}>
 			{seen.map(([tone, calls, word]) => (
 				<b key={word} class={`ink ${tone}`}>
 					{amount(calls)} {word}

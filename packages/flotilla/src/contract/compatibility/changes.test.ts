@@ -158,7 +158,7 @@ const table: readonly Row[] = [
 	['operation: only some may call', operation({ auth:'public' }), operation({ auth:'user' }), 'breaking get: auth public → user (REST, GraphQL, gRPC)'],
 	['operation: another scope', operation({}), operation({ auth:'staff' }), 'undecidable get: auth user → staff (REST, GraphQL, gRPC)'],
 	['operation: only services may call', operation({}), operation({ auth: undefined, http: undefined }), 'breaking get: auth user → none (REST, GraphQL, gRPC)', 'breaking get: route GET /v1/things → none (REST)'],
-	['operation: the edge offers it', operation({ auth: undefined, http: undefined }), operation({}), 'compatible get: auth none → user', 'compatible get: route none → GET /v1/things'],
+	['operation: the gateway offers it', operation({ auth: undefined, http: undefined }), operation({}), 'compatible get: auth none → user', 'compatible get: route none → GET /v1/things'],
 	['operation: another route', operation({}), operation({ http:'GET /others' }), 'breaking get: route GET /v1/things → GET /v1/others (REST)'],
 	['operation: no route any more', operation({}), operation({ http: undefined }), 'breaking get: route GET /v1/things → none (REST)'],
 	['operation: another status', operation({}), operation({ http: { route:'GET /things', status: 203 }}), 'breaking get: status 200 → 203 (REST)'],

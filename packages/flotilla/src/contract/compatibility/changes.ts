@@ -48,7 +48,7 @@ export interface ContractChange {
  * and their waiting jobs, clients of REST, GraphQL and gRPC, subscribers, events in the log, and recorded answers of
  * commands.
  *
- * @param without Parties that do not exist, such as clients of gRPC where the edge does not speak it.
+ * @param without Parties that do not exist, such as clients of gRPC where the gateway does not speak it.
  * @returns The changes by contract, the worst first.
  */
 export function compareLocks(
@@ -197,7 +197,7 @@ function partiesOf({ operations, events }: LockedContract): readonly Party[] {
 	return [...new Set([...callers, ...subscribers])];
 }
 
-/** Those who can call an operation: the edge offers those with `auth`, and as REST those with a route. */
+/** Those who can call an operation: the gateway offers those with `auth`, and as REST those with a route. */
 function callersOf({ auth, http }: LockedOperation): readonly Party[] {
 	const rest: readonly Party[] = http === undefined ? [] : ['REST'];
 	return ['services', ...rest, ...(auth === undefined ? [] : (['GraphQL', 'gRPC'] as const))];
@@ -228,13 +228,14 @@ function* operationFindings(
 		if (before === undefined) yield breaking(place, 'is new', ['services']);
 		else if (after === undefined) yield { ...isNew(place), text: 'is gone' };
 		else {
-			if (before !== after) yield breaking(place, `status ${before} → ${after}`, edgeOf(callers));
+			if (before !== after)
+				yield breaking(place, `status ${before} → ${after}`, gatewayOf(callers));
 			yield* outputFindings(versions, place, answer);
 		}
 	}
 }
 
-function edgeOf(callers: readonly Party[]): readonly Party[] {
+function gatewayOf(callers: readonly Party[]): readonly Party[] {
 	return callers.filter((party) => party !== 'services');
 }
 
@@ -249,7 +250,7 @@ function* accessFindings(
 	else {
 		// Callers with one scope may have the other one, too.
 		const verdict = old.auth === 'public' || now.auth === undefined ? 'breaking' : 'undecidable';
-		yield { verdict, place, text, affects: edgeOf(callersOf(old)) };
+		yield { verdict, place, text, affects: gatewayOf(callersOf(old)) };
 	}
 }
 
@@ -295,10 +296,10 @@ function* inputFindings(
 			return difference.changesMeaning ? 'undecidable' : softened(verdict, isUpcast);
 		});
 	}
-	// Requests through the edge carry no schema version.
-	const edge = edgeOf(callersOf(before));
-	if (isUpcast && edge.length > 0)
-		yield { verdict: 'undecidable', place, text: 'is not upcast at the gateway', affects: edge };
+	// Requests through the gateway carry no schema version.
+	const gateway = gatewayOf(callersOf(before));
+	if (isUpcast && gateway.length > 0)
+		yield { verdict: 'undecidable', place, text: 'is not upcast at the gateway', affects: gateway };
 }
 
 interface Answer {

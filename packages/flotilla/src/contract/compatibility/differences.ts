@@ -257,7 +257,7 @@ class Comparison {
 	*#compareRest(before: Fields, after: Fields, place: string): Iterable<Difference> {
 		const at = `${place}.*`;
 		if (!before.isStrict && after.isStrict) {
-			// The edge always refused them, and a service may have sent them without knowing.
+			// The gateway always refused them, and a service may have sent them without knowing.
 			const text = 'unknown fields are refused now';
 			yield { place: at, text, forward: 'unknown', backward: 'fits', only: 'services' };
 		}

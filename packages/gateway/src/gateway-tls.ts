@@ -3,13 +3,13 @@ import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { FlotillaError } from 'flotilla';
-import { RateLimiter } from 'flotilla/edge';
 import type { Timer } from 'flotilla/engine';
+import { RateLimiter } from 'flotilla/gateway';
 import type { Fleet, TlsOptions } from 'flotilla/run';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
 
 /** The certificate of a gateway. A renewed one counts for new connections within seconds, without a restart. */
-export interface EdgeTlsOptions {
+export interface GatewayTlsOptions {
 	/** The PEM file of the certificate, followed by those of the authorities between it and the root. */
 	readonly certificate: string;
 	/** The PEM file of its private key. */
@@ -26,20 +26,20 @@ export interface RenewedTls {
 	readonly isMutual: boolean;
 }
 
-interface EdgeTlsParts {
+interface GatewayTlsParts {
 	readonly fleet: Fleet;
 	readonly limits: GatewayLimits;
-	readonly files: EdgeTlsOptions | RenewedTls;
+	readonly files: GatewayTlsOptions | RenewedTls;
 	/** The PEM file of the authority of client certificates; without it, clients are not asked for one. */
 	readonly authority: string | undefined;
 }
 
 /** Encrypts the connections of a gateway. */
-export class EdgeTls {
+export class GatewayTls {
 	/** See `RenewedTls`. */
 	readonly connectionMs: number | undefined;
 	readonly #unsubscribe: (() => void) | undefined;
-	readonly #parts: EdgeTlsParts;
+	readonly #parts: GatewayTlsParts;
 	readonly #server: Server;
 	readonly #warnings = new RateLimiter({ count: 1, periodMs: 60_000 });
 	/** The content of all files. */
@@ -48,16 +48,16 @@ export class EdgeTls {
 	#isClosed = false;
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a file is missing, or they do not fit together. */
-	static async open(parts: EdgeTlsParts): Promise<EdgeTls> {
+	static async open(parts: GatewayTlsParts): Promise<GatewayTls> {
 		try {
-			return new EdgeTls(parts, await read(parts));
+			return new GatewayTls(parts, await read(parts));
 		} catch (cause) {
 			const message = `The gateway cannot start: its TLS files cannot be used: ${(cause as Error).message}.`;
 			throw new FlotillaError('FLOTILLA_CONFIGURATION', message, { cause });
 		}
 	}
 
-	private constructor(parts: EdgeTlsParts, material: readonly string[]) {
+	private constructor(parts: GatewayTlsParts, material: readonly string[]) {
 		this.#parts = parts;
 		this.#material = material;
 		this.#server = createServer({
@@ -127,7 +127,7 @@ export class EdgeTls {
 	}
 }
 
-async function read({ files, authority }: EdgeTlsParts): Promise<readonly string[]> {
+async function read({ files, authority }: GatewayTlsParts): Promise<readonly string[]> {
 	if ('current' in files) return materialOf(files.current());
 	const paths = [files.certificate, files.privateKey, ...(authority ? [authority] : [])];
 	return Promise.all(paths.map((path) => readFile(path, 'utf8')));

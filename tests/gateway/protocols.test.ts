@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import { gateway } from '@flotilla/gateway';
-import type { Operation } from 'flotilla/edge';
+import type { Operation } from 'flotilla/gateway';
 import {
-	openTestEdge,
-	type TestEdge,
+	openTestGateway,
+	type TestGateway,
 	testTokens,
-} from '../../packages/gateway/src/testing-edge.ts';
+} from '../../packages/gateway/src/testing-gateway.ts';
 import {
 	type CallOptions,
 	type ProtocolClient,
@@ -25,13 +25,13 @@ const as = (token: string, more: Texts = {}) => ({
 const ada = (more?: Texts) => as('user-token-ada', more);
 const refusal = (code: string) => ({ code, effect: 'none', tellsWait: false });
 
-function operationOf({ fleet }: TestEdge, name: string): Operation {
+function operationOf({ fleet }: TestGateway, name: string): Operation {
 	return fleet.contracts.flatMap(({ operations }) => operations.get(name) ?? [])[0] as Operation;
 }
 
 type Call = (name: string, input: Texts, options?: CallOptions) => Promise<Result>;
 
-const behaviours: Readonly<Record<string, (call: Call, edge: TestEdge) => Promise<void>>> = {
+const behaviours: Readonly<Record<string, (call: Call, api: TestGateway) => Promise<void>>> = {
 	async 'credentials name the principal, and wrong ones never count as none'(call) {
 		assert.equal((await call('member', {}, ada())).value?.subject, 'ada');
 		assert.deepEqual(await call('member', {}), refusal('FLOTILLA_UNAUTHENTICATED'));
@@ -72,13 +72,13 @@ const behaviours: Readonly<Record<string, (call: Call, edge: TestEdge) => Promis
 		assert.deepEqual(await call('start', { id: 'once' }, ada()), refusal('taken'));
 	},
 
-	async 'a client may wait for the outcome of a command'(call, edge) {
-		const ran = edge.handlers.ran.length;
+	async 'a client may wait for the outcome of a command'(call, api) {
+		const ran = api.handlers.ran.length;
 		const waiting = call('start', { id: 'slow' }, ada({ prefer: 'wait=30' }));
-		while (!edge.handlers.ran.includes('start', ran)) await call('find', { id: 'a' });
+		while (!api.handlers.ran.includes('start', ran)) await call('find', { id: 'a' });
 		// A call that does not wait has ended before this later one.
 		await call('start', { id: 'later' }, ada());
-		await edge.advance('slow', true);
+		await api.advance('slow', true);
 		assert.equal((await waiting).value?.status, 'done');
 	},
 
@@ -116,7 +116,7 @@ const behaviours: Readonly<Record<string, (call: Call, edge: TestEdge) => Promis
 for (const [protocol, open] of Object.entries(protocols)) {
 	describe(protocol, () => {
 		const opened = new AsyncDisposableStack();
-		let edge: TestEdge;
+		let api: TestGateway;
 		let client: ProtocolClient;
 		before(async () => {
 			const rate = {
@@ -125,15 +125,15 @@ for (const [protocol, open] of Object.entries(protocols)) {
 				perSeconds: 86_400,
 				operations: ['probe.member'],
 			} as const;
-			edge = opened.use(
-				await openTestEdge({ ...served, rates: [rate], limits: { attemptsPerAccount: 1 } }),
+			api = opened.use(
+				await openTestGateway({ ...served, rates: [rate], limits: { attemptsPerAccount: 1 } }),
 			);
-			client = opened.use(await open(edge.edge.url));
+			client = opened.use(await open(api.gateway.url));
 		});
 		after(() => opened.disposeAsync());
 		const call: Call = (name, input, options = {}) =>
-			client.call(operationOf(edge, name), input, options);
-		for (const [name, check] of Object.entries(behaviours)) test(name, () => check(call, edge));
+			client.call(operationOf(api, name), input, options);
+		for (const [name, check] of Object.entries(behaviours)) test(name, () => check(call, api));
 	});
 }
 
@@ -152,9 +152,9 @@ async function openBalancer(nextPort: () => number): Promise<Disposable & { url:
 
 test('a rolling restart of the gateways under load over all protocols loses nothing', async (t) => {
 	await using opened = new AsyncDisposableStack();
-	const edge = opened.use(await openTestEdge(served));
-	const start = async () => opened.use(await gateway(edge.fleet, served));
-	const gateways = [edge.edge, await start()];
+	const api = opened.use(await openTestGateway(served));
+	const start = async () => opened.use(await gateway(api.fleet, served));
+	const gateways = [api.gateway, await start()];
 	let turn = 0;
 	const { url } = opened.use(
 		await openBalancer(() => gateways[turn++ % gateways.length]?.address.port ?? 0),
@@ -166,7 +166,7 @@ test('a rolling restart of the gateways under load over all protocols loses noth
 		while (!isOver && failures.length === 0) {
 			const id = `job-${calls.length}`;
 			const call = client
-				.call(operationOf(edge, 'start'), { id }, ada())
+				.call(operationOf(api, 'start'), { id }, ada())
 				.catch((error): Result => ({ code: String(error) }));
 			calls.push(call);
 			const result = await call;
@@ -190,6 +190,6 @@ test('a rolling restart of the gateways under load over all protocols loses noth
 	isOver = true;
 	await Promise.all(loads);
 	assert.deepEqual(failures, []);
-	assert.equal(edge.handlers.ran.length, calls.length);
+	assert.equal(api.handlers.ran.length, calls.length);
 	t.diagnostic(`${calls.length} commands`);
 });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { edgeSubject } from './edge/edge-subject.ts';
+import { gatewaySubject } from './gateway/gateway-subject.ts';
 
 for (const method of ['GET', 'POST'] as const) {
 	test(`the server of a subject is another process, and keeps its word (${method})`, async () => {
-		const server = import.meta.resolve('./edge/flotilla.ts');
-		const subject = await edgeSubject({ server, method, namesRequests: true });
+		const server = import.meta.resolve('./gateway/flotilla.ts');
+		const subject = await gatewaySubject({ server, method, namesRequests: true });
 		try {
 			const operations = [7, 8, 9];
 			const answers = await Promise.all(operations.map((n) => subject.operate(n)));
@@ -21,8 +21,8 @@ for (const method of ['GET', 'POST'] as const) {
 }
 
 test('a variant whose promise is not kept is found', async () => {
-	const server = import.meta.resolve('./edge/node-http.ts');
-	const subject = await edgeSubject({ server, method: 'GET', namesRequests: true });
+	const server = import.meta.resolve('./gateway/node-http.ts');
+	const subject = await gatewaySubject({ server, method: 'GET', namesRequests: true });
 	try {
 		await assert.rejects(async () => subject.prove?.(), /an answer has no request id/);
 	} finally {

@@ -46,8 +46,8 @@ export async function serve(): Promise<MeasuredServer> {
 			},
 		},
 	});
-	const edge = broker.createService({
-		name: 'edge',
+	const gateway = broker.createService({
+		name: 'gateway',
 		mixins: [ApiGateway as object],
 		settings: {
 			port: 0,
@@ -62,7 +62,7 @@ export async function serve(): Promise<MeasuredServer> {
 		},
 	});
 	await broker.start();
-	const { server } = edge as unknown as { server: { address(): AddressInfo } };
+	const { server } = gateway as unknown as { server: { address(): AddressInfo } };
 	return {
 		port: server.address().port,
 		handlerRuns: () => quotes.runs,

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { gateway } from '@flotilla/gateway';
 import { app, contract, service } from 'flotilla';
 import { type Address, type RunOptions, run, staticRegistry } from 'flotilla/run';
-import { openTestEdge } from '../../packages/gateway/src/testing-edge.ts';
+import { openTestGateway } from '../../packages/gateway/src/testing-gateway.ts';
 import { ReflectingClient } from './testing-grpc.ts';
 
 const HEALTH = 'grpc.health.v1.Health';
@@ -19,20 +19,20 @@ function watch(client: ReflectingClient, service: string): () => Promise<string>
 }
 
 test('watchers are limited, and learn that the gateway closes', async () => {
-	await using own = await openTestEdge({ grpc: true, limits: { connectionsPerAddress: 2 } });
-	using client = await ReflectingClient.open(own.edge.url, [HEALTH]);
+	await using own = await openTestGateway({ grpc: true, limits: { connectionsPerAddress: 2 } });
+	using client = await ReflectingClient.open(own.gateway.url, [HEALTH]);
 	const next = watch(client, '');
 	assert.equal(await next(), 'SERVING');
 	assert.equal(await watch(client, 'nothing')(), 'SERVICE_UNKNOWN');
 	await assert.rejects(watch(client, '')(), { code: 14 });
-	await own.edge.close();
+	await own.gateway.close();
 	assert.equal(await next(), 'NOT_SERVING');
 	await assert.rejects(next(), { code: 14 });
 });
 
 test('checks share one look at the databases a second', async (t) => {
-	await using own = await openTestEdge({ grpc: true });
-	using client = await ReflectingClient.open(own.edge.url, [HEALTH]);
+	await using own = await openTestGateway({ grpc: true });
+	using client = await ReflectingClient.open(own.gateway.url, [HEALTH]);
 	const { clock, disk } = own.fleet.host;
 	const nowMs = clock.monotonicMs();
 	t.mock.method(clock, 'monotonicMs', () => nowMs);
@@ -67,10 +67,10 @@ test('a service whose process has ended is not serving, while the others are', a
 		bell: [bell.address as Address],
 		horn: [horn.address as Address],
 	});
-	const edge = opened.use(
+	const server = opened.use(
 		await gateway(await start([], { registry }), { port: 0, docs: false, grpc: true }),
 	);
-	using client = await ReflectingClient.open(edge.url, [HEALTH]);
+	using client = await ReflectingClient.open(server.url, [HEALTH]);
 	const next = watch(client, 'bell.v1.Bell');
 	while ((await next()) !== 'SERVING');
 	await bell.close();

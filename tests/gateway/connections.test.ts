@@ -4,14 +4,14 @@ import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { test } from 'node:test';
-import { openTestEdge } from '../../packages/gateway/src/testing-edge.ts';
+import { openTestGateway } from '../../packages/gateway/src/testing-gateway.ts';
 
 const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
-const request = 'GET /v1/probe/a HTTP/1.1\r\nhost: edge\r\n\r\n';
+const request = 'GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\n\r\n';
 
 /** Calls a method with an empty message, and leaves after the headers of the response. */
 async function visitGrpc(socket: Socket, path: string, leave: 'close' | 'destroy'): Promise<void> {
-	const session = connectHttp2('http://edge', { createConnection: () => socket });
+	const session = connectHttp2('http://gateway', { createConnection: () => socket });
 	const stream = session.request({
 		':method': 'POST',
 		':path': path,
@@ -43,7 +43,7 @@ test('1,000 connections that come and go in every way leave none behind', {
 		requestTimeoutMs: 600_000,
 		keepAliveTimeoutMs: 600_000,
 	};
-	await using edge = await openTestEdge({ grpc: true, docs: false, limits });
+	await using gateway = await openTestGateway({ grpc: true, docs: false, limits });
 	const closed: Promise<unknown>[] = [];
 	subscribe('net.server.socket', (message) => {
 		closed.push(
@@ -53,7 +53,7 @@ test('1,000 connections that come and go in every way leave none behind', {
 	for (let count = 0; count < 1_000; count += visits.length) {
 		await Promise.all(
 			visits.map(async (visit) => {
-				const socket = connect({ ...edge.edge.address, noDelay: true }).on('error', () => {});
+				const socket = connect({ ...gateway.gateway.address, noDelay: true }).on('error', () => {});
 				await once(socket, 'connect');
 				await visit(socket);
 			}),

@@ -52,8 +52,8 @@ test('the client of gRPC in C, from Python, calls and is refused as others are',
 	const dataDir = await mkdtemp(join(tmpdir(), 'grpcio-'));
 	try {
 		await using fleet = await run(app('greeters', [greeter]), { dataDir });
-		await using edge = await gateway(fleet, { port: 0, docs: false, grpc: true });
-		const { host } = new URL(edge.url);
+		await using server = await gateway(fleet, { port: 0, docs: false, grpc: true });
+		const { host } = new URL(server.url);
 		const { stdout } = await promisify(execFile)(python as string, ['-c', script, host]);
 		assert.deepEqual(stdout.trim().split('\n'), [
 			"b'\\n\\x08dear ada'",

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { connect, constants } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import type { ServiceError } from '@grpc/grpc-js';
-import { knownFields, type Operation } from 'flotilla/edge';
+import { knownFields, type Operation } from 'flotilla/gateway';
 import { Agent, request } from 'undici';
 import { capitalized } from '../../packages/gateway/src/grpc/contract-messages.ts';
 import { detailsOf, errorInfoOf, ReflectingClient } from './testing-grpc.ts';
@@ -163,7 +163,7 @@ async function grpc(url: string): Promise<ProtocolClient> {
 	};
 }
 
-/** Each opens a client for the services of `openTestEdge`. */
+/** Each opens a client for the services of `openTestGateway`. */
 export const protocols: Readonly<
 	Record<string, (url: string, pool?: Agent.Options) => ProtocolClient | Promise<ProtocolClient>>
 > = {

@@ -47,20 +47,22 @@ const servers = testAuthority();
 const clients = testAuthority();
 const warehouse = clients.issue('URI:spiffe://shop/warehouse');
 
-interface TestEdge extends AsyncDisposable {
-	readonly edge: Gateway;
+interface TestGateway extends AsyncDisposable {
+	readonly gateway: Gateway;
 	/** Replaces the certificate of the gateway. */
 	renew(next: TestCertificate): Promise<void>;
 	/** Resolves when this message is logged. */
 	logged(message: string): Promise<unknown>;
 }
 
-async function openEdge(auth?: (authority: string) => GatewayOptions['auth']): Promise<TestEdge> {
+async function openGateway(
+	auth?: (authority: string) => GatewayOptions['auth'],
+): Promise<TestGateway> {
 	await using opened = new AsyncDisposableStack();
 	const folder = await mkdtemp(join(tmpdir(), 'tls-'));
 	opened.defer(() => rm(folder, { recursive: true }));
-	const [certificate, privateKey, authority] = ['edge.pem', 'edge.key', 'clients.pem'].map((name) =>
-		join(folder, name),
+	const [certificate, privateKey, authority] = ['gateway.pem', 'gateway.key', 'clients.pem'].map(
+		(name) => join(folder, name),
 	) as [string, string, string];
 	const log = new EventEmitter();
 	const renew = async (next: TestCertificate): Promise<void> => {
@@ -88,10 +90,10 @@ async function openEdge(auth?: (authority: string) => GatewayOptions['auth']): P
 		cors: { origins: ['https://friend.example'] },
 		...(verifier && { auth: verifier }),
 	} as const;
-	const edge = opened.use(await gateway(fleet, options));
+	const server = opened.use(await gateway(fleet, options));
 	const close = opened.move();
 	const logged = (message: string) => once(log, message);
-	return { edge, renew, logged, [Symbol.asyncDispose]: () => close.disposeAsync() };
+	return { gateway: server, renew, logged, [Symbol.asyncDispose]: () => close.disposeAsync() };
 }
 
 interface Answer {
@@ -100,11 +102,11 @@ interface Answer {
 }
 
 async function ask(
-	{ edge }: TestEdge,
+	{ gateway: server }: TestGateway,
 	path: string,
 	{ headers = {}, client }: { headers?: Record<string, string>; client?: TestCertificate } = {},
 ): Promise<Answer> {
-	const sent = request(`${edge.url.replace('127.0.0.1', 'localhost')}${path}`, {
+	const sent = request(`${server.url.replace('127.0.0.1', 'localhost')}${path}`, {
 		headers,
 		agent: false,
 		ca: servers.authority,
@@ -116,8 +118,8 @@ async function ask(
 }
 
 /** The names in the certificate that a new connection gets. */
-async function shownNames({ edge }: TestEdge): Promise<string | undefined> {
-	const { port } = edge.address;
+async function shownNames({ gateway: server }: TestGateway): Promise<string | undefined> {
+	const { port } = server.address;
 	const socket: TLSSocket = connect({ port, host: '127.0.0.1', rejectUnauthorized: false });
 	await once(socket, 'secureConnect');
 	const names = socket.getPeerX509Certificate()?.subjectAltName;
@@ -126,8 +128,8 @@ async function shownNames({ edge }: TestEdge): Promise<string | undefined> {
 }
 
 test('a renewed certificate counts without a restart, and half of one does not', async () => {
-	await using door = await openEdge();
-	assert.match(door.edge.url, /^https:/);
+	await using door = await openGateway();
+	assert.match(door.gateway.url, /^https:/);
 	assert.equal((await ask(door, '/v1/knock')).status, 200);
 	const next = servers.issue('DNS:localhost', 'DNS:renewed.example');
 	await door.renew({ ...next, privateKey: clients.issue('DNS:other').privateKey });
@@ -142,7 +144,7 @@ test('a renewed certificate counts without a restart, and half of one does not',
 test('a certificate of a known client is a credential, and no other is', async () => {
 	const operator = { subject: 'operator', issuer: 'test', scopes: ['stock'] };
 	const token = 'the-token-of-the-operator';
-	await using door = await openEdge((authority) =>
+	await using door = await openGateway((authority) =>
 		credentials(
 			bearerToken({ token, principal: operator }),
 			clientCertificates({ authority, scopes: { 'spiffe://shop/warehouse': ['stock'] } }),
@@ -173,7 +175,7 @@ test('a certificate of a known client is a credential, and no other is', async (
 test('a certificate can belong to a tenant', async () => {
 	const subject = 'spiffe://shop/warehouse';
 	const known = { scopes: { [subject]: ['stock'] }, tenants: { [subject]: 'acme' } };
-	await using door = await openEdge((authority) => clientCertificates({ ...known, authority }));
+	await using door = await openGateway((authority) => clientCertificates({ ...known, authority }));
 	const { body } = await ask(door, '/v1/enter', { client: warehouse });
 	assert.deepEqual(body, { subject, tenant: 'acme' });
 });
@@ -182,9 +184,9 @@ const knowsWarehouse = (authority: string) =>
 	clientCertificates({ authority, scopes: { 'spiffe://shop/warehouse': ['stock'] } });
 
 test('a client gets no second handshake, in which it could exchange its certificate', async () => {
-	await using door = await openEdge(knowsWarehouse);
+	await using door = await openGateway(knowsWarehouse);
 	const trust = { servername: 'localhost', ca: servers.authority };
-	const socket = connect({ ...door.edge.address, ...trust, maxVersion: 'TLSv1.2' });
+	const socket = connect({ ...door.gateway.address, ...trust, maxVersion: 'TLSv1.2' });
 	await once(socket, 'secureConnect');
 	socket.renegotiate({}, () => {
 		socket.write('GET /v1/enter HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
@@ -193,7 +195,7 @@ test('a client gets no second handshake, in which it could exchange its certific
 });
 
 test('a page of another origin cannot use the certificate of a browser', async () => {
-	await using door = await openEdge(knowsWarehouse);
+	await using door = await openGateway(knowsWarehouse);
 	for (const [headers, status] of [
 		[{ origin: 'https://evil.example', 'sec-fetch-site': 'cross-site' }, 403],
 		[{ origin: 'null' }, 403],
@@ -207,8 +209,8 @@ test('a page of another origin cannot use the certificate of a browser', async (
 });
 
 test('one port speaks HTTP/1.1, HTTP/2 and gRPC, as each client asks', async () => {
-	await using door = await openEdge();
-	const url = door.edge.url.replace('127.0.0.1', 'localhost');
+	await using door = await openGateway();
+	const url = door.gateway.url.replace('127.0.0.1', 'localhost');
 	assert.deepEqual((await ask(door, '/v1/knock')).body, { subject: 'nobody' });
 	const session = connectHttp2(url, { ca: servers.authority });
 	const sent = session.request({ ':path': '/v1/knock' });
@@ -220,9 +222,9 @@ test('one port speaks HTTP/1.1, HTTP/2 and gRPC, as each client asks', async () 
 });
 
 test('closing waits neither for encrypted connections that are silent, nor for clients that have left', async () => {
-	const door = await openEdge();
+	const door = await openGateway();
 	for (let count = 0; count < 20; count++) await shownNames(door);
-	const { port } = door.edge.address;
+	const { port } = door.gateway.address;
 	const silent = connect({ port, host: '127.0.0.1', rejectUnauthorized: false });
 	await once(silent, 'secureConnect');
 	const startMs = performance.now();

@@ -94,22 +94,22 @@ class Cable implements AsyncDisposable {
 	}
 }
 
-interface Edges extends AsyncDisposable {
-	readonly edges: readonly Gateway[];
+interface Gateways extends AsyncDisposable {
+	readonly gateways: readonly Gateway[];
 	readonly warnings: readonly LogRecord[];
 	readonly cable: Cable;
 }
 
 /** Opens two gateways that count together. */
-async function openEdges(
+async function openGateways(
 	{ url, store, clean }: Engine,
 	rates: readonly RequestRate[],
 	{ isCut = false } = {},
-): Promise<Edges> {
+): Promise<Gateways> {
 	await using opened = new AsyncDisposableStack();
-	const prefix = `edge_${randomUUID().slice(0, 8)}_`;
+	const prefix = `gateway_${randomUUID().slice(0, 8)}_`;
 	opened.defer(() => clean?.(url, prefix));
-	const dataDir = await mkdtemp(join(tmpdir(), 'edges-'));
+	const dataDir = await mkdtemp(join(tmpdir(), 'gateways-'));
 	opened.defer(() => rm(dataDir, { recursive: true }));
 	const warnings: LogRecord[] = [];
 	const write = (record: LogRecord) => void (record.level === 'warn' && warnings.push(record));
@@ -122,9 +122,9 @@ async function openEdges(
 	near.hostname = '127.0.0.1';
 	const rateStore = store(near.href, prefix);
 	const open = () => gateway(fleet, { port: 0, docs: false, rates, rateStore });
-	const edges = (await Promise.all([open(), open()])).map((edge) => opened.use(edge));
+	const gateways = (await Promise.all([open(), open()])).map((api) => opened.use(api));
 	const close = opened.move();
-	return { edges, warnings, cable, [Symbol.asyncDispose]: () => close.disposeAsync() };
+	return { gateways, warnings, cable, [Symbol.asyncDispose]: () => close.disposeAsync() };
 }
 
 async function dropSchemas(url: string, prefix: string): Promise<void> {
@@ -135,10 +135,10 @@ async function dropSchemas(url: string, prefix: string): Promise<void> {
 }
 
 /** Sends requests to both gateways at once, and returns how many were served. */
-async function served({ edges }: Edges, count: number): Promise<number> {
+async function served({ gateways }: Gateways, count: number): Promise<number> {
 	const statuses = await Promise.all(
 		Array.from({ length: count }, async (_, index) => {
-			const response = await fetch(`${edges[index % 2]?.url}/v1/ring`);
+			const response = await fetch(`${gateways[index % 2]?.url}/v1/ring`);
 			await response.body?.cancel();
 			assert.ok([204, 429].includes(response.status));
 			return response.status;
@@ -155,19 +155,19 @@ for (const engine of engines) {
 
 function rateStoreSuite(engine: Engine): void {
 	test('two gateways hold one rate exactly under 64 parallel requests', async () => {
-		await using both = await openEdges(engine, [
+		await using both = await openGateways(engine, [
 			{ by: 'address', requests: 40, perSeconds: 3_600 },
 			{ by: 'operation', requests: 50, perSeconds: 3_600 },
 		]);
 		assert.equal(await served(both, 64), 40);
 		assert.equal(await served(both, 8), 0);
-		const refused = await fetch(`${both.edges[0]?.url}/v1/ring`);
+		const refused = await fetch(`${both.gateways[0]?.url}/v1/ring`);
 		assert.match(refused.headers.get('ratelimit') ?? '', /^"address";a=0;w=(?:90|[78]\d)$/);
 		assert.deepEqual(both.warnings, []);
 	});
 
 	test('without the server, each gateway counts alone, and then with the other again', async () => {
-		await using both = await openEdges(engine, [
+		await using both = await openGateways(engine, [
 			{ by: 'address', requests: 10, perSeconds: 3_600 },
 		]);
 		assert.equal(await served(both, 6), 6);
@@ -183,7 +183,7 @@ function rateStoreSuite(engine: Engine): void {
 	});
 
 	test('a server that hangs makes no request fail', async () => {
-		await using both = await openEdges(engine, [
+		await using both = await openGateways(engine, [
 			{ by: 'address', requests: 10, perSeconds: 3_600 },
 		]);
 		both.cable.freeze();
@@ -193,7 +193,7 @@ function rateStoreSuite(engine: Engine): void {
 	});
 
 	test('gateways start without the server, and use it when it comes', async () => {
-		await using both = await openEdges(
+		await using both = await openGateways(
 			engine,
 			[{ by: 'address', requests: 3, perSeconds: 3_600 }],
 			{ isCut: true },

@@ -45,7 +45,7 @@ export interface HttpCallOptions extends CallOptions {
 }
 
 /** Sends the calls of a client to a gateway. */
-export class Edge implements Invoker<HttpCallOptions> {
+export class Gateway implements Invoker<HttpCallOptions> {
 	readonly #web: Web;
 	readonly #baseUrl: string;
 	readonly #token: HttpClientOptions['token'];

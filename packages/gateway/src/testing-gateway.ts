@@ -254,9 +254,9 @@ export const testTokens: Verifier = async (token) => {
 	return { subject, issuer: 'test', scopes: scope === 'user' ? ['user'] : [] };
 };
 
-export interface TestEdge extends AsyncDisposable {
+export interface TestGateway extends AsyncDisposable {
 	readonly fleet: Fleet;
-	readonly edge: Gateway;
+	readonly gateway: Gateway;
 	readonly handlers: Handlers;
 	/** Everything that was logged. */
 	readonly logs: readonly LogRecord[];
@@ -267,16 +267,16 @@ export interface TestEdge extends AsyncDisposable {
 }
 
 /** Starts two real services in a temporary folder, behind a gateway on a free port. */
-export async function openTestEdge(options: GatewayOptions = {}): Promise<TestEdge> {
+export async function openTestGateway(options: GatewayOptions = {}): Promise<TestGateway> {
 	await using opened = new AsyncDisposableStack();
-	const dataDir = await mkdtemp(join(tmpdir(), 'edge-'));
+	const dataDir = await mkdtemp(join(tmpdir(), 'gateway-'));
 	opened.defer(() => rm(dataDir, { recursive: true, force: true }));
 	const handlers = new Handlers();
 	const logs: LogRecord[] = [];
 	const sink = { write: (record: LogRecord) => void logs.push(record), flush: async () => {} };
 	const probed = app('probed', [probe(handlers), jobs(handlers)]);
 	const fleet = opened.use(await run(probed, { dataDir, host: { ...nodeHost(), logs: sink } }));
-	const edge = opened.use(
+	const server = opened.use(
 		await gateway(fleet, {
 			auth: testTokens,
 			...(options.listener === undefined ? { port: 0 } : {}),
@@ -286,12 +286,12 @@ export async function openTestEdge(options: GatewayOptions = {}): Promise<TestEd
 	const close = opened.move();
 	return {
 		fleet,
-		edge,
+		gateway: server,
 		handlers,
 		logs,
 		advance: (id, done) => fleet.client(Jobs).advance({ id, done }),
-		fetch: (path, init) => fetch(`${edge.url}${path}`, init),
-		connect: () => RawConnection.open(edge.address.port),
+		fetch: (path, init) => fetch(`${server.url}${path}`, init),
+		connect: () => RawConnection.open(server.address.port),
 		[Symbol.asyncDispose]: () => close.disposeAsync(),
 	};
 }

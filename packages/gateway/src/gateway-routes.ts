@@ -11,7 +11,7 @@ import { contextOf, type RequestContext } from './request-context.ts';
 import { type AllowedMethods, routerPath } from './routes.ts';
 
 /** A route beside those of the contracts. */
-export type EdgeRoute = ProxyRoute | CustomRoute;
+export type GatewayRoute = ProxyRoute | CustomRoute;
 
 /** The methods that a proxy route passes on. The gateway itself answers OPTIONS. */
 export const proxiedMethods: string[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
@@ -21,10 +21,10 @@ export const proxiedMethods: string[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a route is already in use.
  */
-export async function addEdgeRoutes(
+export async function addGatewayRoutes(
 	app: FastifyInstance,
 	allowed: AllowedMethods,
-	parts: HandlerParts & { readonly routes: readonly EdgeRoute[] },
+	parts: HandlerParts & { readonly routes: readonly GatewayRoute[] },
 ): Promise<void> {
 	await app.register((scope, _options, done) => {
 		scope.removeAllContentTypeParsers();
@@ -80,7 +80,7 @@ async function admit(
 	const ambiguity = ambiguityOf(context.request.url ?? '');
 	if (ambiguity !== undefined) malformed(ambiguity);
 	context.reachable = reachable;
-	context.admission = await parts.pipeline.admit(reachable, context.edgeRequest());
+	context.admission = await parts.pipeline.admit(reachable, context.gatewayRequest());
 }
 
 function addRoute(app: FastifyInstance, route: Parameters<FastifyInstance['route']>[0]): void {

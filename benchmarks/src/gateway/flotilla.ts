@@ -35,7 +35,7 @@ export async function serve(option: string): Promise<MeasuredServer> {
 	const dataDir = processFolder();
 	const folder = join(dataDir, 'telemetry');
 	const kept = option === 'kept' && { telemetry: embeddedCollector({ folder, port: 0 }).feature };
-	const fleet = await run(app('edge', [quoting]), { dataDir, logLevel: 'error', ...kept });
+	const fleet = await run(app('gateway', [quoting]), { dataDir, logLevel: 'error', ...kept });
 	const { address } = await gateway(fleet, {
 		port: 0,
 		...(option === 'graphql' && { graphql: true }),
@@ -54,7 +54,7 @@ export async function serve(option: string): Promise<MeasuredServer> {
 			const listed = fleet.telemetry.spans.list();
 			const served = listed.filter(({ kind, outcome }) => kind === 'server' && outcome === 'ok');
 			const called = listed.filter(({ name }) => name.startsWith('quotes@1/'));
-			assert.ok(served.length > 0 && called.length > 0, 'spans of the edge and of the call');
+			assert.ok(served.length > 0 && called.length > 0, 'spans of the gateway and of the call');
 			if (!kept) return;
 			await fleet.close();
 			await using store = await openStore({ folder });

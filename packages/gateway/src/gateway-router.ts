@@ -3,7 +3,7 @@ import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest }
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { bearerTokenOf } from './credentials/credentials.ts';
 import type { Verifier } from './credentials/verifier.ts';
-import { addEdgeRoutes, type EdgeRoute } from './edge-routes.ts';
+import { addGatewayRoutes, type GatewayRoute } from './gateway-routes.ts';
 import type { GraphqlHandler } from './graphql/graphql-handler.ts';
 import type { HandlerRules, LastingParts } from './handler-parts.ts';
 import { OperationHandler } from './operation-handler.ts';
@@ -16,10 +16,10 @@ import { contextOf, type RequestContext } from './request-context.ts';
 import { AllowedMethods, type Route, routerPath, routesOf } from './routes.ts';
 
 /** The part of a gateway that a changed configuration replaces. */
-export interface EdgeRules extends HandlerRules, ApiTitles {
+export interface RouterRules extends HandlerRules, ApiTitles {
 	readonly verify: Verifier | undefined;
 	readonly pages: readonly LoadedPages[];
-	readonly routes: readonly EdgeRoute[];
+	readonly routes: readonly GatewayRoute[];
 	readonly rates: Rates;
 	/** Makes the handler of `/graphql`; absent when it is not served. */
 	readonly graphql: ((parts: LastingParts) => GraphqlHandler) | undefined;
@@ -31,15 +31,15 @@ export interface EdgeRules extends HandlerRules, ApiTitles {
  * Fastify finds routes and reads bodies. Requests that it accepts too easily, or refuses in its own
  * words, are handled before or after it.
  */
-export class EdgeRouter {
-	readonly options: EdgeRules & LastingParts;
+export class GatewayRouter {
+	readonly options: RouterRules & LastingParts;
 	readonly allowed: AllowedMethods;
 	readonly #app: FastifyInstance;
 	readonly #routes: readonly Route[];
 	readonly #pages: PageRoutes;
 
 	/** @throws {FlotillaError} What `routesOf` and `PageRoutes` throw. */
-	constructor(options: EdgeRules & LastingParts) {
+	constructor(options: RouterRules & LastingParts) {
 		this.options = options;
 		const { fleet, limits } = options;
 		this.#routes = routesOf(fleet.contracts);
@@ -98,7 +98,7 @@ export class EdgeRouter {
 		addOwnRoutes(app, this.options, this.options.graphql !== undefined);
 		this.#addGraphql();
 		this.#pages.addTo(app);
-		await addEdgeRoutes(app, this.allowed, this.options);
+		await addGatewayRoutes(app, this.allowed, this.options);
 		await app.ready();
 	}
 

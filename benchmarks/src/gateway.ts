@@ -1,4 +1,4 @@
-import type { EdgeSubjectOptions } from './edge/edge-subject.ts';
+import type { GatewaySubjectOptions } from './gateway/gateway-subject.ts';
 import type { Bench, Ratio } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
 import { noProgram, versionOf } from './load/missing.ts';
@@ -6,26 +6,26 @@ import { compiledNestjs, compileNestjs } from './peers/compile-nestjs.ts';
 
 const concurrencies = [1, 64];
 
-type Listed = Omit<BenchSubject, 'start'> & Omit<EdgeSubjectOptions, 'method'>;
+type Listed = Omit<BenchSubject, 'start'> & Omit<GatewaySubjectOptions, 'method'>;
 
 const servers: readonly Listed[] = [
 	{
 		id: 'http',
 		subject: 'node:http',
 		variant: 'Zod both ways, nothing else',
-		server: import.meta.resolve('./edge/node-http.ts'),
+		server: import.meta.resolve('./gateway/node-http.ts'),
 	},
 	{
 		id: 'fastify',
 		subject: 'Fastify',
 		variant: 'Zod both ways',
-		server: import.meta.resolve('./edge/fastify.ts'),
+		server: import.meta.resolve('./gateway/fastify.ts'),
 	},
 	{
 		id: 'nginx',
 		subject: 'Fastify',
 		variant: 'Zod both ways, behind nginx with request ids',
-		server: import.meta.resolve('./edge/fastify.ts'),
+		server: import.meta.resolve('./gateway/fastify.ts'),
 		behindNginx: true,
 		namesRequests: true,
 		missing: () => noProgram('nginx'),
@@ -34,21 +34,21 @@ const servers: readonly Listed[] = [
 		id: 'flotilla',
 		subject: 'Flotilla',
 		variant: 'gateway: validation both ways, tracing, metrics, request ids',
-		server: import.meta.resolve('./edge/flotilla.ts'),
+		server: import.meta.resolve('./gateway/flotilla.ts'),
 		namesRequests: true,
 	},
 	{
 		id: 'nestjs',
 		subject: 'NestJS',
 		variant: 'on Fastify: Zod both ways, request ids',
-		server: compiledNestjs('nestjs-edge/server.js'),
+		server: compiledNestjs('nestjs-gateway/server.js'),
 		namesRequests: true,
 	},
 	{
 		id: 'moleculer',
 		subject: 'Moleculer',
 		variant: 'moleculer-web: parameter validation, tracing, metrics, request ids',
-		server: import.meta.resolve('./edge/moleculer-web.ts'),
+		server: import.meta.resolve('./gateway/moleculer-web.ts'),
 		namesRequests: true,
 	},
 ];
@@ -61,7 +61,8 @@ function subjectOf(method: 'GET' | 'POST', listed: Listed): BenchSubject {
 		id: `${listed.id} ${method}`,
 		group: method,
 		variant: `${method}; ${listed.variant}`,
-		start: async () => (await import('./edge/edge-subject.ts')).edgeSubject({ ...listed, method }),
+		start: async () =>
+			(await import('./gateway/gateway-subject.ts')).gatewaySubject({ ...listed, method }),
 	};
 }
 
@@ -81,12 +82,12 @@ function cheaper(id: string, words: string, atLeast?: number): Ratio[] {
 
 /** A request over HTTP to a service in the same process as its gateway. */
 export const bench: Bench = {
-	name: 'edge',
+	name: 'gateway',
 	url: import.meta.url,
 	about: [
 		'A request over HTTP/1.1 to a service that runs in the same process as its gateway: `GET /v1/quotes/{sku}?quantity&currency`, and `POST /v1/quotes` with a basket of three lines as JSON. The handler multiplies and adds, so the benchmark measures the gateway.',
 		[
-			'- **Flotilla** has its default settings: strict parsing (no key twice, no unknown field), validation of input and output, a copy between edge and service, a span for the request and one for the call, two histograms, a request id and a `traceparent` on every answer, time limits on slow clients. Its log level is `error`.',
+			'- **Flotilla** has its default settings: strict parsing (no key twice, no unknown field), validation of input and output, a copy between gateway and service, a span for the request and one for the call, two histograms, a request id and a `traceparent` on every answer, time limits on slow clients. Its log level is `error`.',
 			'- **node:http** and **Fastify** with the same Zod schemas, both ways, are the floors: no tracing, no metrics, no request ids.',
 			"- **Fastify behind nginx** is the budget's row. nginx gives request ids, has a worker for each core and keeps its connections to Fastify alive; its access log is off. The CPU is that of nginx and Fastify together.",
 			'- **NestJS** validates with its own pipe and serializer for standard schemas, with the same Zod schemas. It has neither tracing nor metrics of its own, so it does less.',

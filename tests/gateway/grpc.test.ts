@@ -10,7 +10,7 @@ import { bearerToken, type Gateway, gateway } from '@flotilla/gateway';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { shop } from '@shop/app';
 import { app, contract, service, stream } from 'flotilla';
-import { allowedTypes, knownFields } from 'flotilla/edge';
+import { allowedTypes, knownFields } from 'flotilla/gateway';
 import { type Fleet, run } from 'flotilla/run';
 import { z } from 'zod';
 import { capitalized } from '../../packages/gateway/src/grpc/contract-messages.ts';
@@ -111,7 +111,7 @@ const probe = service(Probe, { migrations }, ({ tx }) => ({
 
 const opened = new AsyncDisposableStack();
 let fleet: Fleet;
-let edge: Gateway;
+let server: Gateway;
 let client: ReflectingClient;
 before(async () => {
 	const dataDir = await mkdtemp(join(tmpdir(), 'grpc-'));
@@ -119,8 +119,8 @@ before(async () => {
 	fleet = opened.use(await run(app('kinds', [probe]), { dataDir }));
 	const principal = { subject: 'ada', issuer: 'test', scopes: ['user'] };
 	const auth = bearerToken({ token: 'the-token-of-ada-0123456789', principal });
-	edge = opened.use(await gateway(fleet, { port: 0, docs: false, grpc: true, auth }));
-	client = opened.use(await ReflectingClient.open(edge.url, [SERVICE]));
+	server = opened.use(await gateway(fleet, { port: 0, docs: false, grpc: true, auth }));
+	client = opened.use(await ReflectingClient.open(server.url, [SERVICE]));
 });
 after(() => opened.disposeAsync());
 
@@ -215,7 +215,7 @@ test('an internal operation is no method', async () => {
 
 /** Sends bytes as the body of a request of gRPC. Returns the first headers, which have the status of a refusal. */
 async function headersOf(method: string, body: Uint8Array): Promise<Record<string, string>> {
-	const session = connect(edge.url);
+	const session = connect(server.url);
 	const sent = session.request({
 		':method': 'POST',
 		':path': `/${SERVICE}/${method}`,
@@ -306,7 +306,7 @@ test('clients learn that an operation is deprecated', async () => {
 
 test('the same methods take JSON, as Connect sends it', async () => {
 	const post = async (method: string, body: unknown, more = {}) => {
-		const response = await fetch(`${edge.url}/${SERVICE}/${method}`, {
+		const response = await fetch(`${server.url}/${SERVICE}/${method}`, {
 			method: 'POST',
 			headers: { 'content-type': 'application/json', 'connect-protocol-version': '1', ...more },
 			body: JSON.stringify(body),

@@ -3,13 +3,13 @@ import type { Socket } from 'node:net';
 import { FlotillaError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import { Connections } from './connections.ts';
-import { EdgeRouter, type EdgeRules, problemAnswer } from './edge-router.ts';
-import type { EdgeTls } from './edge-tls.ts';
+import { GatewayRouter, problemAnswer, type RouterRules } from './gateway-router.ts';
+import type { GatewayTls } from './gateway-tls.ts';
 import type { GrpcHandler } from './grpc/grpc-handler.ts';
 import type { LastingParts } from './handler-parts.ts';
 import { withLastResponse } from './last-response.ts';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
-import type { EdgeListener } from './listener.ts';
+import type { GatewayListener } from './listener.ts';
 import { OperationPipeline } from './pipeline/operation-pipeline.ts';
 import { Upstreams } from './proxy/upstreams.ts';
 import { isHandshake } from './proxy/web-socket.ts';
@@ -19,10 +19,10 @@ import { contextOf, HttpRequest, RequestContext, RequestDuration } from './reque
 import { malformedHead } from './request-head.ts';
 import { JsonResponses } from './responses/json-responses.ts';
 
-export interface EdgeOptions {
+export interface ServerOptions {
 	readonly fleet: Fleet;
 	readonly limits: GatewayLimits;
-	readonly tls: EdgeTls | undefined;
+	readonly tls: GatewayTls | undefined;
 	/** Makes the handler of gRPC; absent when it is not served. */
 	readonly grpc: ((parts: LastingParts) => GrpcHandler) | undefined;
 }
@@ -31,18 +31,18 @@ export interface EdgeOptions {
  * The HTTP server of a gateway: checks the head of each request, measures it, and hands it to the router of the present
  * configuration. It does not listen; connections are handed to it.
  */
-export class EdgeServer {
+export class GatewayServer {
 	readonly connections: Connections;
-	readonly #options: EdgeOptions;
+	readonly #options: ServerOptions;
 	readonly #parts: LastingParts;
 	readonly #server: Server;
 	readonly #duration: RequestDuration;
 	readonly #grpc: GrpcHandler | undefined;
-	#router: EdgeRouter;
+	#router: GatewayRouter;
 	#closing = false;
 
-	/** @throws {FlotillaError} What `EdgeRouter` throws. */
-	constructor(options: EdgeOptions, rules: EdgeRules) {
+	/** @throws {FlotillaError} What `GatewayRouter` throws. */
+	constructor(options: ServerOptions, rules: RouterRules) {
 		this.#options = options;
 		const { fleet, limits } = options;
 		this.#duration = new RequestDuration(fleet);
@@ -55,7 +55,7 @@ export class EdgeServer {
 			upstreams: new Upstreams(fleet),
 			isClosing: () => this.#closing,
 		};
-		this.#router = new EdgeRouter({ ...rules, ...this.#parts });
+		this.#router = new GatewayRouter({ ...rules, ...this.#parts });
 		this.#grpc = options.grpc?.(this.#parts);
 		this.#server = this.#createServer();
 		this.connections = new Connections(this.#server, {
@@ -72,15 +72,15 @@ export class EdgeServer {
 	}
 
 	/** Serves new requests by other rules. If it rejects, nothing has changed. */
-	async replace(rules: EdgeRules): Promise<void> {
-		const router = new EdgeRouter({ ...rules, ...this.#parts });
+	async replace(rules: RouterRules): Promise<void> {
+		const router = new GatewayRouter({ ...rules, ...this.#parts });
 		await router.start();
 		this.#router = router;
 		this.#parts.pipeline.replace(rules);
 	}
 
 	/** Reports that the gateway is not ready, serves the connections that it has, and closes. */
-	async close(listener: EdgeListener): Promise<void> {
+	async close(listener: GatewayListener): Promise<void> {
 		this.#closing = true;
 		this.connections.beginDraining();
 		this.#grpc?.health.beginClosing();

@@ -6,7 +6,7 @@ import { forkServer } from '../load/server-child.ts';
 import { startNginx } from './nginx.ts';
 import { type Basket, isQuoteOf, quantityOf, unitPrice } from './quotes.ts';
 
-export interface EdgeSubjectOptions {
+export interface GatewaySubjectOptions {
 	/** The URL of the server's module. */
 	readonly server: string;
 	/** The argument of its `serve`. */
@@ -19,7 +19,7 @@ export interface EdgeSubjectOptions {
 }
 
 /** Starts a server in its own process. This process sends the requests. */
-export async function edgeSubject(options: EdgeSubjectOptions): Promise<Subject<HttpAnswer>> {
+export async function gatewaySubject(options: GatewaySubjectOptions): Promise<Subject<HttpAnswer>> {
 	const { server, proxy, client, close } = await openServer(
 		options.server,
 		options.option,

@@ -17,7 +17,7 @@ import {
 import { NestFactory, Reflector } from '@nestjs/core';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
 import type { z } from 'zod';
-import { Basket, BasketInput, Quote, QuotePath, QuoteQuery, Quotes } from '../../edge/quotes.ts';
+import { Basket, BasketInput, Quote, QuotePath, QuoteQuery, Quotes } from '../../gateway/quotes.ts';
 import type { MeasuredServer } from '../../load/measured-server.ts';
 
 @Controller('v1/quotes')
@@ -42,12 +42,12 @@ class QuotesController {
 }
 
 @Module({ controllers: [QuotesController], providers: [Quotes] })
-class EdgeModule {}
+class GatewayModule {}
 
 /** NestJS with its validation pipe, its schema serializer, and Fastify's request ids. */
 export async function serve(): Promise<MeasuredServer> {
 	const adapter = new FastifyAdapter({ genReqId: () => randomUUID() });
-	const app = await NestFactory.create<NestFastifyApplication>(EdgeModule, adapter, {
+	const app = await NestFactory.create<NestFastifyApplication>(GatewayModule, adapter, {
 		logger: false,
 	});
 	app.useGlobalPipes(new StandardSchemaValidationPipe());

@@ -2,20 +2,20 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { bench } from './edge.ts';
+import { bench } from './gateway.ts';
 import type { Comparison, Row } from './harness/figures.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
 
-test('a smoke run of the edge has a row for each subject that is there, and says who is not', () => {
-	const args = ['--conditions=flotilla-src', main, 'edge', '--smoke', '--json'];
+test('a smoke run of the gateway has a row for each subject that is there, and says who is not', () => {
+	const args = ['--conditions=flotilla-src', main, 'gateway', '--smoke', '--json'];
 	const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
 	assert.equal(status, 0, stderr);
 	const lines = stdout.trimEnd().split('\n');
 	const rows: readonly Row[] = lines.slice(0, -1).map((line) => JSON.parse(line));
 	const present = bench.subjects.filter(({ missing }) => missing?.() === undefined);
 	assert.equal(rows.length, present.length * bench.concurrencies.length);
-	const absent = stderr.match(/^edge: SKIPPED .*$/gm) ?? [];
+	const absent = stderr.match(/^gateway: SKIPPED .*$/gm) ?? [];
 	assert.equal(absent.length, bench.subjects.length - present.length, stderr);
 	for (const row of rows) assert.ok(row.cpuUsPerOp > 0 && row.value > 0, JSON.stringify(row));
 

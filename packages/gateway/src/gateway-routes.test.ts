@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { route } from './custom-route.ts';
 import { proxy } from './proxy/proxy.ts';
 import { Upstream } from './proxy/testing-upstream.ts';
-import { openTestEdge } from './testing-edge.ts';
+import { openTestGateway } from './testing-gateway.ts';
 
 const headers = { 'content-type': 'Text/Event-Stream; charset=utf-8' };
 const event = Buffer.from('data: 1\n\n');
@@ -18,7 +18,7 @@ for (const path of ['/own', '/foreign/a']) {
 		});
 		const endless = () => new ReadableStream({ start: (body) => body.enqueue(event) });
 		let validMs = 100;
-		await using edge = await openTestEdge({
+		await using gateway = await openTestGateway({
 			auth: async () => ({ ...ada, expiresAtMs: Date.now() + validMs }),
 			limits: { streamsPerAddress: 1 },
 			routes: [
@@ -27,14 +27,14 @@ for (const path of ['/own', '/foreign/a']) {
 			],
 		});
 		const open = () =>
-			edge.fetch(path, { headers: { authorization: 'Bearer a' }, signal: t.signal });
+			gateway.fetch(path, { headers: { authorization: 'Bearer a' }, signal: t.signal });
 		await assert.rejects(
 			open().then((response) => response.text()),
 			TypeError,
 		);
 		validMs = 3_600_000;
 		const { body } = await open();
-		assert.equal((await edge.fetch('/v1/count?to=1')).status, 503);
+		assert.equal((await gateway.fetch('/v1/count?to=1')).status, 503);
 		await body?.cancel();
 	});
 }

@@ -7,7 +7,7 @@ import { Basket, BasketInput, Quote, QuotePath, QuoteQuery, Quotes } from './quo
 export async function serve(): Promise<MeasuredServer> {
 	const quotes = new Quotes();
 	const answer = async (request: IncomingMessage): Promise<string> => {
-		const url = new URL(request.url ?? '', 'http://edge');
+		const url = new URL(request.url ?? '', 'http://gateway');
 		if (request.method === 'POST' && url.pathname === '/v1/quotes') {
 			const input = BasketInput.parse(JSON.parse(await bodyOf(request)));
 			return JSON.stringify(Basket.parse(quotes.basket(input)));

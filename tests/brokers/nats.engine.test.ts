@@ -142,7 +142,7 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 		assert.equal(doomed.size, 0);
 	});
 
-	test('a feed skips nothing when its stream has lost its end, and gives the same numbers again', async () => {
+	test('an inbound connector skips nothing when its stream has lost its end, and gives the same numbers again', async () => {
 		await using site = await new Site().start();
 		const stream = join(site.folder, 'nats/jetstream/$G/streams/CARRIER');
 		const synced = join(site.folder, 'synced');
@@ -164,7 +164,7 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 
 	for (const isShared of [false, true]) {
 		const where = isShared ? 'on PostgreSQL' : 'on SQLite';
-		test(`poison messages stop no feed ${where}`, {
+		test(`poison messages stop no inbound connector ${where}`, {
 			skip: isShared && !url && 'needs PostgreSQL',
 		}, async () => {
 			await using site = await new Site().start();
@@ -194,7 +194,10 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 				isShared ? { databases: postgres({ url: `${url}`, prefix }) } : {},
 			);
 			await assertPassed(site, fleet, 2);
-			assert.equal(site.logged(/a feed rejected/)[0]?.fields.count, poison.length + 1);
+			assert.equal(
+				site.logged(/an inbound connector rejected/)[0]?.fields.count,
+				poison.length + 1,
+			);
 		});
 	}
 

@@ -103,7 +103,7 @@ export class Site implements AsyncDisposable {
 		});
 	}
 
-	/** Waits until the relay has published `count` events, and returns all that the stream has. */
+	/** Waits until the outbound connector has published `count` events, and returns all that the stream has. */
 	relayed(count: number) {
 		return this.visit(async ({ streams: api }) => {
 			const stored = () =>

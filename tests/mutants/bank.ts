@@ -77,20 +77,20 @@ export const bank: readonly Mutant[] = [
 		simulations: [transfers],
 	},
 	{
-		name: 'feed trusts its cursor alone',
+		name: 'inbound connector trusts its cursor alone',
 		story: 'The cursor commits with the events, so the other system is believed to send no copies.',
 		file: 'packages/flotilla/src/features/connectors/inbox.ts',
 		changes: [["if (changes === 0) return 'duplicate';", '']],
 		simulations: [parcels],
 	},
 	{
-		name: 'relay does not await the broker',
+		name: 'outbound connector does not await the broker',
 		story: 'A publication counts as done when it is sent.',
 		file: 'packages/flotilla/src/features/connectors/feature.ts',
 		changes: [
 			[
-				'await this.#client().publish(relays.topic, toCloudEvent(app.name, event));',
-				'this.#client().publish(relays.topic, toCloudEvent(app.name, event)).catch(() => {});',
+				'await this.#client().publish(outbound.topic, toCloudEvent(app.name, event));',
+				'this.#client().publish(outbound.topic, toCloudEvent(app.name, event)).catch(() => {});',
 			],
 		],
 		simulations: [parcels],

@@ -6,7 +6,7 @@ const PARCELS = 3;
 const STEPS = 10;
 const app = import.meta.resolve('./parcels/app.ts');
 
-/** Scans come in through a feed and leave through a relay, among duplicates and garbage. */
+/** Scans come in through an inbound connector and leave through an outbound connector, among duplicates and garbage. */
 async function scans(world: World): Promise<void> {
 	const { broker, random } = world;
 	let garbage = 0;
@@ -14,7 +14,7 @@ async function scans(world: World): Promise<void> {
 		assert.deepEqual(rows`select parcel, step from scans where step <> place`, []);
 	});
 	let cursor = 0;
-	world.always('the cursor of the feed never moves back', 'carrier', (rows) => {
+	world.always('the cursor of the inbound connector never moves back', 'carrier', (rows) => {
 		const place = Number(rows`select place from feed_cursors`[0]?.place ?? 0);
 		assert.ok(place >= cursor, `from ${cursor} to ${place}`);
 		cursor = place;
@@ -29,9 +29,12 @@ async function scans(world: World): Promise<void> {
 				[...own.keys()],
 			);
 		}
-		world.sometimes('the relay publishes an event twice', copies.length > events.length);
+		world.sometimes(
+			'the outbound connector publishes an event twice',
+			copies.length > events.length,
+		);
 	});
-	world.eventually('the feed keeps each bad message', () => {
+	world.eventually('the inbound connector keeps each bad message', () => {
 		assert.equal(world.rows('carrier')`select place from feed_rejected`.length, garbage);
 	});
 	const outage = loseBroker(world);

@@ -107,8 +107,15 @@ export { machine } from './features/byzantine/machine.ts';
 
 // The way to and from other systems.
 
-export { type FeedOptions, type ForeignEvent, feed } from './features/connectors/feed.ts';
-export { type RelayOptions, relay } from './features/connectors/relay.ts';
+export {
+	type ExternalEvent,
+	type InboundConnectorOptions,
+	inboundConnector,
+} from './features/connectors/inbound.ts';
+export {
+	type OutboundConnectorOptions,
+	outboundConnector,
+} from './features/connectors/outbound.ts';
 
 // Errors of the platform.
 

@@ -83,9 +83,9 @@ export const limits = {
 	broadcastLengthWaiting: 4_194_304,
 	/** Events for every instance that the subscribers of a service handle at once, in one process. Further ones are lost. */
 	broadcastsUnderWay: 10_000,
-	/** Messages of a broker that a feed takes in one transaction. */
+	/** Messages of a broker that an inbound connector takes in one transaction. */
 	feedMessagesAtOnce: 128,
-	/** Rejected messages that a feed keeps. Then it waits until an operator has retried or dropped some. */
+	/** Rejected messages that an inbound connector keeps. Then it waits until an operator has retried or dropped some. */
 	feedMessagesRejected: 1_000,
 	/** The longest pause between two attempts to deliver an event. */
 	deliveryRetryMaxMs: 30_000,

@@ -1,4 +1,11 @@
-import { app, feed, type OutputOf, relay, service, type Transaction } from 'flotilla';
+import {
+	app,
+	inboundConnector,
+	type OutputOf,
+	outboundConnector,
+	service,
+	type Transaction,
+} from 'flotilla';
 import { Carrier, Scan, Tracking } from './contracts.ts';
 
 const migrations = [
@@ -29,9 +36,12 @@ const tracking = service(Tracking, { needs: { carrier: Carrier }, migrations }, 
 }));
 
 const parcels = app('parcels', [
-	feed(Carrier, { topic: 'carrier.scans', types: { 'com.carrier.scanned': 'scanned' } }),
+	inboundConnector(Carrier, {
+		topic: 'carrier.scans',
+		types: { 'com.carrier.scanned': 'scanned' },
+	}),
 	tracking,
-	relay('partners', {
+	outboundConnector('partners', {
 		topic: 'parcels',
 		from: { tracking: Tracking },
 		events: { tracking: ['moved'] },

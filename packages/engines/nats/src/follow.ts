@@ -10,8 +10,8 @@ const HOLD_MS = 2_000;
 const ABANDONED_MS = 60_000;
 
 /**
- * Reads a stream through a temporary consumer, without acknowledgements: the database of the feed has the only
- * cursor. The server numbers its deliveries, so a lost one shows, and the feed starts again at its cursor.
+ * Reads a stream through a temporary consumer, without acknowledgements: the database of the inbound connector has the only
+ * cursor. The server numbers its deliveries, so a lost one shows, and the inbound connector starts again at its cursor.
  */
 export async function* follow(
 	manager: JetStreamManager,
@@ -33,7 +33,7 @@ export async function* follow(
 			const sent =
 				messages.at(-1)?.info.deliverySequence ?? (await consumer.info()).delivered.consumer_seq;
 			if (sent !== received) {
-				const message = `Messages of the stream ${stream} were lost on their way. The feed reads them again.`;
+				const message = `Messages of the stream ${stream} were lost on their way. The inbound connector reads them again.`;
 				throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 			}
 			yield messages.map(messageOf);
@@ -48,7 +48,7 @@ async function streamOf(manager: JetStreamManager, subject: string): Promise<str
 	if (stream === undefined || other !== undefined) throw noStream(subject);
 	const { name, retention } = stream.config;
 	if (retention === 'limits') return name;
-	const message = `The stream ${name} has the retention '${retention}', and would delete messages before the feed has committed them. Read a stream with the retention 'limits'.`;
+	const message = `The stream ${name} has the retention '${retention}', and would delete messages before the inbound connector has committed them. Read a stream with the retention 'limits'.`;
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }
 
@@ -91,7 +91,7 @@ function headersOf(message: JsMsg): BrokerMessage['headers'] {
 		const all = [...(message.headers ?? [])];
 		return Object.fromEntries(all.map(([name, values]) => [name.toLowerCase(), values.join(',')]));
 	} catch {
-		// The server stores headers that the client cannot parse. Such a message must not block its feed.
+		// The server stores headers that the client cannot parse. Such a message must not block its inbound connector.
 		return {};
 	}
 }

@@ -1,5 +1,5 @@
 /**
- * NATS JetStream as the broker of relays and feeds.
+ * NATS JetStream as the broker of connectors.
  *
  * @module
  */

@@ -39,7 +39,7 @@ const BATCH_BYTES = 32 * 2 ** 20;
 
 /**
  * Describes NATS JetStream, 2.9 or newer, as the `broker` of `run()` and `flotilla.config.ts`. A process connects
- * only if it runs a relay or a feed, and starts even while the servers are away.
+ * only if it runs a connector, and starts even while the servers are away.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: `servers` is missing, or contains credentials.
  */
@@ -73,7 +73,7 @@ class NatsClient implements BrokerClient {
 		const head = headers();
 		head.set('Content-Type', 'application/cloudevents+json');
 		try {
-			// With the topic, because two relays may publish one event to one stream.
+			// With the topic, because two outbound connectors may publish one event to one stream.
 			await manager.jetstream().publish(subject, json, { msgID: `${topic}/${id}`, headers: head });
 		} catch (cause) {
 			throw publishError(subject, cause);
@@ -115,7 +115,7 @@ class NatsClient implements BrokerClient {
 			servers: [servers].flat(),
 			name: 'flotilla',
 			...(authenticator && { authenticator: authenticator as Authenticator }),
-			// A feed must check its cursor against each new server, so a lost connection has to fail its requests.
+			// An inbound connector must check its cursor against each new server, so a lost connection has to fail its requests.
 			reconnect: false,
 			timeout: PATIENCE_MS,
 			pingInterval: PATIENCE_MS,

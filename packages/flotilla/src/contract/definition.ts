@@ -177,7 +177,7 @@ export interface EventDefinition {
 	readonly from?: Upcaster | readonly Upcaster[];
 	/**
 	 * The newest schema version among events that carry none, because an earlier release of Flotilla stored them or
-	 * another system sent them to a feed. Needed only if such an event reads differently as two versions; an error says so.
+	 * another system sent them to an inbound connector. Needed only if such an event reads differently as two versions; an error says so.
 	 */
 	readonly unversioned?: number;
 	/** The fields that the log encrypts under the key of a person. They are absent once that person is erased. */

@@ -1,4 +1,4 @@
-/** A message broker that stores messages, such as NATS JetStream or Kafka. Relays publish to it, and feeds read from it. */
+/** A message broker that stores messages, such as NATS JetStream or Kafka. Outbound connectors publish to it, and inbound connectors read from it. */
 export interface Broker {
 	/**
 	 * Makes the client of one process. It connects when it is used, and again after each failure.
@@ -8,7 +8,7 @@ export interface Broker {
 	open(connected: (facts: Readonly<Record<string, string>>) => void): BrokerClient;
 }
 
-/** The client of a broker. It retries nothing and remembers no position: relays and feeds do both. */
+/** The client of a broker. It retries nothing and remembers no position: connectors do both. */
 export interface BrokerClient {
 	/**
 	 * Resolves when the broker has stored the event; settles within 30 s. The next event of its key comes only afterwards.

@@ -62,7 +62,7 @@ export interface RunOptions {
 	readonly settings?: Readonly<Record<string, object>>;
 	/** Another database than embedded SQLite: `postgres({ url })`, or `replicated({ member, members })`. */
 	readonly databases?: Databases | Replicated;
-	/** The broker of the relays and feeds of the app, such as `nats({ servers })`. Without one they wait, and warn. */
+	/** The broker of the connectors of the app, such as `nats({ servers })`. Without one they wait, and warn. */
 	readonly broker?: Broker;
 	/** A server for locks and elections, such as `etcd({ endpoints })`. When absent, each service keeps them in its database. */
 	readonly lockStore?: LockStore;

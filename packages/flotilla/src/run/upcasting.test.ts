@@ -9,8 +9,8 @@ import { test } from 'node:test';
 import { z } from 'zod';
 import { contract } from '../contract/contract.ts';
 import type { Upcaster } from '../contract/definition.ts';
-import { feed } from '../features/connectors/feed.ts';
-import { relay } from '../features/connectors/relay.ts';
+import { inboundConnector } from '../features/connectors/inbound.ts';
+import { outboundConnector } from '../features/connectors/outbound.ts';
 import { projection } from '../features/projections/projection.ts';
 import type { BrokerClient, BrokerMessage } from '../host/broker.ts';
 import type { Endpoint } from '../host/registry.ts';
@@ -121,12 +121,16 @@ function release(from: readonly Upcaster[], note: (line: string) => void) {
 		},
 		on: { tills: { sold: ({ id, amount }) => note(`subscriber ${id} ${amount}`) } },
 	}));
-	const out = relay('out', { topic: 'shop', from: { Tills }, events: { Tills: ['sold'] } });
+	const out = outboundConnector('out', {
+		topic: 'shop',
+		from: { Tills },
+		events: { Tills: ['sold'] },
+	});
 	const Partner = contract('partner', {
 		version: 1,
 		events: { sold: { data: Sale, key: 'id', from } },
 	});
-	const partner = feed(Partner, { topic: 'shop', types: { 'tills.v1.sold': 'sold' } });
+	const partner = inboundConnector(Partner, { topic: 'shop', types: { 'tills.v1.sold': 'sold' } });
 	return { Tills, Books, services: [tills, books, out, partner] };
 }
 
@@ -191,7 +195,7 @@ test('a job that is repeated after an update is still the same command, and a ro
 	);
 });
 
-test('a feed upcasts older messages, and waits at a newer one', async () => {
+test('an inbound connector upcasts older messages, and waits at a newer one', async () => {
 	await using fleet = await openFleet();
 	const [old, now] = [release(euros, fleet.note), release(cents, fleet.note)];
 	for (const [id, amount, { services, Tills }] of [

@@ -105,7 +105,7 @@ export interface FeatureParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly peers: Peers;
-	/** The broker of relays and feeds, if one is configured. */
+	/** The broker of connectors, if one is configured. */
 	readonly broker?: Broker | undefined;
 	/** The server that keeps locks, if one is configured. */
 	readonly lockStore?: LockStore | undefined;

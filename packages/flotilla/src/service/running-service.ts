@@ -126,10 +126,10 @@ const MEMBERS = ['queries', 'commands', 'on', 'schedules', 'elect', 'start', 'st
 
 /** Finds missing handlers in plain JavaScript, where the compiler does not. */
 function checkComplete(service: Service, implementation: AnyImplementation): void {
-	const { contract, needs, relays } = service;
+	const { contract, needs, outbound } = service;
 	// The compiler allows further members in the result of a function.
 	const stray = Object.keys(implementation).find((name) => !MEMBERS.includes(name));
-	if (stray !== undefined && relays === undefined) {
+	if (stray !== undefined && outbound === undefined) {
 		refuse(
 			`'${contract.name}' returns the unknown member '${stray}'; known are ${MEMBERS.join(', ')}`,
 		);

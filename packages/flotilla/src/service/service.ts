@@ -22,8 +22,8 @@ export interface Service {
 	readonly aggregates?: readonly AnyAggregate[];
 	/** The older versions of the contract that this service serves too; `app()` adds them. */
 	readonly olderVersions?: readonly OlderVersion[];
-	/** The topic and the events that a `relay()` publishes. */
-	readonly relays?: { readonly topic: string; readonly events: readonly EventType[] };
+	/** The topic and the events that an `outboundConnector()` publishes. */
+	readonly outbound?: { readonly topic: string; readonly events: readonly EventType[] };
 	/** Whether `machine()` has made it. A machine keeps its idempotency records without a database. */
 	readonly isMachine?: boolean;
 	/** Creates the handlers. Called once for each start of the service. */
@@ -45,7 +45,7 @@ export interface AnyImplementation {
 	readonly on?: Readonly<Record<string, Readonly<Record<string, AnySubscriber>> | undefined>>;
 	readonly schedules?: Readonly<Record<string, Timing | undefined>>;
 	readonly elect?: Readonly<Record<string, (leadership: never) => unknown>>;
-	/** Takes the events of a relay as they are stored. */
+	/** Takes the events of an outbound connector as they are stored. */
 	readonly publish?: (event: never) => Promise<void>;
 	readonly start?: () => unknown;
 	readonly stop?: () => unknown;

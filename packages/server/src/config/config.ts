@@ -42,7 +42,7 @@ export interface Config {
 	readonly members?: string;
 	/** How the members agree; `raft` when absent. */
 	readonly protocol?: 'raft' | 'paxos';
-	/** The broker of the relays and feeds of the app: `nats({ servers })` of `@flotilla/nats`. */
+	/** The broker of the connectors of the app: `nats({ servers })` of `@flotilla/nats`. */
 	readonly broker?: NonNullable<RunOptions['broker']>;
 	/** A server for locks and elections, such as `etcd({ endpoints })` of `@flotilla/etcd`. */
 	readonly lockStore?: NonNullable<RunOptions['lockStore']>;

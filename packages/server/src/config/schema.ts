@@ -154,7 +154,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		...inFile('{ SERVICE: { ... } }', isTable),
 	},
 	broker: {
-		description: 'the message broker of relays and feeds',
+		description: 'the message broker of connectors',
 		...inFile('nats({ servers })', (value) => isObject(value) && 'open' in (value as object)),
 	},
 	lockStore: {

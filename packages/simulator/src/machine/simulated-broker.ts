@@ -2,7 +2,7 @@ import type { Broker, BrokerClient, Clock } from 'flotilla/engine';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
 import type { WebDoubles } from './web-doubles.ts';
 
-/** The broker of the relays and feeds in a simulation. Topics match by their exact names, and duplicates stay. */
+/** The broker of the connectors in a simulation. Topics match by their exact names, and duplicates stay. */
 export interface BrokerOfWorld {
 	/** The name of its machine, for `faults.partition`. */
 	readonly machine: string;

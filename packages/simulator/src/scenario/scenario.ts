@@ -44,7 +44,7 @@ export interface World {
 	 */
 	double(origin: string, handler: WebHandler): void;
 
-	/** The broker to which the relays of the app publish, and from which its feeds read. */
+	/** The broker to which the outbound connectors of the app publish, and from which its inbound connectors read. */
 	readonly broker: BrokerOfWorld;
 
 	/** Runs `work` `count` times concurrently, and waits for all of them. */

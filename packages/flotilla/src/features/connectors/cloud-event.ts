@@ -5,7 +5,7 @@ import type { BrokerMessage, PublishedEvent } from '../../host/broker.ts';
 import { serviceName } from '../../host/registry.ts';
 import { isObject } from '../../transport/fields.ts';
 import type { LogEvent } from '../events/log.ts';
-import type { ForeignEvent } from './feed.ts';
+import type { ExternalEvent } from './inbound.ts';
 
 /** `orders.v1.placed` for `orders@1/placed`. */
 function cloudEventType(address: string): string {
@@ -38,7 +38,7 @@ export function toCloudEvent(app: string, event: LogEvent): PublishedEvent {
  *
  * @throws {Error} The message is no such event.
  */
-export function fromCloudEvent({ headers, body }: BrokerMessage): ForeignEvent {
+export function fromCloudEvent({ headers, body }: BrokerMessage): ExternalEvent {
 	const json = (): unknown => JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(body));
 	const isBinary = 'ce-specversion' in headers;
 	const attributes = isBinary ? attributesOf(headers) : json();
@@ -56,7 +56,7 @@ export function fromCloudEvent({ headers, body }: BrokerMessage): ForeignEvent {
 		id: JSON.stringify([required('source'), required('id')]),
 		...(typeof traceparent === 'string' && { traceparent }),
 		...(flotillaschema !== undefined && { schemaVersion: Number(flotillaschema) }),
-		// Parsed on demand: a type that the feed skips need not have JSON.
+		// Parsed on demand: a type that the inbound connector skips need not have JSON.
 		get data() {
 			return isBinary ? json() : attributes.data;
 		},

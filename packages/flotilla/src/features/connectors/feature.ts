@@ -6,24 +6,24 @@ import type { Service } from '../../service/service.ts';
 import { requireDatabase } from '../../work/calling-context.ts';
 import type { LogEvent } from '../events/log.ts';
 import { toCloudEvent } from './cloud-event.ts';
-import type { FeedService } from './feed.ts';
-import { FeedReader } from './feed-reader.ts';
+import type { InboundService } from './inbound.ts';
+import { InboundReader } from './inbound-reader.ts';
 import { Outage } from './outage.ts';
 
-/** The feature that runs relays and feeds. They share one client of the broker. */
+/** The feature that runs connectors. They share one client of the broker. */
 export class Brokers implements Feature {
 	readonly operations: Readonly<Record<string, OperationsHandler>> = {
-		'GET /feeds/rejected': async () => {
-			const lists = [...this.#feeds].map(async ([service, { inbox }]) =>
+		'GET /connectors/rejected': async () => {
+			const lists = [...this.#readers].map(async ([service, { inbox }]) =>
 				(await inbox.rejected()).map((message) => ({ service, ...message })),
 			);
 			return (await Promise.all(lists)).flat();
 		},
-		'POST /feeds/retry': ({ query }) => this.#decide(query, 'retry'),
-		'POST /feeds/drop': ({ query }) => this.#decide(query, 'drop'),
+		'POST /connectors/retry': ({ query }) => this.#decide(query, 'retry'),
+		'POST /connectors/drop': ({ query }) => this.#decide(query, 'drop'),
 	};
 	readonly #parts: FeatureParts;
-	readonly #feeds = new Map<string, FeedReader>();
+	readonly #readers = new Map<string, InboundReader>();
 	#opened: BrokerClient | undefined;
 	#closed = false;
 
@@ -32,28 +32,30 @@ export class Brokers implements Feature {
 		const { services, units, host, telemetry } = parts;
 		const { instance } = parts.peers;
 		const client = (): BrokerClient => this.#client();
-		for (const { contract, feed } of services.filter((one): one is FeedService => 'feed' in one)) {
+		for (const { contract, inbound } of services.filter(
+			(one): one is InboundService => 'inbound' in one,
+		)) {
 			const unit = requireDatabase(units.get(contract.name), contract.name);
-			this.#feeds.set(
+			this.#readers.set(
 				contract.name,
-				new FeedReader({ feed, unit, host, telemetry, client, instance }),
+				new InboundReader({ inbound, unit, host, telemetry, client, instance }),
 			);
 		}
 	}
 
-	environmentOf({ contract: { name }, relays }: Service): object {
-		if (relays === undefined) return {};
+	environmentOf({ contract: { name }, outbound }: Service): object {
+		if (outbound === undefined) return {};
 		const { app, telemetry } = this.#parts;
 		const outage = new Outage(name, telemetry);
 		const publish = async (event: LogEvent): Promise<void> => {
 			try {
-				await this.#client().publish(relays.topic, toCloudEvent(app.name, event));
+				await this.#client().publish(outbound.topic, toCloudEvent(app.name, event));
 				outage.ended();
 			} catch (cause) {
 				// Only an event's own failure may park its key.
 				if (isFlotillaError(cause, 'FLOTILLA_BODY_TOO_LARGE')) throw cause;
 				if (!this.#closed) outage.failed(cause);
-				const message = `The relay '${name}' cannot publish: ${cause}`;
+				const message = `The outbound connector '${name}' cannot publish: ${cause}`;
 				throw new FlotillaError('FLOTILLA_UNAVAILABLE', message, { cause, effect: 'unknown' });
 			}
 		};
@@ -61,12 +63,12 @@ export class Brokers implements Feature {
 	}
 
 	async start(): Promise<void> {
-		for (const feed of this.#feeds.values()) feed.start();
+		for (const inbound of this.#readers.values()) inbound.start();
 	}
 
 	async close(): Promise<void> {
 		this.#closed = true;
-		await Promise.all([...this.#feeds.values(), this.#opened].map((one) => one?.close()));
+		await Promise.all([...this.#readers.values(), this.#opened].map((one) => one?.close()));
 	}
 
 	#client(): BrokerClient {
@@ -83,10 +85,10 @@ export class Brokers implements Feature {
 		return this.#opened;
 	}
 
-	/** Retries or drops the rejected messages of a feed: the one at `cursor`, or `all`. */
+	/** Retries or drops the rejected messages of an inbound connector: the one at `cursor`, or `all`. */
 	async #decide(query: URLSearchParams, action: 'retry' | 'drop'): Promise<readonly object[]> {
-		const feed = query.get('feed') ?? '';
-		const inbox = this.#feeds.get(feed)?.inbox;
+		const connector = query.get('connector') ?? '';
+		const inbox = this.#readers.get(connector)?.inbox;
 		if (inbox === undefined) return [];
 		const decided: object[] = [];
 		const kept = (await inbox.rejected()).map(({ cursor }) => cursor);
@@ -95,7 +97,7 @@ export class Brokers implements Feature {
 			const cursors = wanted.splice(0, limits.feedMessagesAtOnce);
 			const outcomes = await inbox[action](cursors);
 			decided.push(
-				...outcomes.map((outcome, at) => ({ service: feed, cursor: cursors[at], outcome })),
+				...outcomes.map((outcome, at) => ({ service: connector, cursor: cursors[at], outcome })),
 			);
 		}
 		return decided;

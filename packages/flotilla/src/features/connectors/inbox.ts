@@ -10,11 +10,11 @@ import { limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Emission } from '../events/emission.ts';
-import type { Feed } from './feed.ts';
+import type { Inbound } from './inbound.ts';
 import { judge, type Verdict } from './judge.ts';
 
 export interface InboxParts {
-	readonly feed: Feed;
+	readonly inbound: Inbound;
 	readonly unit: UnitOfWork;
 	readonly host: Host;
 	readonly telemetry: Telemetry;
@@ -27,7 +27,7 @@ interface Judged {
 	readonly verdict: Verdict;
 }
 
-/** The database of a feed. One transaction moves the cursor, records the ids and emits the events. */
+/** The database of an inbound connector. One transaction moves the cursor, records the ids and emits the events. */
 export class Inbox {
 	readonly #parts: InboxParts;
 
@@ -36,7 +36,7 @@ export class Inbox {
 	}
 
 	async cursor(): Promise<string | undefined> {
-		const { topic } = this.#parts.feed;
+		const { topic } = this.#parts.inbound;
 		const [row] = await this.#rows(sql`select place from feed_cursors where topic = ${topic}`);
 		return row && String(row.place);
 	}
@@ -58,11 +58,11 @@ export class Inbox {
 	}
 
 	async #advance(after: string | undefined, judged: readonly Judged[]): Promise<boolean> {
-		const { feed, host } = this.#parts;
+		const { inbound, host } = this.#parts;
 		const { cursor } = (judged.at(-1) as Judged).message;
 		const outcomes = await this.#enter(judged, async (t) => {
 			const { changes } = await t.run`
-				insert into feed_cursors (topic, place) values (${feed.topic}, ${cursor})
+				insert into feed_cursors (topic, place) values (${inbound.topic}, ${cursor})
 				on conflict (topic) do update set place = ${cursor} where feed_cursors.place = ${after ?? ''}`;
 			if (changes === 0) return false;
 			await t.run`
@@ -100,7 +100,7 @@ export class Inbox {
 	}
 
 	#judge(messages: readonly BrokerMessage[]): readonly Judged[] {
-		return messages.map((message) => ({ message, verdict: judge(this.#parts.feed, message) }));
+		return messages.map((message) => ({ message, verdict: judge(this.#parts.inbound, message) }));
 	}
 
 	/** Enters messages in one transaction, if `claim` agrees in it. */
@@ -143,7 +143,7 @@ export class Inbox {
 				cast(${host.clock.wallMs()} as bigint)
 			from feed_rejected having count(*) < ${limits.feedMessagesRejected}`;
 		if (changes > 0) return;
-		const message = `The feed '${unit.database.name}' would keep more than ${limits.feedMessagesRejected} rejected messages, and waits. Retry or drop them with \`flotilla feeds\`.`;
+		const message = `The inbound connector '${unit.database.name}' would keep more than ${limits.feedMessagesRejected} rejected messages, and waits. Retry or drop them with \`flotilla connectors\`.`;
 		throw new FlotillaError('FLOTILLA_OVERLOADED', message);
 	}
 
@@ -151,11 +151,11 @@ export class Inbox {
 		const { unit, telemetry } = this.#parts;
 		const service = unit.database.name;
 		for (const [outcome, { length }] of Map.groupBy(outcomes, (one) => one)) {
-			const help = 'Messages that a feed has read from its broker.';
-			telemetry.metrics.counter('flotilla.feed.messages', help, { service, outcome }).value +=
+			const help = 'Messages that an inbound connector has read from its broker.';
+			telemetry.metrics.counter('flotilla.connector.messages', help, { service, outcome }).value +=
 				length;
 			if (outcome === 'rejected')
-				telemetry.log('warn', 'a feed rejected messages', { service, count: length });
+				telemetry.log('warn', 'an inbound connector rejected messages', { service, count: length });
 		}
 	}
 

@@ -6,15 +6,15 @@ import type { BrokerMessage } from '../../host/broker.ts';
 import { limits } from '../../limits.ts';
 import { upcastUnversioned } from '../events/unversioned.ts';
 import { fromCloudEvent } from './cloud-event.ts';
-import type { Feed, ForeignEvent } from './feed.ts';
+import type { ExternalEvent, Inbound } from './inbound.ts';
 
-/** The fate of a message. `t.emit` and every database take an accepted one, so no invalid message can block its feed. */
+/** The fate of a message. `t.emit` and every database take an accepted one, so no invalid message can block its inbound connector. */
 export type Verdict =
 	| { readonly kind: 'skipped' }
 	| {
 			readonly kind: 'rejected';
 			readonly error: string;
-			/** Whether its schema version is newer than the contract, so that the feed should wait for an update. */
+			/** Whether its schema version is newer than the contract, so that the inbound connector should wait for an update. */
 			readonly isNewer?: boolean;
 	  }
 	| {
@@ -28,7 +28,10 @@ export type Verdict =
 	  };
 
 /** Decodes and validates a message of another system. Never throws. */
-export function judge({ types, decode = fromCloudEvent }: Feed, message: BrokerMessage): Verdict {
+export function judge(
+	{ types, decode = fromCloudEvent }: Inbound,
+	message: BrokerMessage,
+): Verdict {
 	try {
 		const foreign = decode(message);
 		if (typeof foreign.type !== 'string') throw new Error("'decode' returned no type.");
@@ -52,7 +55,7 @@ export function judge({ types, decode = fromCloudEvent }: Feed, message: BrokerM
 	}
 }
 
-function upcastForeign(type: EventType, { data, schemaVersion }: ForeignEvent): Upcast {
+function upcastForeign(type: EventType, { data, schemaVersion }: ExternalEvent): Upcast {
 	if (isSchemaVersion(schemaVersion)) return upcast(type, data, schemaVersion);
 	if (schemaVersion !== undefined) throw new Error('Its schema version is not a positive integer.');
 	if (type.upcasters.length === 0) return { value: data };

@@ -1,7 +1,7 @@
 import type { Migration } from '../../database/migration.ts';
 
-/** The tables of a feed: how far it has read, the digests of the ids that it has seen, and its rejected messages. */
-export const feedMigration: Migration = {
+/** The tables of an inbound connector: how far it has read, the digests of the ids that it has seen, and its rejected messages. */
+export const inboundMigration: Migration = {
 	name: '0001-feed',
 	sql: `
 create table feed_cursors (topic text primary key, place text not null);

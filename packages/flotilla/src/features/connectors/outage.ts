@@ -1,7 +1,7 @@
 import type { Gauge } from '../../telemetry/series.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 
-/** Reports the start and the end of a time in which a relay or a feed cannot work, but not each attempt. */
+/** Reports the start and the end of a time in which a connector cannot work, but not each attempt. */
 export class Outage {
 	readonly #service: string;
 	readonly #telemetry: Telemetry;
@@ -11,7 +11,7 @@ export class Outage {
 	constructor(service: string, telemetry: Telemetry) {
 		this.#service = service;
 		this.#telemetry = telemetry;
-		const help = 'Whether the last attempt of a relay or a feed failed.';
+		const help = 'Whether the last attempt of a connector failed.';
 		this.#stalled = telemetry.metrics.gauge('flotilla.broker.stalled', help, { service });
 	}
 
@@ -20,14 +20,14 @@ export class Outage {
 		if (error === this.#reason) return;
 		this.#reason = error;
 		this.#stalled.value = 1;
-		this.#telemetry.log('warn', 'a relay or a feed is stalled', { service: this.#service, error });
+		this.#telemetry.log('warn', 'a connector is stalled', { service: this.#service, error });
 	}
 
 	ended(): void {
 		if (this.#reason === undefined) return;
 		this.#reason = undefined;
 		this.#stalled.value = 0;
-		this.#telemetry.log('info', 'a relay or a feed is no longer stalled', {
+		this.#telemetry.log('info', 'a connector is no longer stalled', {
 			service: this.#service,
 		});
 	}

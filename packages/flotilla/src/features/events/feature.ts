@@ -173,9 +173,9 @@ export class Messaging implements Feature {
 	async #expectSubscriptions(contract: Contract): Promise<void> {
 		const { app, host, peers } = this.#parts;
 		if (contract.events.size === 0) return;
-		const declared = app.services.flatMap(({ contract: { name }, needs, migrations, relays }) => {
+		const declared = app.services.flatMap(({ contract: { name }, needs, migrations, outbound }) => {
 			const needed = Object.values(needs).filter((need) => need.name === contract.name);
-			if ((migrations ?? relays) === undefined || needed.length === 0) return [];
+			if ((migrations ?? outbound) === undefined || needed.length === 0) return [];
 			return { reader: name, known: needed.flatMap(durableEvents), isRemote: !peers.serves(name) };
 		});
 		const events = durableEvents(contract);
@@ -242,14 +242,16 @@ export class Messaging implements Feature {
 
 	#dispatcherOf(service: string): LogDispatcher {
 		const { app, host, telemetry, peers } = this.#parts;
-		const relays = app.services.filter((one) => one.relays).map(({ contract }) => contract.name);
+		const outbound = app.services
+			.filter((one) => one.outbound)
+			.map(({ contract }) => contract.name);
 		return new LogDispatcher({
 			database: this.#databaseOf(service),
 			host,
 			telemetry,
 			keptMs: this.#parts.services.find(({ contract }) => contract.name === service)?.keepEventsMs,
 			subscriberOf: (name) =>
-				relays.includes(name)
+				outbound.includes(name)
 					? this.#subscriberOf(name)
 					: revealingTo(this.#subscriberOf(name), this.#databaseOf(service), host.crypto),
 			instance: peers.instance,

@@ -43,7 +43,7 @@ interface Subscribed {
  */
 export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, Subscriber> {
 	const { service, implementation, telemetry } = parts;
-	if (service.relays !== undefined) return relayed(parts, service.relays.events);
+	if (service.outbound !== undefined) return forwarded(parts, service.outbound.events);
 	const subscribed = new Map<string, Subscribed>();
 	for (const [need, handlers] of Object.entries(implementation.on ?? {})) {
 		const emitter = service.needs[need];
@@ -77,10 +77,10 @@ export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, S
 }
 
 /**
- * A relay records nothing: the readers of its broker drop duplicates. It upcasts events first, because it knows their
+ * An outbound connector records nothing: the readers of its broker drop duplicates. It upcasts events first, because it knows their
  * personal fields only by their current names.
  */
-function relayed(
+function forwarded(
 	{ service, implementation }: SubscriptionParts,
 	events: readonly EventType[],
 ): ReadonlyMap<string, Subscriber> {
@@ -97,7 +97,7 @@ function relayed(
 	);
 }
 
-/** No erasure reaches a broker. An emitter whose app lacks this relay takes it for a subscriber, and reveals the fields. */
+/** No erasure reaches a broker. An emitter whose app lacks this outbound connector takes it for a subscriber, and reveals the fields. */
 function impersonal({ personal }: EventType, event: StoredEvent): StoredEvent {
 	if (personal === undefined) return event;
 	return { ...event, data: JSON.stringify(splitPersonal(JSON.parse(event.data), personal).rest) };

@@ -26,7 +26,7 @@ export function listLocks(service: string, claims: readonly QueuedClaim[]): read
 	});
 }
 
-/** Describes the tasks that one instance does for all: the delivery of events, jobs and schedules, views, feeds. */
+/** Describes the tasks that one instance does for all: the delivery of events, jobs and schedules, projections, connectors. */
 export async function listTasks(database: Database): Promise<readonly ListedLock[]> {
 	const tasks = sql`select name, holder from flotilla_leases where name not like '%/%' order by name`;
 	return (await readGrants(database, tasks)).map(({ name, holder }) => ({

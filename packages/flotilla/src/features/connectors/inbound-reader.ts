@@ -5,23 +5,23 @@ import { limits } from '../../limits.ts';
 import { Inbox, type InboxParts } from './inbox.ts';
 import { Outage } from './outage.ts';
 
-export interface FeedReaderParts extends InboxParts {
+export interface InboundReaderParts extends InboxParts {
 	readonly client: () => BrokerClient;
 	/** The name of this instance. */
 	readonly instance: string;
 }
 
 /**
- * Follows the topic of a feed, and starts again at the stored cursor after any failure. Only the instance that
+ * Follows the topic of an inbound connector, and starts again at the stored cursor after any failure. Only the instance that
  * holds a lease reads. A former holder does no harm: the inbox takes only messages that follow its cursor.
  */
-export class FeedReader {
+export class InboundReader {
 	readonly inbox: Inbox;
-	readonly #parts: FeedReaderParts;
+	readonly #parts: InboundReaderParts;
 	readonly #outage: Outage;
 	readonly #task: BackgroundTask;
 
-	constructor(parts: FeedReaderParts) {
+	constructor(parts: InboundReaderParts) {
 		const { unit, host, instance } = parts;
 		const { database } = unit;
 		this.#parts = parts;
@@ -29,6 +29,7 @@ export class FeedReader {
 		this.#outage = new Outage(database.name, parts.telemetry);
 		this.#task = new BackgroundTask({
 			clock: host.clock,
+			// The stored name of the lease must not change.
 			lease: taskLease('feed', { database, host, instance }),
 			run: () =>
 				this.#follow().finally(() => {
@@ -51,11 +52,11 @@ export class FeedReader {
 	}
 
 	async #follow(): Promise<void> {
-		const { client, feed } = this.#parts;
+		const { client, inbound } = this.#parts;
 		const count = limits.feedMessagesAtOnce;
 		let after = await this.inbox.cursor();
 		if (!this.#task.isActive) return;
-		for await (const messages of client().follow(feed.topic, { after, count })) {
+		for await (const messages of client().follow(inbound.topic, { after, count })) {
 			if (!this.#task.isActive) return;
 			if (messages.length > 0 && !(await this.inbox.take(after, messages))) return;
 			after = messages.at(-1)?.cursor ?? after;

@@ -10,8 +10,8 @@ import type { Endpoint } from '../../host/registry.ts';
 import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
 import { service } from '../../service/service.ts';
-import { feed } from './feed.ts';
-import { relay } from './relay.ts';
+import { inboundConnector } from './inbound.ts';
+import { outboundConnector } from './outbound.ts';
 
 const event = { data: z.object({ id: z.string() }), key: 'id' };
 const Orders = contract('orders', {
@@ -19,7 +19,7 @@ const Orders = contract('orders', {
 	events: { placed: event, viewed: { ...event, reach: 'every instance' } },
 });
 
-test('relays and feeds refuse a malformed topic, and events that are in no log', () => {
+test('connectors refuse a malformed topic, and events that are in no log', () => {
 	const cases = [
 		['a b', 'placed', /has the topic 'a b'/],
 		['shop', 'viewed', /'viewed', which is not stored/],
@@ -27,10 +27,10 @@ test('relays and feeds refuse a malformed topic, and events that are in no log',
 	] as const;
 	for (const [topic, name, expected] of cases) {
 		assert.throws(
-			() => relay('out', { topic, from: { Orders }, events: { Orders: [name] } }),
+			() => outboundConnector('out', { topic, from: { Orders }, events: { Orders: [name] } }),
 			expected,
 		);
-		assert.throws(() => feed(Orders, { topic, types: { type: name } }), expected);
+		assert.throws(() => inboundConnector(Orders, { topic, types: { type: name } }), expected);
 	}
 });
 
@@ -47,12 +47,16 @@ const users = service(Users, { migrations: [] }, ({ tx }) => ({
 	commands: { join: (user) => tx((t) => t.emit.joined(user)) },
 }));
 
-for (const older of ['emitter', 'relay']) {
+for (const older of ['emitter', 'outbound']) {
 	test(`personal fields never reach a broker, even if the ${older} is of an older release`, async () => {
 		await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
 		const known =
-			older === 'relay' ? contract('users', { version: 1, events: { joined: event } }) : Users;
-		const out = relay('out', { topic: 'users', from: { known }, events: { known: ['joined'] } });
+			older === 'outbound' ? contract('users', { version: 1, events: { joined: event } }) : Users;
+		const out = outboundConnector('out', {
+			topic: 'users',
+			from: { known },
+			events: { known: ['joined'] },
+		});
 		const published = Promise.withResolvers<string>();
 		const client: Omit<BrokerClient, 'follow'> = {
 			publish: async (_, { json }) => published.resolve(json),
@@ -95,7 +99,11 @@ test('a renamed personal field never reaches a broker under its old name', async
 			},
 		},
 	});
-	const out = relay('out', { topic: 'users', from: { Renamed }, events: { Renamed: ['joined'] } });
+	const out = outboundConnector('out', {
+		topic: 'users',
+		from: { Renamed },
+		events: { Renamed: ['joined'] },
+	});
 	const published = Promise.withResolvers<string>();
 	const client: Omit<BrokerClient, 'follow'> = {
 		publish: async (_, { json }) => published.resolve(json),

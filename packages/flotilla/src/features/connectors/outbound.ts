@@ -7,8 +7,8 @@ import type { Needs } from '../../service/transaction.ts';
 export type EventName<C> =
 	C extends Contract<string, infer D> ? keyof NonNullable<D['events']> & string : never;
 
-/** The events that a relay publishes, and their topic. */
-export interface RelayOptions<N extends Needs> {
+/** The events that an outbound connector publishes, and their topic. */
+export interface OutboundConnectorOptions<N extends Needs> {
 	/** Words of `a-z`, `A-Z`, `0-9`, `_` and `-`, joined by dots. On NATS, the start of the subjects: `shop.orders.v1.placed`. */
 	readonly topic: string;
 	/** The emitting services. */
@@ -25,16 +25,19 @@ export interface RelayOptions<N extends Needs> {
  * @param name The name of the service, by the rules for contracts.
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the topic is malformed, or an event is in no log.
  * @example
- * app('shop', [orders, relay('partners', { topic: 'shop', from: { orders: Orders }, events: { orders: ['placed'] } })]);
+ * app('shop', [orders, outboundConnector('partners', { topic: 'shop', from: { orders: Orders }, events: { orders: ['placed'] } })]);
  */
-export function relay<const N extends Needs>(name: string, options: RelayOptions<N>): Service {
+export function outboundConnector<const N extends Needs>(
+	name: string,
+	options: OutboundConnectorOptions<N>,
+): Service {
 	const { topic, from } = options;
 	if (!/^[\w-]+(?:\.[\w-]+)*$/.test(topic ?? '')) {
-		const message = `The relay '${name}' has the topic '${topic}', but needs words that are joined by dots.`;
+		const message = `The outbound connector '${name}' has the topic '${topic}', but needs words that are joined by dots.`;
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 	}
 	const events = Object.entries<readonly string[]>(options.events).flatMap(([need, names]) =>
-		names.map((event) => durableEvent(`The relay '${name}'`, from[need], event)),
+		names.map((event) => durableEvent(`The outbound connector '${name}'`, from[need], event)),
 	);
 	return {
 		'~flotilla': 'service',
@@ -42,7 +45,7 @@ export function relay<const N extends Needs>(name: string, options: RelayOptions
 		needs: from,
 		migrations: undefined,
 		settings: undefined,
-		relays: { topic, events },
+		outbound: { topic, events },
 		implement: ({ publish }: Required<AnyImplementation>) => ({ publish }),
 	};
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { app, contract, feed } from 'flotilla';
+import { app, contract, inboundConnector } from 'flotilla';
 import { type BrokerClient, type BrokerMessage, limits } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
@@ -12,7 +12,7 @@ const Carrier = contract('carrier', {
 	events: { scanned: { data: z.object({ parcel: z.string() }), key: 'parcel' } },
 });
 
-test('a feed waits at its limit of rejected messages, until an operator retries or drops some', async () => {
+test('an inbound connector waits at its limit of rejected messages, until an operator retries or drops some', async () => {
 	const most = limits.feedMessagesRejected;
 	const messages = Array.from({ length: most + 1 }, (_, index) => ({
 		cursor: `${index + 1}`,
@@ -36,25 +36,35 @@ test('a feed waits at its limit of rejected messages, until an operator retries 
 		return { type: 'scan', data: parcel === mended ? { parcel } : {} };
 	};
 	await inFolder({}, async (folder) => {
-		const feeds = (...args: readonly string[]) => flotilla(folder, 'feeds', ...args);
-		const carrier = feed(Carrier, { topic: 'scans', types: { scan: 'scanned' }, decode });
+		const connectors = (...args: readonly string[]) => flotilla(folder, 'connectors', ...args);
+		const carrier = inboundConnector(Carrier, {
+			topic: 'scans',
+			types: { scan: 'scanned' },
+			decode,
+		});
 		await using _ = await run(app('parcels', [carrier]), {
 			dataDir: join(folder, '.flotilla/parcels'),
 			broker: { open: () => client as BrokerClient },
 			logLevel: 'error',
 		});
 		await refused.promise;
-		const { stdout } = await feeds('rejected');
+		const { stdout } = await connectors('rejected');
 		assert.match(
 			stdout,
-			/^FEED +CURSOR +ERROR\ncarrier +1 +Error: It is no carrier@1\/scanned: \/parcel/,
+			/^CONNECTOR +CURSOR +ERROR\ncarrier +1 +Error: It is no carrier@1\/scanned: \/parcel/,
 		);
 		assert.equal(stdout.match(/^carrier/gm)?.length, most);
-		assert.match((await feeds('retry', 'carrier', '1')).stdout, /^1 +rejected$/m);
+		assert.match((await connectors('retry', 'carrier', '1')).stdout, /^1 +rejected$/m);
 		mended = 'p2';
-		assert.match((await feeds('retry', 'carrier', '2')).stdout, /^2 +emitted$/m);
+		assert.match((await connectors('retry', 'carrier', '2')).stdout, /^2 +emitted$/m);
 		await taken.promise;
-		assert.equal((await feeds('drop', 'carrier', 'all')).stdout.match(/dropped/g)?.length, most);
-		assert.match((await feeds('drop', 'carrier', '1')).stderr, /carrier has no such message here/);
+		assert.equal(
+			(await connectors('drop', 'carrier', 'all')).stdout.match(/dropped/g)?.length,
+			most,
+		);
+		assert.match(
+			(await connectors('drop', 'carrier', '1')).stderr,
+			/carrier has no such message here/,
+		);
 	});
 });

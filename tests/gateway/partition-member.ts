@@ -9,8 +9,8 @@ const [dataDir = '', member = '', members = ''] = process.argv.slice(2);
 process.on('disconnect', () => process.exit());
 
 const migrations = [{ name: '0001', sql: 'create table votes (id text not null primary key)' }];
-const votes = service(Votes, { migrations }, ({ read, tx, shared }) => {
-	const cheers = shared('cheers', counter);
+const votes = service(Votes, { migrations }, ({ read, tx, crdt }) => {
+	const cheers = crdt('cheers', counter);
 	return {
 		queries: {
 			count: () => read((t) => t.one(Count)`select count(*) as count from votes`),

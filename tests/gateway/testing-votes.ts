@@ -3,7 +3,7 @@ import { z } from 'zod';
 
 export const Count = z.object({ count: z.int() });
 
-/** Votes are rows of a database; cheers are a shared value. */
+/** Votes are rows of a database; cheers are a CRDT. */
 export const Votes = contract('votes', {
 	version: 1,
 	queries: {

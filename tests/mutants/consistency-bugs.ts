@@ -2,11 +2,11 @@ import type { Mutant } from './mutant.ts';
 
 const oneGroup = 'each level keeps its promise';
 const twoGroups = 'sessions span two replicated groups';
-const converge = 'shared values converge';
-const apart = 'shared values take writes on both sides of a partition';
-const outlast = 'shared values outlast their only process';
+const converge = 'CRDTs converge';
+const apart = 'CRDTs take writes on both sides of a partition';
+const outlast = 'CRDTs outlast their only process';
 
-/** The bugs of consistency levels and shared values. */
+/** The bugs of consistency levels and CRDTs. */
 export const consistencyBugs: readonly Mutant[] = [
 	{
 		name: 'number seen lost between two services',

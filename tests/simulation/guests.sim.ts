@@ -39,21 +39,21 @@ async function comeAndGo(world: World): Promise<void> {
 }
 
 export const underFaults: Simulation = simulation(
-	'shared values converge',
+	'CRDTs converge',
 	app,
 	{ instances: 3, faults: keepingDisks },
 	comeAndGo,
 );
 
 export const inOneProcess: Simulation = simulation(
-	'shared values outlast their only process',
+	'CRDTs outlast their only process',
 	app,
 	{ instances: 'one process', faults: keepingDisks },
 	comeAndGo,
 );
 
 export const apart: Simulation = simulation(
-	'shared values take writes on both sides of a partition',
+	'CRDTs take writes on both sides of a partition',
 	app,
 	{ instances: 3, faults: 'none', forMs: 60_000 },
 	async (world) => {

@@ -21,10 +21,10 @@ const token = 'a secret of the tests';
 const contractOf = (name: string) =>
 	contract(name, { version: 1, commands: { add: { output: Counts } } });
 
-/** Counts its calls twice: in its database, and in a shared value. */
+/** Counts its calls twice: in its database, and in a CRDT. */
 function counting(name: string) {
-	return service(contractOf(name), { migrations }, ({ tx, shared }) => {
-		const calls = shared('calls', counter);
+	return service(contractOf(name), { migrations }, ({ tx, crdt }) => {
+		const calls = crdt('calls', counter);
 		return {
 			commands: {
 				add: async () => {
@@ -63,7 +63,7 @@ export class Project {
 		await using fleet = await this.#run(options);
 		const [first = ''] = options.serve ?? options.services ?? ['notes'];
 		const { rows, shared } = await fleet.client(contractOf(first)).add();
-		assert.ok(shared >= rows, 'the shared value was left behind');
+		assert.ok(shared >= rows, 'the CRDT was left behind');
 		return rows;
 	}
 

@@ -82,17 +82,17 @@ export type {
 	Versioned,
 } from './features/event-sourcing/definition.ts';
 
-// Shared values.
+// CRDTs.
 
 export {
 	type Crdt,
+	type CrdtCounter,
+	type CrdtMap,
+	type CrdtRegister,
+	type CrdtSet,
 	counter,
 	mapOf,
 	register,
-	type SharedCounter,
-	type SharedMap,
-	type SharedRegister,
-	type SharedSet,
 	set,
 } from '@flotilla/protocols/crdt';
 

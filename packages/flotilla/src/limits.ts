@@ -389,19 +389,19 @@ export const limits = {
 	replicaAnswerMs: 1_000,
 	/** How long reads go to the primary after its read replica has failed. */
 	replicaRestMs: 5_000,
-	/** Characters of the name of a shared value. */
+	/** Characters of the name of a CRDT. */
 	sharedNameLength: 255,
-	/** Bytes of a shared value with its bookkeeping; of each key, if it is a map. A write that grows it further is refused. */
+	/** Bytes of a CRDT with its bookkeeping; of each key, if it is a map. A write that grows it further is refused. */
 	sharedValueBytes: 65_536,
-	/** Bytes of all shared values of a service, in 256 equal parts. A write that grows a full part is refused. */
+	/** Bytes of all CRDTs of a service, in 256 equal parts. A write that grows a full part is refused. */
 	sharedServiceBytes: 67_108_864,
-	/** How often the instances of a service compare digests of their shared values. */
+	/** How often the instances of a service compare digests of their CRDTs. */
 	sharedDigestsEveryMs: 10_000,
-	/** How long an instance waits for the shared values of the others when it starts. */
+	/** How long an instance waits for the CRDTs of the others when it starts. */
 	sharedStartMs: 2_000,
-	/** Bytes of shared values after which an answer to digests ends. The rest follows in further answers. */
+	/** Bytes of CRDTs after which an answer to digests ends. The rest follows in further answers. */
 	sharedBatchBytes: 1_048_576,
-	/** Characters that the file of shared values gains before it is written anew, if it has also doubled. */
+	/** Characters that the file of CRDTs gains before it is written anew, if it has also doubled. */
 	sharedJournalLength: 1_048_576,
 	/** Bytes of the changes of one transaction on a replicated database: keys, and new values. Beyond it, `FLOTILLA_DATABASE_STATEMENT`. */
 	replicatedChangesBytes: 4_194_304,

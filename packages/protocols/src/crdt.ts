@@ -6,14 +6,14 @@
 
 export {
 	type Crdt,
+	type CrdtCounter,
+	type CrdtMap,
+	type CrdtRegister,
 	type CrdtReplica,
+	type CrdtSet,
 	counter,
 	mapOf,
 	register,
-	type SharedCounter,
-	type SharedMap,
-	type SharedRegister,
-	type SharedSet,
 	set,
 } from './crdt/data-types.ts';
 export {

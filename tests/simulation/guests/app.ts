@@ -1,9 +1,9 @@
 import { app, counter, service, set } from 'flotilla';
 import { Guests } from './contracts.ts';
 
-const guests = service(Guests, ({ shared }) => {
+const guests = service(Guests, ({ crdt }) => {
 	const process = crypto.randomUUID();
-	const [present, arrivals] = [shared('present', set), shared('arrivals', counter)];
+	const [present, arrivals] = [crdt('present', set), crdt('arrivals', counter)];
 	return {
 		queries: { look: () => ({ process, present: present.get(), arrivals: arrivals.get() }) },
 		commands: {

@@ -17,7 +17,7 @@ export default {
 			instances: [2, 6],
 			waitingSeconds: 5,
 		},
-		// Apart, because its shared values need volumes.
+		// Apart, because its CRDTs need volumes.
 		visits: { serve: ['visits'], instances: 2 },
 	},
 } satisfies Config;

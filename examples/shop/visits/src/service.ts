@@ -6,11 +6,11 @@ const LINES_MAX = 50;
 /** A basket expires when nobody has set a quantity in it for 30 days. */
 const KEPT_MS = 30 * 86_400_000;
 
-/** Has no database: each instance answers from its shared values, also when it reaches no other. */
-export const visits = service(Visits, { needs: { products: Products } }, ({ call, shared }) => {
-	const views = shared('views', mapOf(counter));
+/** Has no database: each instance answers from its CRDTs, also when it reaches no other. */
+export const visits = service(Visits, { needs: { products: Products } }, ({ call, crdt }) => {
+	const views = crdt('views', mapOf(counter));
 	// A register for each quantity, because a retried call would add to a counter twice.
-	const baskets = shared('lines', mapOf(mapOf(register<{ quantity: number; setAtMs: number }>())));
+	const baskets = crdt('lines', mapOf(mapOf(register<{ quantity: number; setAtMs: number }>())));
 	const linesOf = (user: string) => {
 		const basket = baskets.at(user);
 		const lines = basket.keys().map((sku) => ({ sku, quantity: 1, ...basket.at(sku).get() }));

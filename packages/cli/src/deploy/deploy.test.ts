@@ -143,9 +143,9 @@ test('on PostgreSQL, nothing starts before the migrations and checks have passed
 	assert.equal(parse(githubFiles(release)['deploy.yaml'] ?? '').jobs.deploy.needs, 'check');
 });
 
-test('each instance with shared values gets a lasting volume, also on PostgreSQL', () => {
-	const visits = service(contract('visits', { version: 1 }), ({ shared }) => {
-		shared('views', counter);
+test('each instance with CRDTs gets a lasting volume, also on PostgreSQL', () => {
+	const visits = service(contract('visits', { version: 1 }), ({ crdt }) => {
+		crdt('views', counter);
 		return {};
 	});
 	const shop = app('shop', [visits]);
@@ -158,8 +158,8 @@ test('each instance with shared values gets a lasting volume, also on PostgreSQL
 		'shop-visits'
 	];
 	assert.deepEqual([volumes, deploy.replicas], [['visits-data:/data'], 1]);
-	const whole = { all: { instances: 2, sharedValues: true } };
-	assert.throws(() => releaseOn('postgres', whole), /shared values would differ/);
+	const whole = { all: { instances: 2, crdts: true } };
+	assert.throws(() => releaseOn('postgres', whole), /CRDTs would differ/);
 });
 
 test('a configuration is named from the root of its package, by a path that no reader expands', () =>

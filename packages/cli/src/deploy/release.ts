@@ -96,14 +96,11 @@ function checkAlone(group: ProcessGroup, refuse: Refuse): void {
 	);
 }
 
-function checkSharing(
-	{ name, hasGateway, sharedValues, max, cpus }: ProcessGroup,
-	refuse: Refuse,
-): void {
-	if (!hasGateway || !sharedValues || max * cpus === 1) return;
+function checkSharing({ name, hasGateway, crdts, max, cpus }: ProcessGroup, refuse: Refuse): void {
+	if (!hasGateway || !crdts || max * cpus === 1) return;
 	refuse(
 		[name, max > 1 ? 'instances' : 'cpus'],
-		'Instances of the whole app do not connect to each other, so their shared values would differ. In `processes`, name the services in `serve`, and add `gateway: { serve: [] }`.',
+		'Instances of the whole app do not connect to each other, so their CRDTs would differ. In `processes`, name the services in `serve`, and add `gateway: { serve: [] }`.',
 	);
 }
 
@@ -120,11 +117,8 @@ function checkMembers({ name, hasGateway, min, max, cpus }: ProcessGroup, refuse
 }
 
 /** Whether the data folder of a process must outlive it. */
-export function keepsData(
-	{ storage }: Release,
-	{ databases, sharedValues }: ProcessGroup,
-): boolean {
-	return sharedValues || storage === 'replicated' || (storage === 'sqlite' && databases.length > 0);
+export function keepsData({ storage }: Release, { databases, crdts }: ProcessGroup): boolean {
+	return crdts || storage === 'replicated' || (storage === 'sqlite' && databases.length > 0);
 }
 
 /** Returns the name by which other processes reach a group. */

@@ -80,7 +80,7 @@ export const errorTable = {
 		remedy: 'Wait as long as the header Retry-After says, then try again.',
 	},
 	FLOTILLA_CALL_IN_TX: {
-		when: 'A transaction called a service, which would hold its locks while the network is slow; or it changed a shared value.',
+		when: 'A transaction called a service, which would hold its locks while the network is slow; or it changed a CRDT.',
 		effect: 'none',
 		status: 500,
 		remedy: 'Make the call before the transaction, or emit an event in it.',
@@ -322,8 +322,8 @@ export const errorTable = {
 		status: 503,
 		remedy: 'Try again later. `flotilla events views` shows the lag and its cause.',
 	},
-	FLOTILLA_SHARED_VALUE_FULL: {
-		when: 'A write would grow a shared value, or all those of its service, beyond the limit.',
+	FLOTILLA_CRDT_FULL: {
+		when: 'A write would grow a CRDT, or all those of its service, beyond the limit.',
 		effect: 'none',
 		status: 503,
 		remedy: 'Remove entries, spread the value over the keys of a map, or keep it in the database.',

@@ -5,6 +5,7 @@ const wireCodes: Readonly<Partial<Record<ErrorCode, string>>> = {
 	FLOTILLA_SAGA_COMPENSATED: 'FLOTILLA_SAGA_UNDONE',
 	FLOTILLA_TX_RESULT_MISMATCH: 'FLOTILLA_TX_ANSWER',
 	FLOTILLA_NONDETERMINISTIC_RETRY: 'FLOTILLA_COMMAND_VARIES',
+	FLOTILLA_CRDT_FULL: 'FLOTILLA_SHARED_VALUE_FULL',
 };
 
 const codes = new Map(Object.entries(wireCodes).map(([code, wireCode]) => [wireCode, code]));

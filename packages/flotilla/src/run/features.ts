@@ -1,6 +1,6 @@
 import { machines } from '../features/byzantine/feature.ts';
 import { Brokers } from '../features/connectors/feature.ts';
-import { sharedValues } from '../features/crdt/feature.ts';
+import { crdtFeature } from '../features/crdt/feature.ts';
 import { EventSourcing } from '../features/event-sourcing/feature.ts';
 import { Streams } from '../features/event-streaming/feature.ts';
 import { Messaging } from '../features/events/feature.ts';
@@ -16,7 +16,7 @@ import { processStatus } from './process-status.ts';
 
 /** The features of every process, in the order in which they start. */
 export const builtInFeatures: readonly FeatureFactory[] = [
-	sharedValues,
+	crdtFeature,
 	machines,
 	(parts) => new Lifecycle(parts),
 	(parts) => new RecordSweeper(parts),

@@ -92,15 +92,15 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 
 	/**
 	 * Declares a value that each instance of this service keeps, reads and writes on its own, also during a partition:
-	 * `const views = shared('views', mapOf(counter))`. The instances converge when they reach each other.
+	 * `const views = crdt('views', mapOf(counter))`. The instances converge when they reach each other.
 	 *
 	 * A write resolves when it is on the disk of this instance. It belongs to no transaction, so a retried command
-	 * repeats it. It rejects with `FLOTILLA_SHARED_VALUE_FULL` beyond 64 KiB, which each key of a map has for itself.
+	 * repeats it. It rejects with `FLOTILLA_CRDT_FULL` beyond 64 KiB, which each key of a map has for itself.
 	 *
 	 * @param name 1 to 255 characters. Another type under the same name is another value.
 	 * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the name or type is invalid, or the service has started.
 	 */
-	shared<Handle>(name: string, type: Crdt<Handle>): Handle;
+	crdt<Handle>(name: string, type: Crdt<Handle>): Handle;
 
 	/**
 	 * Takes a lock among all instances of this service; waiters get it in order. **A holder that stood still can overlap

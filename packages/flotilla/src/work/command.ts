@@ -136,7 +136,7 @@ export class CommandRunner {
 		}
 		if (call.command.effectsElsewhere > 0) {
 			throw new TypeError(
-				`${call.operation.address} cannot begin a saga after it has called a command or changed a shared value: the saga would repeat that. Move it into a step.`,
+				`${call.operation.address} cannot begin a saga after it has called a command or changed a CRDT: the saga would repeat that. Move it into a step.`,
 			);
 		}
 		run.isAnsweredLater = true;

@@ -18,14 +18,14 @@ export interface Crdt<Handle> {
 }
 
 /** A whole number, at first 0. Concurrent changes add up. */
-export interface SharedCounter {
+export interface CrdtCounter {
 	get(): number;
 	/** @param amount A safe integer, which may be negative. Otherwise it rejects with a `TypeError`. */
 	add(amount: number): Promise<void>;
 }
 
 /** A set of strings. Adding wins over a concurrent removal. */
-export interface SharedSet {
+export interface CrdtSet {
 	/** Returns the elements, sorted. */
 	get(): string[];
 	has(element: string): boolean;
@@ -34,14 +34,14 @@ export interface SharedSet {
 }
 
 /** A JSON value, at first `undefined`. All replicas keep the same one of concurrent writes; no clock decides. */
-export interface SharedRegister<T> {
+export interface CrdtRegister<T> {
 	get(): T | undefined;
 	/** Rejects with a `TypeError` if the value has no JSON. */
 	set(value: T): Promise<void>;
 }
 
 /** Values of one type by string keys. */
-export interface SharedMap<Handle> {
+export interface CrdtMap<Handle> {
 	/** Returns the keys that were written and not removed, sorted. */
 	keys(): string[];
 	at(key: string): Handle;
@@ -50,7 +50,7 @@ export interface SharedMap<Handle> {
 }
 
 /** Each replica writes only its own share of the sum. */
-export const counter: Crdt<SharedCounter> = {
+export const counter: Crdt<CrdtCounter> = {
 	name: 'counter',
 	open: (replica, path) => ({
 		get() {
@@ -70,7 +70,7 @@ export const counter: Crdt<SharedCounter> = {
 };
 
 /** An observed-remove set of strings. */
-export const set: Crdt<SharedSet> = {
+export const set: Crdt<CrdtSet> = {
 	name: 'set',
 	open: (replica, path) => ({
 		get: () => keysUnder(replica, [...path, '']),
@@ -81,7 +81,7 @@ export const set: Crdt<SharedSet> = {
 };
 
 /** A register of a JSON value: `register<number>()`. */
-export function register<T>(): Crdt<SharedRegister<T>> {
+export function register<T>(): Crdt<CrdtRegister<T>> {
 	return {
 		name: 'register',
 		open: (replica, path) => ({
@@ -104,7 +104,7 @@ export function register<T>(): Crdt<SharedRegister<T>> {
 }
 
 /** An observed-remove map of another type, which may be a map too: `mapOf(counter)`. */
-export function mapOf<Handle>(values: Crdt<Handle>): Crdt<SharedMap<Handle>> {
+export function mapOf<Handle>(values: Crdt<Handle>): Crdt<CrdtMap<Handle>> {
 	return {
 		name: `map of ${values.name}`,
 		open: (replica, path) => ({
@@ -121,5 +121,5 @@ function keysUnder(replica: CrdtReplica, path: CrdtPath): string[] {
 
 function checked(key: string): string {
 	if (typeof key === 'string') return key;
-	throw new TypeError(`Keys and elements of shared values are strings, unlike ${typeof key}.`);
+	throw new TypeError(`Keys and elements of CRDTs are strings, unlike ${typeof key}.`);
 }

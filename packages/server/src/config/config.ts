@@ -153,10 +153,10 @@ export interface ProcessConfig {
 	 */
 	readonly waitingSeconds?: number;
 	/**
-	 * Whether its services have shared values, for which `flotilla deploy` gives each instance a lasting volume. When
-	 * absent: whether the function of a service has the text `shared(`.
+	 * Whether its services have CRDTs, for which `flotilla deploy` gives each instance a lasting volume. When
+	 * absent: whether the function of a service has the text `crdt(`.
 	 */
-	readonly sharedValues?: boolean;
+	readonly crdts?: boolean;
 	/** The memory of its container: at least 128; 512 for each of `cpus` when absent. */
 	readonly memoryMiB?: number;
 	/** The cores that it uses, by an instance in a thread for each: 1 to 64, 1 when absent. */

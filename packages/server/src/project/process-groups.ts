@@ -9,8 +9,8 @@ export interface ProcessGroup {
 	readonly services: readonly string[];
 	/** Its services that have a database. */
 	readonly databases: readonly string[];
-	/** Shared values stay in the data folder, also beside a database server. */
-	readonly sharedValues: boolean;
+	/** CRDTs stay in the data folder, also beside a database server. */
+	readonly crdts: boolean;
 	/** A gateway with services is the whole app. */
 	readonly hasGateway: boolean;
 	readonly min: number;
@@ -53,7 +53,7 @@ const FIELDS: Readonly<
 		(value) => typeof value === 'number' && value >= 0.1 && value <= 0.9,
 	],
 	waitingSeconds: ['a whole number from 1 to 3600', whole(1, 3_600)],
-	sharedValues: ['true or false', (value) => typeof value === 'boolean'],
+	crdts: ['true or false', (value) => typeof value === 'boolean'],
 	memoryMiB: ['a whole number from 128 to 1048576', whole(128, 1_048_576)],
 	cpus: [`a whole number from 1 to ${CPUS_MAX}`, whole(1, CPUS_MAX)],
 };
@@ -73,8 +73,7 @@ export function groupOf(app: App, name: string, config: ProcessConfig): ProcessG
 		services: own.map(({ contract }) => contract.name),
 		databases: own.filter(({ migrations }) => migrations).map(({ contract }) => contract.name),
 		// A service declares them when it starts, which needs its secrets.
-		sharedValues:
-			config.sharedValues ?? own.some(({ implement }) => /\bshared\(/.test(String(implement))),
+		crdts: config.crdts ?? own.some(({ implement }) => /\bcrdt\(/.test(String(implement))),
 		hasGateway: serve === undefined || serve.length === 0,
 		memoryMiB: config.memoryMiB ?? 512 * cpus,
 	};

@@ -30,7 +30,7 @@ interface StallDefinition {
 	};
 }
 
-/** A price in a database, and likes in a shared value. */
+/** A price in a database, and likes in a CRDT. */
 export const Stall: Contract<'stall', StallDefinition> = contract('stall', {
 	version: 1,
 	queries: { price: { output: Amount }, likes: { output: Amount } },
@@ -48,8 +48,8 @@ const migrations = [
 	},
 ];
 
-const stall = service(Stall, { migrations }, ({ read, tx, shared }) => {
-	const likes = shared('likes', counter);
+const stall = service(Stall, { migrations }, ({ read, tx, crdt }) => {
+	const likes = crdt('likes', counter);
 	return {
 		queries: {
 			price: () => read((t) => t.one(Amount)`select amount from price`),

@@ -4,18 +4,18 @@ import { limits } from '../../limits.ts';
 import type { FeatureParts } from '../../service/feature.ts';
 import { type Fields, fieldsOf, isObject, whole } from '../../transport/fields.ts';
 import { malformed } from '../../transport/frame.ts';
+import { CrdtStore } from './crdt-store.ts';
 import { isShardState, SHARDS, type ShardState } from './shard.ts';
-import { SharedStore } from './shared-store.ts';
 
 export const differenceHandler = 'shared-difference';
 export const digestsHandler = 'shared-digests';
 
 /**
- * Keeps the shared values of one service equal at its instances. Each write goes to all at once, and may get lost. At
+ * Keeps the CRDTs of one service equal at its instances. Each write goes to all at once, and may get lost. At
  * intervals an instance shows its digests to each other one, and gets the shards that differ (anti-entropy).
  */
 export class Exchange {
-	readonly store: SharedStore;
+	readonly store: CrdtStore;
 	readonly #parts: FeatureParts;
 	readonly #service: string;
 	/** The instances from which a repair is under way. */
@@ -29,7 +29,7 @@ export class Exchange {
 			const body = JSON.stringify({ service, states: [difference] });
 			void parts.peers.tellAll({ service, mayWait: true }, differenceHandler, body);
 		};
-		this.store = new SharedStore({ ...parts, service, written });
+		this.store = new CrdtStore({ ...parts, service, written });
 		this.#task = new BackgroundTask({
 			clock: parts.host.clock,
 			intervalMs: limits.sharedDigestsEveryMs,
@@ -87,7 +87,7 @@ export class Exchange {
 				from = Math.max(from + 1, whole(answer, 'next'));
 			}
 		} catch (error) {
-			telemetry.log('info', 'shared values could not be compared', {
+			telemetry.log('info', 'CRDTs could not be compared', {
 				service,
 				peer: instance,
 				error: String(error),

@@ -18,14 +18,14 @@ import { rawToken } from '../../transport/testing-raw-peer.ts';
 import { shardOf } from './shard.ts';
 
 const Board = contract('board', { version: 1, commands: { countInTx: {}, countAndFail: {} } });
-type Shared = Environment<typeof Board, Record<never, never>>['shared'];
-const full = { code: 'FLOTILLA_SHARED_VALUE_FULL', effect: 'none' };
+type CrdtFactory = Environment<typeof Board, Record<never, never>>['crdt'];
+const full = { code: 'FLOTILLA_CRDT_FULL', effect: 'none' };
 
-function valuesOf(shared: Shared, name: string) {
+function valuesOf(crdt: CrdtFactory, name: string) {
 	return {
-		shared,
-		clicks: shared(name, counter),
-		notes: shared('notes', mapOf(register<string>())),
+		crdt,
+		clicks: crdt(name, counter),
+		notes: crdt('notes', mapOf(register<string>())),
 	};
 }
 
@@ -36,8 +36,8 @@ async function boards() {
 	let addresses: readonly Endpoint[] = [];
 	const start = async (instance: string, name = 'clicks') => {
 		const declared = Promise.withResolvers<ReturnType<typeof valuesOf>>();
-		const board = service(Board, { migrations: [] }, ({ shared, tx }) => {
-			const values = valuesOf(shared, name);
+		const board = service(Board, { migrations: [] }, ({ crdt, tx }) => {
+			const values = valuesOf(crdt, name);
 			declared.resolve(values);
 			return {
 				commands: {
@@ -145,8 +145,8 @@ test('a long name, a late declaration and a write inside a transaction are refus
 	await using all = await boards();
 	const invalid = { code: 'FLOTILLA_SERVICE_INVALID' };
 	await assert.rejects(all.start('a', 'n'.repeat(256)), invalid);
-	const { shared, clicks, fleet } = await all.start('a', 'n'.repeat(255));
-	assert.throws(() => shared('late', counter), invalid);
+	const { crdt, clicks, fleet } = await all.start('a', 'n'.repeat(255));
+	assert.throws(() => crdt('late', counter), invalid);
 	await fleet.client(Board).countInTx();
 	assert.equal(clicks.get(), 0);
 });

@@ -8,8 +8,8 @@ import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
 import type { Peer } from '../../transport/incoming-request.ts';
 import { differenceHandler, digestsHandler, Exchange } from './exchange.ts';
 
-/** Gives each service `shared`. A service that declares no value has no file, no timer and no messages. */
-export function sharedValues(parts: FeatureParts): Feature {
+/** Gives each service `crdt`. A service that declares no value has no file, no timer and no messages. */
+export function crdtFeature(parts: FeatureParts): Feature {
 	const exchanges = new Map<string, Exchange>();
 	let hasStarted = false;
 
@@ -20,7 +20,7 @@ export function sharedValues(parts: FeatureParts): Feature {
 		if (problem !== undefined) {
 			throw new FlotillaError(
 				'FLOTILLA_SERVICE_INVALID',
-				`The shared value '${name}' of ${service} ${problem}.`,
+				`The CRDT '${name}' of ${service} ${problem}.`,
 			);
 		}
 		const exchange = exchanges.get(service) ?? new Exchange(parts, service);
@@ -31,13 +31,10 @@ export function sharedValues(parts: FeatureParts): Feature {
 
 	const exchangeOf = (request: Fields, peer: Peer): Exchange => {
 		const service = text(request, 'service');
-		checkServes(peer, service, 'exchange its shared values');
+		checkServes(peer, service, 'exchange its CRDTs');
 		const exchange = exchanges.get(service);
 		if (exchange !== undefined) return exchange;
-		throw new FlotillaError(
-			'FLOTILLA_UNAVAILABLE',
-			`${service} has no shared values in this process.`,
-		);
+		throw new FlotillaError('FLOTILLA_UNAVAILABLE', `${service} has no CRDTs in this process.`);
 	};
 
 	return {
@@ -54,7 +51,7 @@ export function sharedValues(parts: FeatureParts): Feature {
 			}),
 		},
 		environmentOf: ({ contract }) => ({
-			shared: (name: string, type: Crdt<unknown>) => declare(contract.name, name, type),
+			crdt: (name: string, type: Crdt<unknown>) => declare(contract.name, name, type),
 		}),
 		async start() {
 			hasStarted = true;

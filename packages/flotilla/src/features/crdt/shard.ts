@@ -2,7 +2,7 @@ import { type CrdtPath, type CrdtState, dotStore } from '@flotilla/protocols/crd
 import { fnv1a } from '../../contract/fnv1a.ts';
 
 /**
- * The shared values of a service are spread over this many CRDTs, so that a write and a repair touch only a few of them.
+ * The CRDTs of a service are spread over this many CRDTs, so that a write and a repair touch only a few of them.
  * Files and the wire depend on the number.
  */
 export const SHARDS = 256;

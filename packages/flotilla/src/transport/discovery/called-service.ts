@@ -118,7 +118,7 @@ export class CalledService {
 			if (chosen !== undefined) return chosen;
 		}
 		if (avoid?.costAt(nowMs) !== undefined) return avoid;
-		// A member without a majority fails fast by itself, and still serves weak reads and shared values.
+		// A member without a majority fails fast by itself, and still serves weak reads and CRDTs.
 		const cutOff = this.targets.find(
 			({ connection, failure }) => connection && failure?.details.lacksMajority,
 		);

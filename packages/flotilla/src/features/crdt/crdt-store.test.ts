@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
-import { SharedStore } from './shared-store.ts';
+import { CrdtStore } from './crdt-store.ts';
 
 test('a write is in the journal before another instance learns it, by a message or by a repair', async () => {
 	await using folder = await mkdtempDisposable(join(tmpdir(), 'shared-'));
@@ -14,7 +14,7 @@ test('a write is in the journal before another instance learns it, by a message 
 	const journals: string[] = [];
 	const leaves = () => journals.push(readFileSync(join(folder.path, 'board.shared'), 'utf8'));
 	const parts = { host, folder: folder.path, service: 'board', telemetry: new Telemetry(host) };
-	const store = new SharedStore({ ...parts, written: leaves });
+	const store = new CrdtStore({ ...parts, written: leaves });
 	await store.open();
 	await Promise.all([store.write(['note'], '"hello"'), store.differing({}, 0).then(leaves)]);
 	await store.close();

@@ -14,22 +14,22 @@ import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { Journal, type JournalParts } from './journal.ts';
 import { SHARDS, type ShardState, shardOf } from './shard.ts';
 
-interface SharedStoreParts extends Omit<JournalParts, 'states'> {
+interface CrdtStoreParts extends Omit<JournalParts, 'states'> {
 	readonly telemetry: Telemetry;
 	readonly otherDirectories?: readonly string[];
 	/** Called with the difference of each write of this instance, once it is durable. */
 	readonly written: (difference: ShardState) => void;
 }
 
-/** The shared values of one service at this instance: in memory, and in a journal. */
-export class SharedStore implements CrdtReplica {
-	readonly #parts: SharedStoreParts;
+/** The CRDTs of one service at this instance: in memory, and in a journal. */
+export class CrdtStore implements CrdtReplica {
+	readonly #parts: CrdtStoreParts;
 	readonly #journal: Journal;
 	readonly #shards = new Map<number, CrdtState>();
 	readonly #digests = new WeakMap<CrdtState, string>();
 	#isOpen = false;
 
-	constructor(parts: SharedStoreParts) {
+	constructor(parts: CrdtStoreParts) {
 		this.#parts = parts;
 		this.#journal = new Journal({ ...parts, states: () => [...this.#shards] });
 	}
@@ -54,7 +54,7 @@ export class SharedStore implements CrdtReplica {
 			await this.merge(await this.#journal.readOther(directory));
 		if (damagedLines === 0) return;
 		const { telemetry, service } = this.#parts;
-		telemetry.log('warn', 'torn or damaged lines of shared values were skipped', {
+		telemetry.log('warn', 'torn or damaged lines of CRDTs were skipped', {
 			service,
 			lines: damagedLines,
 		});
@@ -147,20 +147,20 @@ export class SharedStore implements CrdtReplica {
 			? `it would have ${sizeBytes} bytes, more than ${limits.sharedValueBytes}`
 			: `its part of the ${limits.sharedServiceBytes} bytes for all values of the service is full`;
 		throw new FlotillaError(
-			'FLOTILLA_SHARED_VALUE_FULL',
+			'FLOTILLA_CRDT_FULL',
 			`${this.#subjectOf(path)} was not changed: ${reason}.`,
 		);
 	}
 
 	#checkOpen(): void {
 		if (this.#isOpen) return;
-		const message = `The shared values of ${this.#parts.service} were used before its start or after its end.`;
+		const message = `The CRDTs of ${this.#parts.service} were used before its start or after its end.`;
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 	}
 
 	/** Omits the keys, which may be personal data. */
 	#subjectOf([name]: CrdtPath): string {
-		return `The shared value '${name}' of ${this.#parts.service}`;
+		return `The CRDT '${name}' of ${this.#parts.service}`;
 	}
 }
 

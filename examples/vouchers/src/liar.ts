@@ -1,5 +1,5 @@
 import { type PbftMessage, pbft } from '@flotilla/protocols';
-import type { MachineSettings } from 'flotilla';
+import type { StateMachineSettings } from 'flotilla';
 import { type Host, nodeHost } from 'flotilla/engine';
 
 /** Calls spent vouchers good. As the primary, it also sends the others a false batch. */
@@ -13,7 +13,7 @@ function falsify(message: PbftMessage): PbftMessage {
 
 /** A host that rewrites the messages of its member on the wire, and signs them with the member's key. */
 export function lyingHost(
-	{ member, members, privateKey }: MachineSettings,
+	{ member, members, privateKey }: StateMachineSettings,
 	lied: () => void,
 ): Host {
 	const host = nodeHost();

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { app, type Client, type MachineSettings } from 'flotilla';
+import { app, type Client, type StateMachineSettings } from 'flotilla';
 import { type Address, nodeHost } from 'flotilla/engine';
 import { run, staticRegistry } from 'flotilla/run';
 import { Vouchers, vouchers } from './vouchers.ts';
@@ -20,7 +20,7 @@ export interface Shop {
 export async function openTown(opened: AsyncDisposableStack, liars: number): Promise<Shop[]> {
 	const folder = await mkdtemp(`${tmpdir()}/vouchers-`);
 	opened.defer(() => rm(folder, { recursive: true }));
-	const open = async (settings: MachineSettings, place: number): Promise<Shop> => {
+	const open = async (settings: StateMachineSettings, place: number): Promise<Shop> => {
 		const [name, token, isLiar] = [settings.member, randomUUID(), place < liars];
 		const child = fork(new URL('./shop.ts', import.meta.url));
 		const exited = once(child, 'exit');
@@ -43,12 +43,12 @@ export async function openTown(opened: AsyncDisposableStack, liars: number): Pro
 }
 
 /** Real shops would each make their own key, and exchange only the public half. */
-async function agree(names: readonly string[]): Promise<MachineSettings[]> {
+async function agree(names: readonly string[]): Promise<StateMachineSettings[]> {
 	const { network, crypto } = nodeHost();
 	await using reserved = new AsyncDisposableStack();
 	const members: Record<string, { address: string; publicKey: string }> = {};
 	const token = randomUUID();
-	const all: MachineSettings[] = [];
+	const all: StateMachineSettings[] = [];
 	for (const member of names) {
 		const listener = await network.listen({ host: '127.0.0.1', port: 0 }, () => {});
 		reserved.defer(() => listener.close());

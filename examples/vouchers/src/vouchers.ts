@@ -1,4 +1,4 @@
-import { contract, machine } from 'flotilla';
+import { contract, replicatedStateMachine } from 'flotilla';
 import { z } from 'zod';
 
 const Code = z.object({ code: z.string().max(20) });
@@ -21,7 +21,7 @@ interface Ledger {
 const initial: Ledger = { open: {}, balances: {} };
 
 /** Any shop accepts a voucher once, and its seller then owes that shop the money. */
-export const vouchers = machine(
+export const vouchers = replicatedStateMachine(
 	Vouchers,
 	{ protocol: 'pbft', initial },
 	{

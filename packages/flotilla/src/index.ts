@@ -99,11 +99,11 @@ export {
 // State machines for parties that do not trust each other.
 
 export type {
-	MachineHandlers,
-	MachineOptions,
-	MachineSettings,
+	StateMachineHandlers,
+	StateMachineOptions,
+	StateMachineSettings,
 } from './features/byzantine/definition.ts';
-export { machine } from './features/byzantine/machine.ts';
+export { replicatedStateMachine } from './features/byzantine/machine.ts';
 
 // The way to and from other systems.
 

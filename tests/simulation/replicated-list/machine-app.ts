@@ -1,9 +1,9 @@
 // The same list as a machine of four honest members.
-import { type App, app, type Cryptography, machine, type Service } from 'flotilla';
+import { type App, app, type Cryptography, replicatedStateMachine, type Service } from 'flotilla';
 import type { FeatureFactory } from 'flotilla/run';
 import { Lists } from './contract.ts';
 
-const list = machine(
+const list = replicatedStateMachine(
 	Lists,
 	{ protocol: 'pbft', initial: { items: [] as string[] } },
 	{

@@ -24,7 +24,7 @@ export interface Service {
 	readonly olderVersions?: readonly OlderVersion[];
 	/** The topic and the events that an `outboundConnector()` publishes. */
 	readonly outbound?: { readonly topic: string; readonly events: readonly EventType[] };
-	/** Whether `machine()` has made it. A machine keeps its idempotency records without a database. */
+	/** Whether `replicatedStateMachine()` has made it. A machine keeps its idempotency records without a database. */
 	readonly isMachine?: boolean;
 	/** Creates the handlers. Called once for each start of the service. */
 	readonly implement: (environment: never) => AnyImplementation;

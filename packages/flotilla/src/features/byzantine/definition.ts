@@ -4,7 +4,7 @@ import type { CommandDefinition } from '../../contract/definition.ts';
 import type { Handler } from '../../service/environment.ts';
 
 /** The protocol and the first state of a machine. */
-export interface MachineOptions<State> {
+export interface StateMachineOptions<State> {
 	readonly protocol: 'pbft';
 	/** A JSON object, the same at all members. It may grow to 1 MiB. */
 	readonly initial: State;
@@ -14,7 +14,7 @@ export interface MachineOptions<State> {
  * A synchronous function for each operation. Every member runs it, so it must depend only on its arguments.
  * A command changes `state` in place; if it throws, nothing has changed.
  */
-export type MachineHandlers<C, State> =
+export type StateMachineHandlers<C, State> =
 	C extends Contract<string, infer D>
 		? {
 				readonly [Kind in keyof D & ('commands' | 'queries')]: {
@@ -36,7 +36,7 @@ type MachineHandler<D, State> = D extends CommandDefinition
 	: never;
 
 /** The settings of a machine at one member: `settings.vouchers` of `run()`, or `VOUCHERS_PRIVATE_KEY`. */
-export interface MachineSettings {
+export interface StateMachineSettings {
 	/** The name of this member. */
 	readonly member: string;
 	/** 4 or 7 members by name, each with its `host:port` and its Ed25519 key: `x` of the JWK. */

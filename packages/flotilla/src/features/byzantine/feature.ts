@@ -6,7 +6,7 @@ import type { DiskLock } from '../../host/disk.ts';
 import { limits } from '../../limits.ts';
 import type { FeatureFactory, FeatureParts } from '../../service/feature.ts';
 import { utf8 } from '../consensus/bytes.ts';
-import type { MachineDefinition, MachineSettings } from './definition.ts';
+import type { MachineDefinition, StateMachineSettings } from './definition.ts';
 import type { Failure, MachineCall, Outcome } from './executor.ts';
 import type { MachineEnvironment } from './machine.ts';
 import { MachineMember } from './machine-member.ts';
@@ -26,11 +26,11 @@ const failures: Readonly<Record<Failure, readonly [ErrorCode, string]>> = {
 	],
 };
 
-/** Runs a member for each `machine()` of this process, and hands its calls to the group. */
+/** Runs a member for each `replicatedStateMachine()` of this process, and hands its calls to the group. */
 export const machines: FeatureFactory = (parts) => {
 	const { host, telemetry } = parts;
 	const locks: DiskLock[] = [];
-	const joined: (MachineDefinition & MachineSettings)[] = [];
+	const joined: (MachineDefinition & StateMachineSettings)[] = [];
 	const members = new Map<string, MachineMember>();
 	const join: MachineEnvironment['join'] = (definition, settings) => {
 		joined.push({ ...settings, ...definition });

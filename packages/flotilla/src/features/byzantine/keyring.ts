@@ -3,7 +3,7 @@ import { hex } from '../../context/hex.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Cryptography, PrivateKey, PublicKey } from '../../host/cryptography.ts';
 import { joined, utf8 } from '../consensus/bytes.ts';
-import type { MachineSettings } from './definition.ts';
+import type { StateMachineSettings } from './definition.ts';
 
 const signatureBytes = 64;
 const headBytesMax = 200;
@@ -39,7 +39,7 @@ export class Keyring implements Signing {
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the private key is not that of the member. */
 	constructor(
 		group: string,
-		{ member, members, privateKey, crypto }: MachineSettings & { crypto: Cryptography },
+		{ member, members, privateKey, crypto }: StateMachineSettings & { crypto: Cryptography },
 	) {
 		for (const [name, { publicKey: x }] of Object.entries(members)) {
 			this.#keys.set(name, { kty: 'OKP', crv: 'Ed25519', x });

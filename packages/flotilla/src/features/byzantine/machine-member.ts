@@ -14,7 +14,7 @@ import { CoreDriver } from '../consensus/core-driver.ts';
 import { DiskLog } from '../consensus/disk-log.ts';
 import { readIdentity, writeIdentity } from '../consensus/identity.ts';
 import { MemberNetwork } from '../consensus/member-network.ts';
-import type { MachineDefinition, MachineSettings } from './definition.ts';
+import type { MachineDefinition, StateMachineSettings } from './definition.ts';
 import { Executor } from './executor.ts';
 import { clientOf, Keyring, memberOf, type PartyMessage } from './keyring.ts';
 import { Requests } from './requests.ts';
@@ -22,7 +22,7 @@ import { Requests } from './requests.ts';
 const warnEveryMs = 60_000;
 
 type MemberOptions = MachineDefinition &
-	MachineSettings &
+	StateMachineSettings &
 	Pick<FeatureParts, 'host' | 'telemetry' | 'folder'>;
 
 interface MemberParts extends MemberOptions {

@@ -7,7 +7,7 @@ import { contract } from '../../contract/contract.ts';
 import type { Fleet } from '../../run/fleet.ts';
 import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
-import { machine } from './machine.ts';
+import { replicatedStateMachine } from './machine.ts';
 import { parties } from './testing-parties.ts';
 
 const timeoutMs = 120_000;
@@ -24,7 +24,7 @@ const Counter = contract('counter', {
 	},
 });
 
-const counter = machine(
+const counter = replicatedStateMachine(
 	Counter,
 	{ protocol: 'pbft', initial: { count: 0 } },
 	{
@@ -109,7 +109,7 @@ test('a machine has the protocol pbft, a JSON state, and no events', () => {
 	const define =
 		(options: object, events = {}) =>
 		() =>
-			machine(
+			replicatedStateMachine(
 				contract('one', { version: 1, events }),
 				{ protocol: 'pbft', initial: {}, ...options },
 				{},

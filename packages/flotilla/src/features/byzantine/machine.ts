@@ -4,34 +4,34 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { AnyHandler, Service } from '../../service/service.ts';
 import type {
 	MachineDefinition,
-	MachineHandlers,
-	MachineOptions,
-	MachineSettings,
+	StateMachineHandlers,
+	StateMachineOptions,
+	StateMachineSettings,
 } from './definition.ts';
 import { settingsSchema } from './settings.ts';
 
 /** The part of the environment that `feature.ts` adds. */
 export interface MachineEnvironment {
 	/** Makes this process a member, and returns the handler of all operations. */
-	readonly join: (definition: MachineDefinition, settings: MachineSettings) => AnyHandler;
+	readonly join: (definition: MachineDefinition, settings: StateMachineSettings) => AnyHandler;
 }
 
 /**
  * Implements a contract as a deterministic state machine that 4 or 7 parties run together, of which 1 or 2
  * may lie (Castro and Liskov, "Practical Byzantine Fault Tolerance", 1999). Each party runs one process with
- * its `MachineSettings`, and calls only that one. An input may have nearly 4 KiB, an answer 16 KiB.
+ * its `StateMachineSettings`, and calls only that one. An input may have nearly 4 KiB, an answer 16 KiB.
  *
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the contract has events, streams or upcasters, or an option is invalid.
  * @example
- * const counter = machine(Counter, { protocol: 'pbft', initial: { count: 0 } }, {
+ * const counter = replicatedStateMachine(Counter, { protocol: 'pbft', initial: { count: 0 } }, {
  *   commands: { add: (state, { amount }) => (state.count += amount) },
  *   queries: { count: (state) => state.count },
  * });
  */
-export function machine<C extends Contract, State extends object>(
+export function replicatedStateMachine<C extends Contract, State extends object>(
 	contract: C,
-	{ protocol, initial }: MachineOptions<State>,
-	handlers: MachineHandlers<C, NoInfer<State>>,
+	{ protocol, initial }: StateMachineOptions<State>,
+	handlers: StateMachineHandlers<C, NoInfer<State>>,
 ): Service {
 	const refuse = (reason: string): never => {
 		throw new FlotillaError(
@@ -57,7 +57,7 @@ export function machine<C extends Contract, State extends object>(
 		migrations: undefined,
 		settings: settingsSchema(),
 		isMachine: true,
-		implement: ({ join, settings }: MachineEnvironment & { settings: MachineSettings }) => {
+		implement: ({ join, settings }: MachineEnvironment & { settings: StateMachineSettings }) => {
 			const handler = join({ contract, initial, handlers: { ...commands, ...queries } }, settings);
 			const all = (own: object) =>
 				Object.fromEntries(Object.keys(own).map((name) => [name, handler]));

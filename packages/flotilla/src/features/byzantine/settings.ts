@@ -1,5 +1,5 @@
 import type { Schema } from '../../contract/schema.ts';
-import type { MachineSettings } from './definition.ts';
+import type { StateMachineSettings } from './definition.ts';
 
 const key = /^[\w-]{43}$/;
 
@@ -32,7 +32,7 @@ function validate(value: unknown) {
 		privateKey,
 		token,
 		listenHost = '',
-	} = (value ?? {}) as Partial<MachineSettings>;
+	} = (value ?? {}) as Partial<StateMachineSettings>;
 	const keys = Object.values(members ?? {}).map((one) => one?.publicKey);
 	const hasKeys =
 		keys.length > 0 && keys.every((one) => key.test(one)) && new Set(keys).size === keys.length;

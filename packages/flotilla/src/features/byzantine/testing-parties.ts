@@ -1,9 +1,9 @@
 import { NodeCryptography } from '../../node/cryptography.ts';
 import { freeAddresses } from '../consensus/testing-group.ts';
-import type { MachineSettings } from './definition.ts';
+import type { StateMachineSettings } from './definition.ts';
 
 /** Makes keys and addresses for a, b, c and d. Returns the settings of each. */
-export async function parties(): Promise<(member: string) => MachineSettings> {
+export async function parties(): Promise<(member: string) => StateMachineSettings> {
 	const all = Object.entries(await freeAddresses([...'abcd'])).map(([name, address]) => ({
 		name,
 		address,

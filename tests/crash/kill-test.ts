@@ -308,7 +308,7 @@ class KillTest {
 				0,
 			),
 			balances.find(({ name }) => name === 'cash')?.balanceMinor,
-			'the view of the revenue has each confirmed order once',
+			'the projection of the revenue has each confirmed order once',
 		);
 
 		const reserved = new Map(skus.map((sku) => [sku, 0]));

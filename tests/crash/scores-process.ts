@@ -1,4 +1,4 @@
-// Scores with 16 writers, reads the views all the time, and rebuilds them again and again. Its argument has the
+// Scores with 16 writers, reads the projections all the time, and rebuilds them again and again. Its argument has the
 // options as JSON. A later process makes the same scores, under the same keys.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -30,7 +30,7 @@ async function write(player: string): Promise<void> {
 	}
 }
 
-/** Reads the view, in which each player must have a prefix of its events. */
+/** Reads the projection, in which each player must have a prefix of its events. */
 async function checkedTotals() {
 	const totals = await league.totals({ after: [] });
 	const pointsOf = (index: number): number => 1 + Math.floor(index / TIMES) + (index % TIMES);
@@ -45,7 +45,7 @@ async function checkedTotals() {
 async function read(): Promise<void> {
 	for (let most = 0; isWriting(); ) {
 		const events = (await checkedTotals()).reduce((sum, row) => sum + row.events, 0);
-		assert.ok(events >= most, `the view went back from ${most} to ${events} events`);
+		assert.ok(events >= most, `the projection went back from ${most} to ${events} events`);
 		most = events;
 	}
 }
@@ -63,13 +63,15 @@ async function operate(method: string, path: string) {
 
 async function built(): Promise<void> {
 	while (
-		(await operate('GET', 'views')).some((one) => one.version === version && one.state !== 'live')
+		(await operate('GET', 'projections')).some(
+			(one) => one.version === version && one.state !== 'live',
+		)
 	);
 }
 
 async function rebuild(): Promise<void> {
 	while (isWriting()) {
-		await operate('POST', 'rebuild?view=totals');
+		await operate('POST', 'rebuild?projection=totals');
 		await built();
 	}
 }
@@ -88,7 +90,9 @@ const writers = Array.from({ length: WRITERS }, (_, number) => write(`player${nu
 const [streamed] = await Promise.all([follow(), read(), rebuild(), ...writers]);
 assert.deepEqual(replay(streamed), replay(made));
 while (
-	(await operate('GET', 'views')).some((one) => one.version === version && one.lagPositions !== 0)
+	(await operate('GET', 'projections')).some(
+		(one) => one.version === version && one.lagPositions !== 0,
+	)
 );
 for (const client of [games, league])
 	assert.deepEqual(await client.totals({ after: ['games:latest'] }), replay(made));

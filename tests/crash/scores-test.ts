@@ -9,7 +9,7 @@ export interface ScoresOptions {
 	readonly dataDir: string;
 	/** The commands of each writer. */
 	readonly rounds: number;
-	/** The version of the views. */
+	/** The version of the projections. */
 	readonly version: number;
 	/** Absent for embedded databases. */
 	readonly database?: { readonly url: string; readonly prefix: string } | undefined;
@@ -17,7 +17,7 @@ export interface ScoresOptions {
 
 /**
  * Kills a process while it writes, projects and rebuilds, at each of these shares of its work. The last process has
- * another version of the views. Each one checks the tables that it finds.
+ * another version of the projections. Each one checks the tables that it finds.
  */
 export async function scoresTest(
 	shares: readonly number[],

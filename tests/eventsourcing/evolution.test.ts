@@ -28,7 +28,7 @@ async function notePrivately(dataDir: string): Promise<void> {
 	await fleet.client(Notes).note();
 }
 
-/** Publishes an event under a major version. Returns the authors in a view, and the keys in a stream. */
+/** Publishes an event under a major version. Returns the authors in a projection, and the keys in a stream. */
 async function publish(dataDir: string, version: number, by: string): Promise<string[]> {
 	const Notes = contract('notes', {
 		version,
@@ -36,7 +36,7 @@ async function publish(dataDir: string, version: number, by: string): Promise<st
 		queries: { viewed: { output: z.array(Note) }, streamed: { output: z.array(z.string()) } },
 		events: { noted: { data: Note, key: 'by' } },
 	});
-	const view = projection('notes', {
+	const derived = projection('notes', {
 		version,
 		tables: { all: { columns: 'author text' } },
 		from: { notes: Notes },
@@ -52,14 +52,14 @@ async function publish(dataDir: string, version: number, by: string): Promise<st
 	];
 	const notes = service(
 		Notes,
-		{ migrations: [], aggregates, projections: [view] },
+		{ migrations: [], aggregates, projections: [derived] },
 		({ tx, read, events }) => ({
 			commands: {
 				note: () => tx(async (t) => void (await Book.change(t, 'b', () => [{ noted: { by } }]))),
 			},
 			queries: {
 				viewed: () =>
-					read((t) => t.all(Note)`select author as "by" from ${view.tables.all} order by 1`, {
+					read((t) => t.all(Note)`select author as "by" from ${derived.tables.all} order by 1`, {
 						after: 'notes:latest',
 					}),
 				streamed: async () => {
@@ -79,7 +79,7 @@ async function publish(dataDir: string, version: number, by: string): Promise<st
 	return [(await client.viewed()).map((note) => note.by).join(), (await client.streamed()).join()];
 }
 
-test('views and streams keep their history through a new major version and its rollback', async () => {
+test('projections and streams keep their history through a new major version and its rollback', async () => {
 	using folder = mkdtempDisposableSync(join(tmpdir(), 'evolution-'));
 	await publish(folder.path, 9, 'ada');
 	assert.deepEqual(await publish(folder.path, 10, 'bea'), ['ada,bea', 'ada,bea']);

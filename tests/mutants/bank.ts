@@ -25,8 +25,8 @@ const trips = 'a trip is booked as a whole or not at all';
 const guidedTrips = 'a trip has a guide, or is compensated';
 const pausedTrips = 'an instance that stood still has lost its trips';
 const wallets = 'money in two databases agrees';
-const views = 'every view equals a replay of its logs';
-const pausedViews = 'an instance that stood still applies no event again';
+const projections = 'every projection equals a replay of its logs';
+const pausedProjections = 'an instance that stood still applies no event again';
 const parkedKeys = 'no event overtakes a parked key';
 const newEvent = 'a new event arrives in any order of updates';
 const newEventInOrder = 'a new event keeps its order within one app';
@@ -394,34 +394,34 @@ export const bank: readonly Mutant[] = [
 				'this.generation = next; await store.database.transaction(await this.#batchOf(page.events));',
 			],
 		],
-		simulations: [views],
+		simulations: [projections],
 	},
 	{
-		name: 'lease of a view taken for a lock',
+		name: 'lease of a projection taken for a lock',
 		story:
-			'Only the holder of the lease writes a view, so its batch applies wherever the cursor is.',
-		file: 'packages/flotilla/src/features/projections/view-store.ts',
+			'Only the holder of the lease writes a projection, so its batch applies wherever the cursor is.',
+		file: 'packages/flotilla/src/features/projections/generation-store.ts',
 		changes: [['if (changes > 0) await apply(session);', 'await apply(session);']],
-		simulations: [pausedViews],
+		simulations: [pausedProjections],
 	},
 	{
 		name: 'rebuild in place',
 		story: 'A rebuild is quick, so queries read its tables from the start.',
-		file: 'packages/flotilla/src/features/projections/view-store.ts',
+		file: 'packages/flotilla/src/features/projections/generation-store.ts',
 		changes: [
 			[
 				'			return this.#create(session, projection);',
 				"const next = await this.#create(session, projection); await session.query(sql`update flotilla_views set state = case state when 'building' then 'live' else 'retired' end`); return next;",
 			],
 		],
-		simulations: [views],
+		simulations: [projections],
 	},
 	{
 		name: 'token ahead of its position',
 		story: 'An event has committed when its token comes back, so the newest position includes it.',
 		file: 'packages/flotilla/src/features/event-streaming/served-log.ts',
 		changes: [['unnumbered === undefined ? head : this.positionOf(unnumbered)', 'head']],
-		simulations: [views],
+		simulations: [projections],
 	},
 	{
 		name: 'gap where catching up meets live',
@@ -433,7 +433,7 @@ export const bank: readonly Mutant[] = [
 				'const wasLive = isLive; isLive = after === page.head; if (isLive && !wasLive) after = await retryWhileAway(parts, () => log.position({ place: latest }));',
 			],
 		],
-		simulations: [views],
+		simulations: [projections],
 	},
 	{
 		name: 'sync skipped',

@@ -35,7 +35,7 @@ const handlers = {
 	job: 'back@1/work',
 	schedule: 'back@1/tick',
 	subscriber: 'back on front@1/ran',
-	projection: 'the view runs on front@1/ran',
+	projection: 'the projection runs on front@1/ran',
 	leader: 'back as leader of watcher',
 	saga: 'front@1/book',
 	step: "front@1/book in step 'hold'",

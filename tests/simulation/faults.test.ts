@@ -11,7 +11,7 @@ import {
 } from '@flotilla/simulator';
 import { type FaultName, faults } from 'flotilla/engine';
 import { Bank } from './bank/contracts.ts';
-import { views } from './scores.sim.ts';
+import { projections } from './scores.sim.ts';
 import { wallets } from './wallets.sim.ts';
 
 /** Transfers money four times a second for the whole time of the faults, and ignores failures. */
@@ -142,13 +142,13 @@ const inFleet: Partial<Readonly<Record<FaultName, Check>>> = {
 	'point.cursor-unsaved': strikes,
 	'point.small-batch': strikes,
 	'point.outcome-untold': strikes,
-	'point.view-rebuilt': strikes,
+	'point.projection-rebuilt': strikes,
 };
 
 /** Simulations with what a fault strikes, where the fleet has none. */
 const special: Readonly<Record<string, Simulation>> = {
 	'point.outcome-untold': wallets,
-	'point.view-rebuilt': views,
+	'point.projection-rebuilt': projections,
 };
 
 /** Faults of files, which no part of a fleet uses. The disk's own tests cover them. */

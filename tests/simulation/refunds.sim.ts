@@ -15,7 +15,7 @@ const handleOrders: Scenario = async (world) => {
 		await world.sleep(600);
 		await world.insist(() => orders.handle({ id }, { idempotencyKey: id }));
 	}
-	world.eventually('the new job and the new view have every refund', async () => {
+	world.eventually('the new job and the new projection have every refund', async () => {
 		const { length } = world.rows(
 			'orders',
 		)`select id from flotilla_log where event like '%/refunded'`;

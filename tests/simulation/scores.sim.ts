@@ -9,22 +9,22 @@ const versions = { old: app, new: import.meta.resolve('./scores/next.ts') };
 const [ROUNDS, TIMES] = [8, 2];
 const forMs = 10_000;
 
-export const views: Simulation = simulation(
-	'every view equals a replay of its logs',
+export const projections: Simulation = simulation(
+	'every projection equals a replay of its logs',
 	app,
 	{ forMs },
 	(world) => play(world, 1),
 );
 
 export const deployed: Simulation = simulation(
-	'views change their version in a rolling deploy',
+	'projections change their version in a rolling deploy',
 	versions,
 	{ forMs },
 	(world) => play(world, 2),
 );
 
 export const embedded: Simulation = simulation(
-	'views change their version in one process',
+	'projections change their version in one process',
 	versions,
 	{ forMs, instances: 'one process' },
 	(world) => play(world, 2),
@@ -43,7 +43,7 @@ export const paused: Simulation = simulation(
 			const holder = world
 				.instances('league')
 				.find((name) => String(lease?.holder).startsWith(name));
-			world.faults.pause(holder ?? assert.fail('no instance writes the view'), 8_000);
+			world.faults.pause(holder ?? assert.fail('no instance writes the projection'), 8_000);
 		};
 		await Promise.all([play(world, 1), standStill()]);
 	},
@@ -77,7 +77,7 @@ export const parked: Simulation = simulation(
 
 /** Players score and read their own writes, while spectators follow the stream. */
 async function play(world: World, lastVersion: number): Promise<void> {
-	for (const service of ['games', 'league']) checkViews(world, service, lastVersion);
+	for (const service of ['games', 'league']) checkProjections(world, service, lastVersion);
 	await Promise.all([
 		world.times(3, (number) => score(world, Games, `player${number}`)),
 		score(world, League, 'guest'),
@@ -87,10 +87,10 @@ async function play(world: World, lastVersion: number): Promise<void> {
 	await world.healed();
 }
 
-function checkViews(world: World, service: string, lastVersion: number): void {
+function checkProjections(world: World, service: string, lastVersion: number): void {
 	const reached = new Map<string, number>();
 	world.always(
-		`each view of ${service} has exactly the events before its cursors`,
+		`each projection of ${service} has exactly the events before its cursors`,
 		service,
 		(rows) => {
 			if (rows`select 1 from sqlite_schema where name = 'flotilla_views'`.length === 0) return;
@@ -106,12 +106,12 @@ function checkViews(world: World, service: string, lastVersion: number): void {
 				const events = [...logOf(world, 'games', games), ...logOf(world, 'league', league)];
 				assert.deepEqual(found, replay(events.map(({ data }) => data)));
 				if (state !== 'live') continue;
-				assert.ok(events.length >= (reached.get(String(version)) ?? 0), 'the view went back');
+				assert.ok(events.length >= (reached.get(String(version)) ?? 0), 'the projection went back');
 				reached.set(String(version), events.length);
 			}
 		},
 	);
-	world.eventually(`the view of ${service} has all events`, () => {
+	world.eventually(`the projection of ${service} has all events`, () => {
 		const players = scores(lastVersion).services[0]?.projections?.[0]?.tables.players ?? null;
 		assert.notEqual(world.rows(service)`select 1 from ${players}`.length, 0);
 		assert.equal(reached.get(String(lastVersion)), ROUNDS * TIMES * (service === 'games' ? 3 : 4));

@@ -19,7 +19,7 @@ async function forEachInstance(
 	}
 }
 
-test('a read waits for its view until another instance has taken it over', async () => {
+test('a read waits for its projection until another instance has taken it over', async () => {
 	await forEachInstance('orders', async (world, instance) => {
 		const orders = world.client(Orders, { principal: principalOf('ada') });
 		await orders.list({});

@@ -9,7 +9,7 @@ const AGAIN_MS = 1_000;
 
 /** The errors of a call whose database is away. */
 const OF_DATABASE =
-	/FLOTILLA_(DATABASE_UNAVAILABLE|COMMIT_UNKNOWN|ATOMIC_ABORTED|VIEW_BEHIND|DEADLINE_EXCEEDED)/;
+	/FLOTILLA_(DATABASE_UNAVAILABLE|COMMIT_UNKNOWN|ATOMIC_ABORTED|PROJECTION_BEHIND|DEADLINE_EXCEEDED)/;
 /** The errors of a client whose gateway is gone. */
 const OF_GATEWAY = /FLOTILLA_CONNECTION_LOST|fetch failed|terminated|^1[34] (UNAVAILABLE|INTERNAL)/;
 /** The errors of a stream whose gateway or instance is gone. */

@@ -19,13 +19,13 @@ export interface Appender {
 export interface EventStore extends Appender {
 	/** Hands over all events, old ones and then new ones, until `handle` returns `true` or the store closes. */
 	follow(handle: (line: Line) => boolean): Promise<void>;
-	/** Builds a view with the number of events of each product from nothing. Returns the sum of these numbers. */
+	/** Builds a projection with the number of events of each product from nothing. Returns the sum of these numbers. */
 	rebuild(): Promise<number>;
 }
 
 export interface StoreOptions extends Scratch {
-	/** `commands` load their stream before they append. `replays` and `views` read old events as fast as they can. */
-	readonly use: 'appends' | 'commands' | 'replays' | 'views';
+	/** `commands` load their stream before they append. `replays` and `projections` read old events as fast as they can. */
+	readonly use: 'appends' | 'commands' | 'replays' | 'projections';
 }
 
 /** The exports of a system's module. */

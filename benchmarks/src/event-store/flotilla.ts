@@ -58,7 +58,7 @@ export async function open({ use, ...scratch }: StoreOptions): Promise<FlotillaS
 	const options = {
 		migrations: [],
 		aggregates: [Order],
-		projections: use === 'views' ? [sales] : [],
+		projections: use === 'projections' ? [sales] : [],
 	};
 	const orders = service(Orders, options, (environment) => ({
 		commands: {
@@ -113,7 +113,10 @@ export async function open({ use, ...scratch }: StoreOptions): Promise<FlotillaS
 async function askForRebuild(folder: string): Promise<void> {
 	const { url, token } = JSON.parse(await readFile(join(folder, 'operations.json'), 'utf8'));
 	const headers = { authorization: `Bearer ${token}` };
-	const response = await fetch(`${url}/events/rebuild?view=sales`, { method: 'POST', headers });
+	const response = await fetch(`${url}/events/rebuild?projection=sales`, {
+		method: 'POST',
+		headers,
+	});
 	const answer = await response.text();
 	if (!answer.includes('"generation"')) throw new Error(`No rebuild has begun: ${answer}`);
 }

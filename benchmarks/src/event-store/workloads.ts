@@ -34,7 +34,7 @@ export const live: Workload = {
 	},
 };
 
-export const rebuilds: Workload = overHistory('views', (store) => store.rebuild());
+export const rebuilds: Workload = overHistory('projections', (store) => store.rebuild());
 
 export const replays: Workload = overHistory('replays', async (store, events) => {
 	let inOrder = 0;

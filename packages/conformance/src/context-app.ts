@@ -35,7 +35,7 @@ export const places: readonly string[] = [
 	'lock',
 	'projection',
 	'read',
-	'read after a view',
+	'read after a projection',
 	'saga',
 	'saga compensation',
 	'saga step',
@@ -113,7 +113,7 @@ function observer(): Service {
 					await read(
 						async (t) => {
 							await t.all(z.object({}))`select id from ${written.tables.events} limit 1`;
-							here('read after a view');
+							here('read after a projection');
 						},
 						{ after: token },
 					);

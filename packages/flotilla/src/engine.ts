@@ -32,7 +32,7 @@ export { StatementCache } from './database/sqlite/statement-cache.ts';
 export { withCauses } from './errors/error-text.ts';
 // Locks in the database of a service.
 export { SqlLocks } from './features/locks/sql-locks.ts';
-export { replacePlaceholders, viewsNamed } from './features/projections/table-names.ts';
+export { projectionsNamed, replacePlaceholders } from './features/projections/table-names.ts';
 // The interfaces of the host.
 export type { Broker, BrokerClient, BrokerMessage, PublishedEvent } from './host/broker.ts';
 export type { Clock, Timer } from './host/clock.ts';

@@ -59,7 +59,7 @@ export type { Saga, SagaTimeline } from './service/saga.ts';
 export { type Service, type ServiceOptions, service } from './service/service.ts';
 export type { Leadership, Needs, Transaction } from './service/transaction.ts';
 
-// Views and streams.
+// Projections and streams.
 
 export { projection } from './features/projections/projection.ts';
 export type { EventStreamOptions, StreamedEvent, StreamStart } from './service/event-stream.ts';
@@ -67,7 +67,7 @@ export type {
 	Projecting,
 	Projection,
 	ProjectionDefinition,
-	ViewTable,
+	ProjectionTable,
 } from './service/projection.ts';
 // Event sourcing.
 

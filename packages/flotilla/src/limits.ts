@@ -115,7 +115,7 @@ export const limits = {
 	logAwaitedMs: 10_000,
 	/** How far the times of events may be out of order without a stream from a time missing its first events. */
 	eventTimesDifferMs: 60_000,
-	/** How long a `read` waits for a view; then it fails with `FLOTILLA_VIEW_BEHIND`. Longer than another instance needs to take the view over. */
+	/** How long a `read` waits for a view; then it fails with `FLOTILLA_PROJECTION_BEHIND`. Longer than another instance needs to take the view over. */
 	viewAwaitedMs: 8_000,
 	/** Tokens in `after` of one `read`; more fail with `FLOTILLA_POSITION_INVALID`. */
 	tokensPerRead: 16,

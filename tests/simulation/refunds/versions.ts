@@ -84,7 +84,7 @@ const refunds = projection('refunds', {
 	},
 });
 
-/** Only this version has the command of the new job, and a view of the new event. */
+/** Only this version has the command of the new job, and a projection of the new event. */
 const newBank = service(
 	NewBank,
 	{ needs: { orders: NewOrders }, migrations, projections: [refunds] },

@@ -13,10 +13,10 @@ const recording = {
 } as const;
 const totals = { input: z.object({ after: z.array(z.string()) }), output: z.array(Total) };
 
-/** Has a view of its own log. */
+/** Has a projection of its own log. */
 export const Games = contract('games', { version: 1, ...recording, queries: { totals } });
 
-/** Has a view of two logs, its own and that of the games, and passes the second on as a stream. */
+/** Has a projection of two logs, its own and that of the games, and passes the second on as a stream. */
 export const League = contract('league', {
 	version: 1,
 	...recording,

@@ -6,7 +6,7 @@ export interface Score {
 	readonly points: number;
 }
 
-/** The rows that a view must have after these events, computed without a database. */
+/** The rows that a projection must have after these events, computed without a database. */
 export function replay(scores: readonly Score[]): OutputOf<typeof Total>[] {
 	return [...Map.groupBy(scores, ({ player }) => player)]
 		.map(([player, own]) => ({

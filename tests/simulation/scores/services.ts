@@ -35,7 +35,7 @@ function handlers(
 	};
 }
 
-/** The app with this version of its views. */
+/** The app with this version of its projections. */
 export function scores(version: number): App {
 	const columns = 'player text primary key, events bigint not null, digest bigint not null';
 	const tables = { players: { columns, indexes: version > 1 ? ['events desc'] : [] } };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type Simulation, simulation } from '@flotilla/simulator';
 import { Orders } from '@shop/contracts';
 import { principalOf } from './testing-customers.ts';
-import { replayedOrders, viewsEqualReplay } from './testing-replay.ts';
+import { projectionsEqualReplay, replayedOrders } from './testing-replay.ts';
 import { checkoutsEnd, neverWrong } from './testing-rules.ts';
 
 const app = import.meta.resolve('./app-by-saga.ts');
@@ -15,7 +15,7 @@ export const hasty: Simulation = simulation(
 	async (world) => {
 		neverWrong(world);
 		checkoutsEnd(world);
-		viewsEqualReplay(world);
+		projectionsEqualReplay(world);
 		world.eventually('nothing is reserved or paid for a cancelled order', () => {
 			for (const { id: orderId } of replayedOrders(world)) {
 				assert.deepEqual(

@@ -140,7 +140,7 @@ export const orderScenarios: Readonly<Record<string, (shop: TestShop) => Promise
 		await eventually(async () => assert.equal(await shop.cashMinor(), keptMinor));
 	},
 
-	'the views count confirmed orders, and forget cancelled ones': async (shop) => {
+	'the projections count confirmed orders, and forget cancelled ones': async (shop) => {
 		const [ada, operator] = [shop.customer('ada'), shop.fleet.client(Orders)];
 		await ada.cancel({ id: (await ada.order('TEA-001', 5)).id });
 		await ada.order('COF-011', 1);

@@ -4,7 +4,7 @@ import { type NewOrder, type Order, Orders, Payments, Products, Users } from '@s
 import { PaymentsV1 } from '@shop/payments';
 import { type Client, isFlotillaError, type Principal } from 'flotilla';
 import { type Purchase, Records } from './testing-records.ts';
-import { viewsEqualReplay } from './testing-replay.ts';
+import { projectionsEqualReplay } from './testing-replay.ts';
 import { neverWrong, refusedForAReason, rightInTheEnd, SKUS } from './testing-rules.ts';
 
 const CUSTOMERS = 6;
@@ -46,7 +46,7 @@ export async function busyDay(world: World, manner: 'patient' | 'strict'): Promi
 	const shop = { world, records, manner: manner === 'patient' ? patient(world) : strict(world) };
 	refusedForAReason(world, records, neverWrong(world));
 	rightInTheEnd(world, records);
-	viewsEqualReplay(world);
+	projectionsEqualReplay(world);
 	await Promise.all([
 		world.times(ORDERS, (number) => order(shop, number)),
 		world.times(VISITORS, (number) => browse(shop, number)),

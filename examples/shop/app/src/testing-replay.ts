@@ -5,7 +5,7 @@ import { byCustomer, sales } from '@shop/orders';
 
 type Replayed = Order & { readonly userId: string };
 
-/** Replays the log naively, without the code of the aggregate or of a view. */
+/** Replays the log naively, without the code of the aggregate or of a projection. */
 export function replayedOrders(world: World): readonly Replayed[] {
 	const orders = new Map<string, Replayed>();
 	const log = world.rows('orders')`
@@ -27,7 +27,7 @@ export function totalMinorOf(orders: readonly Order[]): number {
 	return orders.reduce((sum, { total }) => sum + total.amountMinor, 0);
 }
 
-export function viewsEqualReplay(world: World): void {
+export function projectionsEqualReplay(world: World): void {
 	const rows = world.rows('orders');
 	world.eventually('the orders by customer equal a replay', () => {
 		same(
@@ -57,7 +57,7 @@ export function viewsEqualReplay(world: World): void {
 	});
 }
 
-function same(view: readonly object[], replay: readonly object[]): void {
+function same(projection: readonly object[], replay: readonly object[]): void {
 	const lines = (all: readonly object[]) => all.map((row) => Object.values(row).join(' ')).sort();
-	assert.deepEqual(lines(view), lines(replay));
+	assert.deepEqual(lines(projection), lines(replay));
 }

@@ -85,7 +85,7 @@ export function checkoutsEnd(world: World): void {
 /** Checks the final state, after all faults are repaired and all events have arrived. */
 export function rightInTheEnd(world: World, records: Records): void {
 	checkoutsEnd(world);
-	// Cursors stand still for a reader without subscriptions, and for a view, which has its own.
+	// Cursors stand still for a reader without subscriptions, and for a projection, which has its own.
 	world.eventually('every event has taken effect', () => {
 		for (const service of ['orders', 'products', 'payments']) {
 			const behind = world.rows(service)`

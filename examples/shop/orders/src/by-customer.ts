@@ -37,13 +37,13 @@ export async function findOrders(
 	userId: string,
 	{ after, limit }: { readonly after: Place | undefined; readonly limit: number },
 ): Promise<{ items: Order[]; nextCursor?: string }> {
-	const view = byCustomer.tables.orders;
+	const table = byCustomer.tables.orders;
 	const behind = after ? sql`and (created_at_ms, id) < (${after.createdAtMs}, ${after.id})` : sql``;
 	const rows = await t.all(OrderRow)`
-		select ${columns} from ${view} where user_id = ${userId} ${behind}
+		select ${columns} from ${table} where user_id = ${userId} ${behind}
 		union all
 		select ${columns} from orders where user_id = ${userId} ${behind}
-			and not exists (select 1 from ${view} as known where known.id = orders.id)
+			and not exists (select 1 from ${table} as known where known.id = orders.id)
 		order by created_at_ms desc, id desc limit ${limit + 1}`;
 	const found = rows.map(toOrder).map(({ userId: _, ...order }) => order);
 	const items = found.slice(0, limit);

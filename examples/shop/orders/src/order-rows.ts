@@ -1,4 +1,4 @@
-// Orders as rows: in the view by customer, and in the table `orders`, which had them before event sourcing.
+// Orders as rows: in the projection by customer, and in the table `orders`, which had them before event sourcing.
 import { euros, type Order, OrderLine, OrderStatus, RejectionReason } from '@shop/contracts';
 import { type Reader, type Sql, sql, type Writer } from 'flotilla';
 import { z } from 'zod';

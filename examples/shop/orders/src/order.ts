@@ -8,7 +8,7 @@ const { opened, confirmed, rejected, cancelled } = Orders.definition.events;
 /** They are events of the contract, so one row is both history and message. */
 const events = { opened, confirmed, rejected, cancelled };
 
-/** An order is the sum of its events. No table has its state, apart from views. */
+/** An order is the sum of its events. No table has its state, apart from projections. */
 export const OrderStream = aggregate('order', {
 	state: Order.extend({ userId: z.string() }).nullable(),
 	initial: null,

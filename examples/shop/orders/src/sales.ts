@@ -7,7 +7,7 @@ import type { Handlers, OrdersEnvironment } from './needs.ts';
 export const sales = projection('sales', {
 	version: 1,
 	tables: {
-		// Later events name only the order, so the view remembers its content.
+		// Later events name only the order, so the projection remembers its content.
 		orders: { columns: 'id text primary key, content jsonb not null, is_counted boolean not null' },
 		products: {
 			columns: 'sku text primary key, pieces bigint not null',
@@ -57,7 +57,7 @@ async function count(
 			revenue_minor = sums.revenue_minor + excluded.revenue_minor`;
 }
 
-/** These queries do not wait for the view: nobody minds figures that are a moment old. */
+/** These queries do not wait for the projection: nobody minds figures that are a moment old. */
 export function salesQueries({
 	read,
 }: OrdersEnvironment): Pick<Handlers['queries'], 'popular' | 'revenue'> {

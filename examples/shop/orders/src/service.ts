@@ -37,7 +37,7 @@ function queries(environment: OrdersEnvironment): Handlers['queries'] {
 	) => {
 		const after = cursor === undefined ? undefined : placeOf(cursor);
 		if (cursor !== undefined && after === undefined) throw errors.invalidCursor({ cursor });
-		// A customer who has just ordered must find the order, so the read waits for the view.
+		// A customer who has just ordered must find the order, so the read waits for the projection.
 		return read((t) => findOrders(t, userId, { after, limit }), { after: 'orders:latest' });
 	};
 	return {
@@ -87,7 +87,7 @@ function commands(
 			return tx(async (t) => {
 				await open(t, userId, order);
 				const placed = { orderId: order.id, userId, lines, total: order.total };
-				// The aggregate has emitted `opened` for the views. `placed` is for other services.
+				// The aggregate has emitted `opened` for the projections. `placed` is for other services.
 				t.emit.placed({ ...placed, hasSaga });
 				// A job begins the saga, so the customer gets an answer while payments is away.
 				if (hasSaga) t.enqueue.orders.checkOut(placed, { priority: 'normal' });

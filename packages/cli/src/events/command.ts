@@ -16,10 +16,10 @@ export function addEvents(program: Command): void {
 		.option('--key <KEY>', 'only events with this ordering key')
 		.addOption(count.argParser(wholeNumber(1, 500)))
 		.option('--follow', 'continue with new events until Ctrl-C');
-	add('views', 'Lists the views of projections, with their lag');
+	add('projections', 'Lists projections with their lag');
 	add(
 		'rebuild',
-		'Builds a view again beside its tables, then switches to the new ones',
+		'Builds a projection again beside its tables, then switches to the new ones',
 		'popular',
 	).argument('<PROJECTION>', 'its name, or SERVICE/NAME');
 	add('parked', 'Lists the parked keys, whose first event keeps failing');

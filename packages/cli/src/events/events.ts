@@ -14,7 +14,7 @@ import { duration, quantity } from '../terminal/quantity.ts';
 import { firstLine, table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
 
-export { rebuild, views } from './views.ts';
+export { projections, rebuild } from './projections.ts';
 
 const FOLLOW_EVERY_MS = 1_000;
 /** The most events that one poll of `--follow` prints for each log. */

@@ -316,11 +316,11 @@ export const errorTable = {
 		status: 410,
 		remedy: 'Begin a new stream and load the state again, or raise `keepEventsMs`.',
 	},
-	FLOTILLA_VIEW_BEHIND: {
-		when: 'A view has not reached the token of a read in time, or is still being built.',
+	FLOTILLA_PROJECTION_BEHIND: {
+		when: 'A projection has not reached the token of a read in time, or is still being built.',
 		effect: 'none',
 		status: 503,
-		remedy: 'Try again later. `flotilla events views` shows the lag and its cause.',
+		remedy: 'Try again later. `flotilla events projections` shows the lag and its cause.',
 	},
 	FLOTILLA_CRDT_FULL: {
 		when: 'A write would grow a CRDT, or all those of its service, beyond the limit.',

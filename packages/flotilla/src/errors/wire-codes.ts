@@ -6,6 +6,7 @@ const wireCodes: Readonly<Partial<Record<ErrorCode, string>>> = {
 	FLOTILLA_TX_RESULT_MISMATCH: 'FLOTILLA_TX_ANSWER',
 	FLOTILLA_NONDETERMINISTIC_RETRY: 'FLOTILLA_COMMAND_VARIES',
 	FLOTILLA_CRDT_FULL: 'FLOTILLA_SHARED_VALUE_FULL',
+	FLOTILLA_PROJECTION_BEHIND: 'FLOTILLA_VIEW_BEHIND',
 };
 
 const codes = new Map(Object.entries(wireCodes).map(([code, wireCode]) => [wireCode, code]));

@@ -45,7 +45,8 @@ export const faults = {
 		'The cursor of a reader is not saved, so its events come again after a restart.',
 	'point.outcome-untold':
 		'Nobody tells the participants how their transaction ended: they have to ask.',
-	'point.view-rebuilt': 'A view is rebuilt from its logs while events come and queries read it.',
+	'point.projection-rebuilt':
+		'A projection is rebuilt from its logs while events come and queries read it.',
 	'point.small-batch': 'The log is read one event at a time.',
 } as const;
 

@@ -104,13 +104,13 @@ function release(from: readonly Upcaster[], note: (line: string) => void) {
 			post: ({ delayMs, ...sale }) => tx((t) => t.enqueue.books.enter(sale, { delayMs })),
 		},
 	}));
-	const view = projection('sales', {
+	const derived = projection('sales', {
 		version: 1,
 		tables: {},
 		from: { tills: Tills },
-		on: { tills: { sold: ({ id, amount }) => note(`view ${id} ${amount}`) } },
+		on: { tills: { sold: ({ id, amount }) => note(`projection ${id} ${amount}`) } },
 	});
-	const options = { needs: { tills: Tills }, migrations: [], projections: [view] };
+	const options = { needs: { tills: Tills }, migrations: [], projections: [derived] };
 	const books = service(Books, options, ({ tx, call }) => ({
 		commands: { enter: ({ id, amount }) => tx(() => note(`entered ${id} ${amount}`)) },
 		queries: {
@@ -141,11 +141,12 @@ test('an updated reader upcasts the events and jobs of an older emitter', async 
 	const books = (await fleet.start('books', now.services)).client(now.Books);
 	await tills.sell({ id: 'a', amount: 5 });
 	await tills.post({ id: 'a', amount: 5, delayMs: 0 });
-	for (const reader of ['subscriber', 'view', 'entered']) await fleet.saw(RegExp(`^${reader} a `));
+	for (const reader of ['subscriber', 'projection', 'entered'])
+		await fleet.saw(RegExp(`^${reader} a `));
 	assert.deepEqual(fleet.lines.filter((line) => !line.startsWith('{')).sort(), [
 		'entered a 500',
+		'projection a 500',
 		'subscriber a 500',
-		'view a 500',
 	]);
 	assert.deepEqual(await books.first(), { id: 'a', amount: 500 });
 });
@@ -158,13 +159,14 @@ test('the events and jobs of a newer emitter wait until their reader is updated'
 	await tills.sell({ id: 'a', amount: 500 });
 	await tills.post({ id: 'a', amount: 500, delayMs: 0 });
 	await assert.rejects(books.first(), ({ cause }: Error) => tooNew.test(String(cause)));
-	for (const start of ['a view is stuck', '"delivery"', 'a job failed'])
+	for (const start of ['a projection is stuck', '"delivery"', 'a job failed'])
 		await fleet.saw(RegExp(`${start}.*${tooNew.source}`));
 	const read = () => fleet.lines.filter((line) => !line.startsWith('{')).sort();
 	assert.deepEqual(read(), []);
 	await fleet.start('books', now.services);
-	for (const reader of ['subscriber', 'view', 'entered']) await fleet.saw(RegExp(`^${reader} a `));
-	assert.deepEqual(read(), ['entered a 500', 'subscriber a 500', 'view a 500']);
+	for (const reader of ['subscriber', 'projection', 'entered'])
+		await fleet.saw(RegExp(`^${reader} a `));
+	assert.deepEqual(read(), ['entered a 500', 'projection a 500', 'subscriber a 500']);
 });
 
 test('a job that is repeated after an update is still the same command, and a rollback waits for newer jobs', async () => {

@@ -59,9 +59,9 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 	/**
 	 * Runs `work` on one consistent snapshot; its `t` can neither write nor emit events.
 	 *
-	 * @param options.after Up to 16 tokens, from `t.token()` or a stream, or `'orders:latest'`. The views that `work`
+	 * @param options.after Up to 16 tokens, from `t.token()` or a stream, or `'orders:latest'`. The projections that `work`
 	 *   reads have then seen those events; until they have, it runs again.
-	 * @throws {FlotillaError} `FLOTILLA_VIEW_BEHIND` after 8 seconds; `FLOTILLA_POSITION_INVALID` for a malformed token.
+	 * @throws {FlotillaError} `FLOTILLA_PROJECTION_BEHIND` after 8 seconds; `FLOTILLA_POSITION_INVALID` for a malformed token.
 	 */
 	read<T>(
 		work: (t: Reader) => Promise<T> | T,

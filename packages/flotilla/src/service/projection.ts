@@ -4,8 +4,8 @@ import type { Sql } from '../database/sql.ts';
 import type { DataOf, EventsOf } from './event-stream.ts';
 import type { Needs } from './transaction.ts';
 
-/** A table of a view, in the SQL that migrations have for both dialects. */
-export interface ViewTable {
+/** A table of a projection, in the SQL that migrations have for both dialects. */
+export interface ProjectionTable {
 	/** Columns and constraints: `sku text primary key, units bigint not null`. */
 	readonly columns: string;
 	/** The columns of each index: `['units desc, sku']`. */
@@ -27,13 +27,13 @@ export interface Projecting<Table extends string = string> {
 	readonly tenant: string | undefined;
 }
 
-/** The tables of a view, and how events change them. */
+/** The tables of a projection, and how events change them. */
 export interface ProjectionDefinition<Table extends string, From extends Needs> {
-	/** 1 to 9_999. Raise it when tables or handlers change: the view is then built anew. */
+	/** 1 to 9_999. Raise it when tables or handlers change: the projection is then built anew. */
 	readonly version: number;
 	/** By name: 1 to 20 of `a-z`, `0-9` and `_`, starting with a letter. */
-	readonly tables: Readonly<Record<Table, ViewTable>>;
-	/** The emitters, by names of your choice: the service of the view, or services that it needs. */
+	readonly tables: Readonly<Record<Table, ProjectionTable>>;
+	/** The emitters, by names of your choice: the service of the projection, or services that it needs. */
 	readonly from: From;
 	/** Handlers by emitter and event. They must depend only on the event and the tables. */
 	readonly on: {
@@ -46,14 +46,14 @@ export interface ProjectionDefinition<Table extends string, From extends Needs> 
 	};
 }
 
-/** Keeps a view up to date with events. A service lists it in `projections`. */
+/** Keeps a projection up to date with events. A service lists it in `projections`. */
 export interface Projection<Table extends string = string> {
 	readonly '~flotilla': 'projection';
 	readonly name: string;
 	readonly version: number;
 	/** The tables, for statements in `read` and `live`. */
 	readonly tables: Readonly<Record<Table, Sql>>;
-	readonly layout: Readonly<Record<string, ViewTable>>;
+	readonly layout: Readonly<Record<string, ProjectionTable>>;
 	/** By address of the event. */
 	readonly handlers: ReadonlyMap<string, ProjectionHandler>;
 }

@@ -68,11 +68,11 @@ export interface ServiceOptions<N extends Needs, S extends Schema = Schema> {
 	 * `settings.notifier.smsKey` of `run()` and `flotilla.config.ts`.
 	 */
 	readonly settings?: S;
-	/** The views in the service's database. Tables of a view that leaves this list are dropped an hour later. */
+	/** The projections in the service's database. Tables of a projection that leaves this list are dropped an hour later. */
 	readonly projections?: readonly Projection[];
 	/**
 	 * How long its log keeps events that every subscriber has seen, in whole milliseconds or `Infinity`; 7 days when
-	 * absent. A log from which a view is derived keeps all events.
+	 * absent. A log from which a projection is derived keeps all events.
 	 */
 	readonly keepEventsMs?: number;
 }

@@ -13,7 +13,7 @@ export interface Transaction<C, N extends Needs = Readonly<Record<never, never>>
 	readonly emit: C extends Contract<string, infer D> ? Emitters<NonNullable<D['events']>> : never;
 	/**
 	 * Returns a token for the events that this transaction has emitted so far. Put it into the answer: a
-	 * `read(…, { after: token })` of any service then sees them in its views.
+	 * `read(…, { after: token })` of any service then sees them in its projections.
 	 */
 	token(): string;
 	/**

@@ -51,7 +51,7 @@ export interface Ending {
 
 /** A snapshot that a call asks for. */
 export interface SnapshotRequest extends Pick<Context, 'cancellation'> {
-	/** The tokens of events that its views must have seen. */
+	/** The tokens of events that its projections must have seen. */
 	readonly after: string | readonly string[] | undefined;
 	/** Whether it may come from a replica that is behind. */
 	readonly mayLag: boolean;
@@ -76,7 +76,7 @@ export class UnitOfWork {
 	readonly #features: TransactionPart[] = [];
 	/** Set by the feature that ends prepared transactions. */
 	onPrepared: PreparedListener = () => {};
-	/** Takes the snapshots of `read`. The feature that keeps views replaces it. */
+	/** Takes the snapshots of `read`. The feature that keeps projections replaces it. */
 	snapshot: <T>(work: (session: SqlSession) => Promise<T>, request: SnapshotRequest) => Promise<T> =
 		(work, { take }) => take(work);
 	/** `undefined` for a database without a replica. */

@@ -1,12 +1,17 @@
 import { sql } from 'flotilla';
-import { replacePlaceholders, type SqliteValue, type SqlRow, viewsNamed } from 'flotilla/engine';
+import {
+	projectionsNamed,
+	replacePlaceholders,
+	type SqliteValue,
+	type SqlRow,
+} from 'flotilla/engine';
 import type { ReadRows } from '../kernel/assertions.ts';
 
 type Query = (text: string, values: readonly SqliteValue[]) => readonly SqlRow[];
 
-const liveViews = `select name, version, number from flotilla_views where state = 'live' order by number desc`;
+const liveGenerations = `select name, version, number from flotilla_views where state = 'live' order by number desc`;
 
-/** Makes `world.rows`. A table of a view stands for its newest live generation; before the first there are no rows. */
+/** Makes `world.rows`. A table of a projection stands for its newest live generation; before the first there are no rows. */
 export function readRows(query: Query): ReadRows {
 	return (template, ...parameters) => {
 		const statement = sql(template, ...parameters);
@@ -14,16 +19,16 @@ export function readRows(query: Query): ReadRows {
 			statement.strings.join('?'),
 			statement.values as readonly SqliteValue[],
 		];
-		const named = viewsNamed(text);
+		const named = projectionsNamed(text);
 		if (named.length === 0) return query(text, values);
 		if (query(`select 1 from sqlite_schema where name = 'flotilla_views'`, []).length === 0)
 			return [];
-		const live = query(liveViews, []).map(({ name, version, number }) => ({
-			view: String(name),
+		const live = query(liveGenerations, []).map(({ name, version, number }) => ({
+			projection: String(name),
 			version: Number(version),
 			number: Number(number),
 		}));
-		const isBuilt = named.every((name) => live.some(({ view }) => view === name));
+		const isBuilt = named.every((name) => live.some(({ projection }) => projection === name));
 		return isBuilt ? query(replacePlaceholders(text, live), values) : [];
 	};
 }

@@ -78,9 +78,10 @@ export class FollowedLog {
 		return optional(await this.#ask('log-delivered', { event }), 'id', text);
 	}
 
-	/** Makes the log keep all its events for a view, for `limits.readerKeptMs`. */
-	async hold(view: string): Promise<void> {
-		await this.#ask('log-hold', { view });
+	/** Makes the log keep all its events for a projection, for `limits.readerKeptMs`. */
+	async hold(projection: string): Promise<void> {
+		// The wire names a projection `view`.
+		await this.#ask('log-hold', { view: projection });
 	}
 
 	async #read(request: PageRequest): Promise<Page> {

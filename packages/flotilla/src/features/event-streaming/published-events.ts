@@ -1,4 +1,4 @@
-// A log outlives its contracts. So views and streams know an event by its name, as aggregates do: `orders@2/paid`
+// A log outlives its contracts. So projections and streams know an event by its name, as aggregates do: `orders@2/paid`
 // may be stored as `orders@1/paid`, or as `order/paid` from the time when it was private.
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { Service } from '../../service/service.ts';

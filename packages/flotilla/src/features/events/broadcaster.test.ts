@@ -30,9 +30,14 @@ test('a change of the reach breaks subscribers, and an unknown one is refused', 
 	assert.throws(() => withReach('all' as never), /its `reach` is 'all'/);
 });
 
-test('erasures, views and aggregates refuse an event that may be lost', async () => {
-	const view = { version: 1, tables: {}, from: { Prices }, on: { Prices: { changed: () => {} } } };
-	assert.throws(() => projection('view', view), /has no event 'changed'/);
+test('erasures, projections and aggregates refuse an event that may be lost', async () => {
+	const definition = {
+		version: 1,
+		tables: {},
+		from: { Prices },
+		on: { Prices: { changed: () => {} } },
+	};
+	assert.throws(() => projection('projection', definition), /has no event 'changed'/);
 	const Price = aggregate('price', {
 		state: z.int(),
 		initial: 0,

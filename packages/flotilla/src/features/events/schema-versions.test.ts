@@ -19,11 +19,11 @@ const toCents: Upcaster = (old) => ({ ...old, amount: Number(old.amount) * 100 }
 interface Release {
 	readonly major?: number;
 	readonly from?: readonly Upcaster[];
-	readonly view?: number;
+	readonly projectionVersion?: number;
 }
 
-/** Starts a till whose view keeps the amounts of its sales. */
-async function start(dataDir: string, { major = 1, from = [], view = 1 }: Release) {
+/** Starts a till whose projection keeps the amounts of its sales. */
+async function start(dataDir: string, { major = 1, from = [], projectionVersion = 1 }: Release) {
 	const Till = contract('till', {
 		version: major,
 		commands: { sell: { input: Sale }, forgetVersions: {} },
@@ -31,7 +31,7 @@ async function start(dataDir: string, { major = 1, from = [], view = 1 }: Releas
 		events: { sold: { data: Sale, key: 'id', from } },
 	});
 	const sales = projection('sales', {
-		version: view,
+		version: projectionVersion,
 		tables: { sold: { columns: 'id text primary key, amount bigint not null' } },
 		from: { till: Till },
 		on: {
@@ -65,7 +65,7 @@ async function start(dataDir: string, { major = 1, from = [], view = 1 }: Releas
 	return { ...fleet.client(Till), warnings, [Symbol.asyncDispose]: () => fleet.close() };
 }
 
-test('a view that was built before an upcaster warns until its version is raised', async () => {
+test('a projection that was built before an upcaster warns until its version is raised', async () => {
 	await using data = await mkdtempDisposable(join(tmpdir(), 'tills-'));
 	const warningsOf = async (release: Release) => {
 		await using till = await start(data.path, release);
@@ -73,10 +73,10 @@ test('a view that was built before an upcaster warns until its version is raised
 	};
 	assert.deepEqual(await warningsOf({}), []);
 	assert.deepEqual(await warningsOf({ from: [toCents] }), [
-		'a view was built before an upcaster of its events',
+		'a projection was built before an upcaster of its events',
 	]);
-	assert.deepEqual(await warningsOf({ from: [toCents], view: 2 }), []);
-	assert.deepEqual(await warningsOf({ from: [toCents], view: 2 }), []);
+	assert.deepEqual(await warningsOf({ from: [toCents], projectionVersion: 2 }), []);
+	assert.deepEqual(await warningsOf({ from: [toCents], projectionVersion: 2 }), []);
 });
 
 test('unversioned events of an earlier major version count as version 1 after the upgrade', async () => {
@@ -86,7 +86,7 @@ test('unversioned events of an earlier major version count as version 1 after th
 		await till.sell({ id: 'a', amount: 10 });
 		await till.forgetVersions();
 	}
-	await (await start(data.path, { major: 2, view: 2 }))[Symbol.asyncDispose]();
-	await using till = await start(data.path, { major: 2, from: [toCents], view: 3 });
+	await (await start(data.path, { major: 2, projectionVersion: 2 }))[Symbol.asyncDispose]();
+	await using till = await start(data.path, { major: 2, from: [toCents], projectionVersion: 3 });
 	assert.deepEqual(await till.first(), { id: 'a', amount: 1_000 });
 });

@@ -65,7 +65,7 @@ const atlas = service(
 	}),
 );
 
-test('a view gets personal fields, and after an erasure no file keeps a byte of them', async () => {
+test('a projection gets personal fields, and after an erasure no file keeps a byte of them', async () => {
 	using folder = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
 	await using fleet = await run(app('town', [people, atlas]), {
 		dataDir: folder.path,
@@ -86,14 +86,14 @@ test('a view gets personal fields, and after an erasure no file keeps a byte of 
 	assert.deepEqual(filesWithStreet(), []);
 });
 
-test('a view of personal fields must handle their erasure', () => {
+test('a projection of personal fields must handle their erasure', () => {
 	assert.throws(
 		() => projection('careless', { ...homes, on: { people: { moved } } }),
 		/must also handle 'forgotten'/,
 	);
 });
 
-test('the error of a stuck view quotes no personal field', async () => {
+test('the error of a stuck projection quotes no personal field', async () => {
 	const failing = projection('failing', {
 		...homes,
 		on: { people: { moved: ({ street }) => assert.fail(`no ${street}`), forgotten: () => {} } },

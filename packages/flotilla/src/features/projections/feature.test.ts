@@ -8,7 +8,7 @@ import { limits } from '../../limits.ts';
 import { Notes, TestedNotes } from '../event-streaming/testing-notes.ts';
 import { projection } from './projection.ts';
 
-/** A view with a row for each note. Its handler fails on the texts in `poison`. */
+/** A projection with a row for each note. Its handler fails on the texts in `poison`. */
 function lines(version: number, { poison = new Set<string>(), more = '' } = {}) {
 	return projection('lines', {
 		version,
@@ -38,13 +38,13 @@ const shown = (notes: TestedNotes, after?: string | string[]) =>
 const tablesOf = (notes: TestedNotes) =>
 	select(notes, sql`select name as line from sqlite_schema where name like 'lines%' order by name`);
 const progress = async (notes: TestedNotes) =>
-	(await notes.operate('GET', '/events/views')).at(-1) ?? {};
+	(await notes.operate('GET', '/events/projections')).at(-1) ?? {};
 const stuck = (notes: TestedNotes) =>
 	notes.until(0, async () => 'error' in (await progress(notes)));
 const built = (notes: TestedNotes) =>
 	notes.until(100, async () => (await progress(notes)).state === 'live');
 
-test('a new view has the earlier events, and a read sees its own writes without a timer', async () => {
+test('a new projection has the earlier events, and a read sees its own writes without a timer', async () => {
 	await using notes = new TestedNotes();
 	await notes.start();
 	await notes.write(['a']);
@@ -60,7 +60,7 @@ test('a new view has the earlier events, and a read sees its own writes without 
 	await assert.rejects(inTransaction, /only in read\(\): lines.all/);
 });
 
-test('a poison event stops its view just before it, visibly, until the handler is mended', async () => {
+test('a poison event stops its projection just before it, visibly, until the handler is mended', async () => {
 	await using notes = new TestedNotes();
 	const poison = new Set(['d']);
 	await notes.start({ projections: [lines(1, { poison })] });
@@ -79,10 +79,12 @@ test('a poison event stops its view just before it, visibly, until the handler i
 	const swallowing = notes.call(({ read }) =>
 		read((t) => t.all(Line)`select line from ${all}`.catch(() => []), { after: token }),
 	);
-	await assert.rejects(meanwhile(notes.clock, swallowing, 100), { code: 'FLOTILLA_VIEW_BEHIND' });
+	await assert.rejects(meanwhile(notes.clock, swallowing, 100), {
+		code: 'FLOTILLA_PROJECTION_BEHIND',
+	});
 	const metrics = notes.fleet.telemetry.metrics.prometheusText();
-	assert.match(metrics, /^flotilla_view_lag_positions\{.*\} 601$/m);
-	assert.match(metrics, /^flotilla_view_lag_seconds\{.*\} [1-9]/m);
+	assert.match(metrics, /^flotilla_projection_lag_positions\{.*\} 601$/m);
+	assert.match(metrics, /^flotilla_projection_lag_seconds\{.*\} [1-9]/m);
 	poison.clear();
 	await notes.until(1_000, async () => !('error' in (await progress(notes))));
 	assert.equal(await shown(notes, 'notes:latest'), `a1 b1 c1 d1${' x1'.repeat(600)}`);
@@ -113,7 +115,7 @@ test('queries read the old version until the new one is built, and those of new 
 	assert.equal(await shown(notes), 'a2 b2 c2 d2');
 });
 
-test('a view keeps its log beyond retention for a rebuild, and unused tables go', async () => {
+test('a projection keeps its log beyond retention for a rebuild, and unused tables go', async () => {
 	await using notes = new TestedNotes();
 	await notes.start({ projections: [lines(1)] });
 	await shown(notes, await notes.write([...'abc']));
@@ -123,14 +125,14 @@ test('a view keeps its log beyond retention for a rebuild, and unused tables go'
 	const left = (tables: string) =>
 		notes.until(limits.logSweepEveryMs, async () => (await tablesOf(notes)) === tables);
 	await left('lines_v2_g2_all');
-	await notes.operate('POST', '/events/rebuild?view=lines');
+	await notes.operate('POST', '/events/rebuild?projection=lines');
 	await left('lines_v2_g3_all');
 	assert.equal(await shown(notes), 'a2 b2 c2');
 	await notes.start({ projections: [] });
 	await left('');
 });
 
-test('a rebuild repairs a view whose log was restored from an older backup', async () => {
+test('a rebuild repairs a projection whose log was restored from an older backup', async () => {
 	await using notes = new TestedNotes();
 	await notes.start({ projections: [lines(1)] });
 	await shown(notes, await notes.write([...'abc']));
@@ -146,7 +148,7 @@ test('a rebuild repairs a view whose log was restored from an older backup', asy
 	await notes.start({ projections: [lines(1)] });
 	await shown(notes, await notes.write(['!']));
 	assert.match(String((await progress(notes)).error), /ends before the cursor/);
-	await notes.operate('POST', '/events/rebuild?view=lines');
+	await notes.operate('POST', '/events/rebuild?projection=lines');
 	await built(notes);
 	assert.equal(await shown(notes), 'a1 x1 y1 z1 !1');
 	assert.equal((await progress(notes)).error, undefined);

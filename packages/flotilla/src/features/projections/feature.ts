@@ -1,23 +1,24 @@
 import type { Feature, FeatureParts } from '../../service/feature.ts';
-import { ServiceViews } from './service-views.ts';
+import { ServiceProjections } from './service-projections.ts';
 
-/** The projections feature: views that follow logs, and `read(…, { after })`. */
+/** The projections feature: projections that follow logs, and `read(…, { after })`. */
 export function projections(parts: FeatureParts): Feature {
 	const all = parts.services
 		.filter((service) => service.projections !== undefined)
-		.map((service) => new ServiceViews(service, parts));
-	const each = <T>(work: (views: ServiceViews) => Promise<T>): Promise<T[]> =>
+		.map((service) => new ServiceProjections(service, parts));
+	const each = <T>(work: (projections: ServiceProjections) => Promise<T>): Promise<T[]> =>
 		Promise.all(all.map(work));
 	return {
 		operations: {
-			'GET /events/views': async () => (await each((views) => views.progress())).flat(),
+			'GET /events/projections': async () =>
+				(await each((projections) => projections.progress())).flat(),
 			'POST /events/rebuild': async ({ query }) =>
-				(await each((views) => views.rebuild(query.get('view') ?? ''))).flat(),
+				(await each((projections) => projections.rebuild(query.get('projection') ?? ''))).flat(),
 		},
 		start: async () => {
-			for (const views of all) await views.start();
+			for (const projections of all) await projections.start();
 		},
-		ready: async () => void (await each((views) => views.ready())),
-		close: async () => void (await each((views) => views.close())),
+		ready: async () => void (await each((projections) => projections.ready())),
+		close: async () => void (await each((projections) => projections.close())),
 	};
 }

@@ -15,8 +15,8 @@ import { readData, upcastEvent } from '../events/stored-data.ts';
 import { latest } from '../events/token.ts';
 import { type Generation, rewoundError } from './generations.ts';
 import { pipelined } from './pipelined.ts';
+import type { ProjectionRuntime, Source } from './runtime.ts';
 import { storedName, tablePieces } from './table-names.ts';
-import type { Source, View } from './view.ts';
 
 /** How a generation gets on with one log. */
 interface LogProgress {
@@ -36,21 +36,21 @@ const retryFirstMs = 50;
 export class GenerationWriter {
 	/** The last known state. */
 	generation: Generation;
-	readonly #view: View;
+	readonly #runtime: ProjectionRuntime;
 	readonly #tables: Projecting['tables'];
 	readonly #paces = new Map<Source, LogProgress>();
 
-	constructor(view: View, generation: Generation) {
-		this.#view = view;
+	constructor(runtime: ProjectionRuntime, generation: Generation) {
+		this.#runtime = runtime;
 		this.generation = generation;
-		const names = Object.keys(view.projection.layout);
+		const names = Object.keys(runtime.projection.layout);
 		this.#tables = tablePieces(names, (table) => storedName(generation, table));
 	}
 
 	/** How far the generation is behind the last known head of a log. */
 	lag(source: Source): { readonly positions: number; readonly seconds: number } {
 		const positions = Math.max(0, (source.log.head ?? 0) - this.#cursorOf(source));
-		const nowMs = this.#view.host.clock.wallMs();
+		const nowMs = this.#runtime.host.clock.wallMs();
 		const { atMs = nowMs } = this.#paceOf(source);
 		return { positions, seconds: positions === 0 ? 0 : Math.max(0, nowMs - atMs) / 1_000 };
 	}
@@ -58,7 +58,7 @@ export class GenerationWriter {
 	/** The time until the next batch of a log is due; `Infinity` when there is none. */
 	dueInMs(source: Source): number {
 		if (this.lag(source).positions === 0) return Number.POSITIVE_INFINITY;
-		return this.#paceOf(source).dueMs - this.#view.host.clock.monotonicMs();
+		return this.#paceOf(source).dueMs - this.#runtime.host.clock.monotonicMs();
 	}
 
 	/** Applies the next batch of a log. @returns Whether it did; otherwise `generation` may be out of date. */
@@ -95,7 +95,7 @@ export class GenerationWriter {
 	}
 
 	async #commit(source: Source, page: Page): Promise<boolean> {
-		const { store, logger, moved, projection } = this.#view;
+		const { store, logger, moved, projection } = this.#runtime;
 		const { generation } = this;
 		const read = page.until - Math.max(this.#cursorOf(source), page.first - 1);
 		const cursors = { ...generation.cursors, [source.name]: page.until };
@@ -106,15 +106,15 @@ export class GenerationWriter {
 		if (page.events.some(({ event }) => projection.handlers.get(event)?.type.erases))
 			store.database.purge?.();
 		if ((generation.cursors[source.name] ?? 0) + 1 < page.first) {
-			const fields = { view: generation.view, emitter: source.name };
-			logger.warn('a view may lack events that the log has deleted', fields);
+			const fields = { projection: generation.projection, emitter: source.name };
+			logger.warn('a projection may lack events that the log has deleted', fields);
 		}
 		return true;
 	}
 
 	/** Validates events, which may await anything, and returns the work of their transaction, which may not. */
 	async #batchOf(events: readonly PageEvent[]): Promise<(session: SqlSession) => Promise<void>> {
-		const { projection, host } = this.#view;
+		const { projection, host } = this.#runtime;
 		const context = {
 			...backgroundContext(TraceContext.root(host.random)),
 			inTransaction: true,
@@ -141,18 +141,18 @@ export class GenerationWriter {
 		const [event] = events;
 		if (event !== undefined) pace.count = Math.ceil(events.length / 2);
 		if (events.length > 1) return;
-		const handler = `the view ${this.generation.view}${event ? ` on ${event.event}` : ''}`;
-		this.#view.host.onHandlerError?.(handler, error);
+		const handler = `the projection ${this.generation.projection}${event ? ` on ${event.event}` : ''}`;
+		this.#runtime.host.onHandlerError?.(handler, error);
 		const pauseMaxMs = isTransient(error) ? limits.pollEveryMs : limits.deliveryRetryMaxMs;
 		const pauseMs = backoffMs(++pace.failures, retryFirstMs, pauseMaxMs);
-		pace.dueMs = this.#view.host.clock.monotonicMs() + pauseMs;
+		pace.dueMs = this.#runtime.host.clock.monotonicMs() + pauseMs;
 		if (isTransient(error)) return;
 		pace.error = event === undefined ? errorText(error) : this.#describe(event, error);
 	}
 
 	/** Names a poison event and its error, without its personal fields. */
 	#describe(stored: PageEvent, error: unknown): string {
-		const { type } = this.#view.projection.handlers.get(stored.event) as ProjectionHandler;
+		const { type } = this.#runtime.projection.handlers.get(stored.event) as ProjectionHandler;
 		const current = upcastEvent(type, stored);
 		const shown =
 			type.personal && 'value' in current
@@ -162,9 +162,10 @@ export class GenerationWriter {
 	}
 
 	async #report(error: string | undefined): Promise<void> {
-		const { store, logger } = this.#view;
+		const { store, logger } = this.#runtime;
 		if (error === this.generation.error || this.generation.error?.endsWith(rewoundError)) return;
-		if (error !== undefined) logger.error('a view is stuck', { view: this.generation.view, error });
+		if (error !== undefined)
+			logger.error('a projection is stuck', { projection: this.generation.projection, error });
 		await store.report(this.generation, error);
 		this.generation = { ...this.generation, error };
 	}

@@ -5,7 +5,7 @@ import type { GenerationId } from './table-names.ts';
 export type Cursors = Readonly<Record<string, number>>;
 
 /**
- * One set of the tables of a view. It is `building` until it has caught up, `live` while queries read it, and
+ * One set of the tables of a projection. It is `building` until it has caught up, `live` while queries read it, and
  * `retired` until it is dropped. A version has at most one that builds, and one that is live.
  */
 export interface Generation extends GenerationId {
@@ -22,14 +22,14 @@ export interface Generation extends GenerationId {
 }
 
 /** Ends the error of a generation whose log has gone back. Only a rebuild removes that error. */
-export const rewoundError = 'ends before the cursor: rebuild the view';
+export const rewoundError = 'ends before the cursor: rebuild the projection';
 
 type Version = Pick<Projection, 'name' | 'version'>;
 
 /** The generations to which this version applies events, the live one first. */
 export function maintained(all: readonly Generation[], { name, version }: Version): Generation[] {
 	return all
-		.filter((one) => one.view === name && one.version === version && one.state !== 'retired')
+		.filter((one) => one.projection === name && one.version === version && one.state !== 'retired')
 		.sort((left, right) => left.number - right.number);
 }
 
@@ -38,7 +38,7 @@ export function readable(
 	all: readonly Generation[],
 	{ name, version }: Version,
 ): Generation | undefined {
-	const live = all.filter((one) => one.view === name && one.state === 'live');
+	const live = all.filter((one) => one.projection === name && one.state === 'live');
 	return live.find((one) => one.version === version) ?? live.at(-1);
 }
 

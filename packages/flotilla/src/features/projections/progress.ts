@@ -1,8 +1,9 @@
 import { type Generation, rewoundError } from './generations.ts';
-import type { View } from './view.ts';
+import type { ProjectionRuntime } from './runtime.ts';
 
-/** A generation of a view, as `flotilla events views` shows it. */
-export interface ViewProgress extends Pick<Generation, 'view' | 'version' | 'state' | 'error'> {
+/** A generation of a projection, as `flotilla events projections` shows it. */
+export interface ProjectionProgress
+	extends Pick<Generation, 'projection' | 'version' | 'state' | 'error'> {
 	readonly service: string;
 	readonly generation: number;
 	/** The positions that it has yet to read, in all its logs. Absent while one of them does not answer. */
@@ -16,11 +17,19 @@ export interface ViewProgress extends Pick<Generation, 'view' | 'version' | 'sta
 
 /** Compares a generation with its logs. Any instance can do that, not only the one that writes it. */
 export async function progressOf(
-	{ sources, store, host }: View,
+	{ sources, store, host }: ProjectionRuntime,
 	generation: Generation,
-): Promise<ViewProgress> {
-	const { view, version, number, state, error, cursors, positionsRead, createdAtMs } = generation;
-	const known = { service: store.database.name, view, version, generation: number, state, error };
+): Promise<ProjectionProgress> {
+	const { projection, version, number, state, error, cursors, positionsRead, createdAtMs } =
+		generation;
+	const known = {
+		service: store.database.name,
+		projection,
+		version,
+		generation: number,
+		state,
+		error,
+	};
 	const nowMs = host.clock.wallMs();
 	const lag = { lagPositions: 0, lagSeconds: 0 };
 	for (const { name, log, events } of sources) {

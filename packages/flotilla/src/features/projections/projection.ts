@@ -10,7 +10,7 @@ import { checkHandlesErasure } from '../events/erasure-rules.ts';
 import { placeholder, tablePieces } from './table-names.ts';
 
 /**
- * Defines a view: tables that are derived from events, and can be built again from them. Each event takes effect
+ * Defines a projection: tables that are derived from events, and can be built again from them. Each event takes effect
  * once, in the order of its log.
  *
  * @param name 1 to 24 of `a-z`, `0-9` and `_`, starting with a letter.

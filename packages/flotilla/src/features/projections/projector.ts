@@ -3,17 +3,17 @@ import { BackgroundTask, type TaskLease } from '../../host/background-task.ts';
 import { limits } from '../../limits.ts';
 import { GenerationWriter } from './generation-writer.ts';
 import { hasReached, maintained } from './generations.ts';
-import type { Source, View } from './view.ts';
+import type { ProjectionRuntime, Source } from './runtime.ts';
 
 /**
- * Keeps one version of a view up to date. Each round gives a batch to the live generation and then one to the
+ * Keeps one version of a projection up to date. Each round gives a batch to the live generation and then one to the
  * generation that builds, so the second catches up with the first however fast events come.
  *
  * Instances that share a database elect one of them for each version. That only saves work: the cursor decides
  * whose batch commits.
  */
 export class Projector {
-	readonly #view: View;
+	readonly #runtime: ProjectionRuntime;
 	readonly #lease: TaskLease | undefined;
 	/** Has no lease itself, because an instance may stand in for the holder. */
 	readonly #task: BackgroundTask;
@@ -27,10 +27,11 @@ export class Projector {
 	#holdsLease = false;
 
 	/** @param instance The name of this instance. */
-	constructor(view: View, instance: string) {
-		const { store, host, projection, logger } = view;
+	constructor(runtime: ProjectionRuntime, instance: string) {
+		const { store, host, projection, logger } = runtime;
 		const { name, version } = projection;
-		this.#view = view;
+		this.#runtime = runtime;
+		// The stored name of the lease must not change.
 		this.#lease = taskLease(`view ${name}@${version}`, {
 			database: store.database,
 			host,
@@ -42,7 +43,10 @@ export class Projector {
 			run: () => this.#run(),
 			retryDelayMs: limits.pollEveryMs,
 			onError: (error) => {
-				logger.warn('a view could not be updated', { view: name, error: String(error) });
+				logger.warn('a projection could not be updated', {
+					projection: name,
+					error: String(error),
+				});
 				this.#loadedAtMs = Number.NEGATIVE_INFINITY;
 			},
 		});
@@ -65,7 +69,7 @@ export class Projector {
 	/** Works without the lease for as long as a lease lasts, because its holder seems to have stopped. */
 	standIn(): void {
 		if (this.#isInCharge) return;
-		this.#standsInUntilMs = this.#view.host.clock.monotonicMs() + limits.deliveryLeaseMs;
+		this.#standsInUntilMs = this.#runtime.host.clock.monotonicMs() + limits.deliveryLeaseMs;
 		this.reload();
 	}
 
@@ -73,7 +77,7 @@ export class Projector {
 		return (
 			this.#lease === undefined ||
 			this.#holdsLease ||
-			this.#view.host.clock.monotonicMs() < this.#standsInUntilMs
+			this.#runtime.host.clock.monotonicMs() < this.#standsInUntilMs
 		);
 	}
 
@@ -87,7 +91,7 @@ export class Projector {
 		if (this.#isInCharge) await this.#round();
 		else this.#writers = [];
 		this.#measure();
-		const { sources } = this.#view;
+		const { sources } = this.#runtime;
 		const delayMs = Math.min(
 			...this.#writers.flatMap((writer) => sources.map((source) => writer.dueInMs(source))),
 		);
@@ -96,7 +100,7 @@ export class Projector {
 	}
 
 	async #round(): Promise<void> {
-		const { sources, host } = this.#view;
+		const { sources, host } = this.#runtime;
 		if (host.clock.monotonicMs() - this.#loadedAtMs >= limits.viewsReadEveryMs) await this.#load();
 		await this.#rebuildAsFault();
 		for (const source of sources) this.#watch(source);
@@ -115,19 +119,21 @@ export class Projector {
 	}
 
 	async #rebuildAsFault(): Promise<void> {
-		const { store, projection, host } = this.#view;
+		const { store, projection, host } = this.#runtime;
 		const isSettled = this.#writers.every(({ generation }) => generation.state === 'live');
-		if (!isSettled || host.faults?.strikes('point.view-rebuilt') !== true) return;
+		if (!isSettled || host.faults?.strikes('point.projection-rebuilt') !== true) return;
 		await store.rebuild(projection);
 		await this.#load();
 	}
 
 	async #load(): Promise<void> {
-		const { store, projection, host } = this.#view;
+		const { store, projection, host } = this.#runtime;
 		this.#loadedAtMs = host.clock.monotonicMs();
 		this.#writers = maintained(await store.list(), projection).map((generation) => {
 			const known = this.#writers.find((one) => one.generation.number === generation.number);
-			return Object.assign(known ?? new GenerationWriter(this.#view, generation), { generation });
+			return Object.assign(known ?? new GenerationWriter(this.#runtime, generation), {
+				generation,
+			});
 		});
 		if (this.#writers.length > 0) return;
 		// This process was away for so long that another version has dropped its tables.
@@ -136,11 +142,11 @@ export class Projector {
 	}
 
 	async #switchTo({ generation }: GenerationWriter, rewound: readonly string[]): Promise<void> {
-		const { store, logger, moved } = this.#view;
+		const { store, logger, moved } = this.#runtime;
 		this.#loadedAtMs = Number.NEGATIVE_INFINITY;
 		if (!(await store.switchTo(generation, rewound))) return;
-		const { view, version, positionsRead: positions } = generation;
-		logger.info('a view was built', { view, version, positions });
+		const { projection, version, positionsRead: positions } = generation;
+		logger.info('a projection was built', { projection, version, positions });
 		moved();
 		this.#task.wake();
 	}
@@ -151,7 +157,7 @@ export class Projector {
 		this.#watched.add(source);
 		const { log } = source;
 		const { head } = log;
-		// Views share a log, so another one may hear of a new head meanwhile.
+		// Projections share a log, so another one may hear of a new head meanwhile.
 		void this.#hold(source)
 			.then(() => (log.head === head ? log.changed() : undefined))
 			.then(() => {
@@ -161,11 +167,11 @@ export class Projector {
 	}
 
 	async #hold(source: Source): Promise<void> {
-		const nowMs = this.#view.host.clock.monotonicMs();
+		const nowMs = this.#runtime.host.clock.monotonicMs();
 		const heldAtMs = this.#heldAtMs.get(source) ?? Number.NEGATIVE_INFINITY;
 		if (nowMs - heldAtMs < limits.subscriptionRenewEveryMs) return;
 		try {
-			await source.log.hold(this.#view.projection.name);
+			await source.log.hold(this.#runtime.projection.name);
 			this.#heldAtMs.set(source, nowMs);
 		} catch {
 			// The next round tries again.
@@ -173,20 +179,20 @@ export class Projector {
 	}
 
 	#measure(): void {
-		const { sources, store, projection, telemetry } = this.#view;
+		const { sources, store, projection, telemetry } = this.#runtime;
 		for (const source of sources) {
 			const labels = {
 				service: store.database.name,
-				view: `${projection.name}@${projection.version}`,
+				projection: `${projection.name}@${projection.version}`,
 				emitter: source.name,
 			};
 			const { positions = 0, seconds = 0 } = this.#writers[0]?.lag(source) ?? {};
 			const gauge = (name: string, help: string) => telemetry.metrics.gauge(name, help, labels);
 			gauge(
-				'flotilla.view.lag_positions',
-				'Positions of a log that a view has yet to read.',
+				'flotilla.projection.lag_positions',
+				'Positions of a log that a projection has yet to read.',
 			).value = positions;
-			gauge('flotilla.view.lag[s]', 'The age of the event at its cursor.').value = seconds;
+			gauge('flotilla.projection.lag[s]', 'The age of the event at its cursor.').value = seconds;
 		}
 	}
 }

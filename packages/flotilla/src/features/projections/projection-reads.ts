@@ -8,19 +8,19 @@ import { retryWhileAway } from '../event-streaming/insist.ts';
 import { readHead } from '../event-streaming/log-positions.ts';
 import type { ChangeSignal } from '../events/change-signal.ts';
 import { latest, parseToken } from '../events/token.ts';
+import type { GenerationStore } from './generation-store.ts';
 import { type Cursors, type Generation, readable } from './generations.ts';
 import { refuseProjection } from './projection.ts';
-import { replacePlaceholders, storedName, viewsNamed } from './table-names.ts';
-import type { Source, View } from './view.ts';
-import type { ViewStore } from './view-store.ts';
+import type { ProjectionRuntime, Source } from './runtime.ts';
+import { projectionsNamed, replacePlaceholders, storedName } from './table-names.ts';
 
-export interface ViewReadsParts {
-	readonly views: readonly View[];
-	readonly store: ViewStore;
-	/** Signals that a view has moved on. */
+export interface ProjectionReadsParts {
+	readonly runtimes: readonly ProjectionRuntime[];
+	readonly store: GenerationStore;
+	/** Signals that a projection has moved on. */
 	readonly moves: ChangeSignal;
-	/** Called when a read has waited for a second, and the view has not moved. */
-	readonly stalled: (view: View) => void;
+	/** Called when a read has waited for a second, and the projection has not moved. */
+	readonly stalled: (runtime: ProjectionRuntime) => void;
 	readonly clock: Clock;
 }
 
@@ -29,32 +29,32 @@ interface Attempt {
 	readonly wanted: Cursors;
 	/** Why it must wait, and run again. */
 	obstacle?: string;
-	/** The view that lacks events, if that is the obstacle. */
-	behind?: View;
-	/** A view whose tables were those of another version. */
+	/** The projection that lacks events, if that is the obstacle. */
+	behind?: ProjectionRuntime;
+	/** A projection whose tables were those of another version. */
 	borrowed?: string;
 }
 
-/** A statement with the views that it reads, and its text for the generations that it read last. */
+/** A statement with the projections that it reads, and its text for the generations that it read last. */
 interface Template {
-	readonly views: readonly View[];
+	readonly runtimes: readonly ProjectionRuntime[];
 	generations: string;
 	strings: SqlStatement['strings'];
 }
 
 /**
- * The snapshots of a service that has views. A statement that names a view reads the catalogue first, in the same
+ * The snapshots of a service that has projections. A statement that names a projection reads the catalogue first, in the same
  * snapshot. So it finds the tables that were live then, and knows exactly which events they have.
  */
-export class ViewReads {
-	readonly #parts: ViewReadsParts;
+export class ProjectionReads {
+	readonly #parts: ProjectionReadsParts;
 	readonly #templates = new WeakMap<SqlStatement['strings'], Template>();
 
-	constructor(parts: ViewReadsParts) {
+	constructor(parts: ProjectionReadsParts) {
 		this.#parts = parts;
 	}
 
-	/** @throws {FlotillaError} `FLOTILLA_VIEW_BEHIND`, `FLOTILLA_POSITION_INVALID` */
+	/** @throws {FlotillaError} `FLOTILLA_PROJECTION_BEHIND`, `FLOTILLA_POSITION_INVALID` */
 	async snapshot<T>(
 		work: (session: SqlSession) => Promise<T>,
 		request: SnapshotRequest,
@@ -81,7 +81,7 @@ export class ViewReads {
 			const nowMs = clock.monotonicMs();
 			const leftMs = Math.floor(endMs - nowMs);
 			if (leftMs <= 0) throw this.#behind(obstacle);
-			// The obstacle names the position of the view.
+			// The obstacle names the position of the projection.
 			if (obstacle !== last.obstacle) last = { obstacle, sinceMs: nowMs };
 			else if (behind !== undefined && nowMs - last.sinceMs >= limits.pollEveryMs) stalled(behind);
 			if (isFirst) {
@@ -114,11 +114,12 @@ export class ViewReads {
 	}
 
 	#logOf(service: string): Source['log'] | undefined {
-		return this.#parts.views.flatMap(({ sources }) => sources).find(({ name }) => name === service)
-			?.log;
+		return this.#parts.runtimes
+			.flatMap(({ sources }) => sources)
+			.find(({ name }) => name === service)?.log;
 	}
 
-	/** Turns tokens into positions. Leaves out those of logs from which no view is derived. */
+	/** Turns tokens into positions. Leaves out those of logs from which no projection is derived. */
 	async #positionsOf(request: SnapshotRequest): Promise<Cursors> {
 		const { after = [], cancellation: call } = request;
 		const { clock } = this.#parts;
@@ -168,17 +169,17 @@ export class ViewReads {
 		return {
 			query: async (statement) => {
 				const template = this.#templateOf(statement);
-				if (template.views.length === 0) return session.query(statement);
+				if (template.runtimes.length === 0) return session.query(statement);
 				catalogue ??= this.#parts.store.list(session);
 				const all = await catalogue;
-				const chosen = template.views.map((view) => this.#choose(view, all, attempt));
+				const chosen = template.runtimes.map((runtime) => this.#choose(runtime, all, attempt));
 				return session.query(withTables(statement, template, chosen));
 			},
 		};
 	}
 
-	#choose(view: View, all: readonly Generation[], attempt: Attempt): Generation {
-		const { projection, sources } = view;
+	#choose(runtime: ProjectionRuntime, all: readonly Generation[], attempt: Attempt): Generation {
+		const { projection, sources } = runtime;
 		const refuse = (reason: string): never => {
 			attempt.obstacle = `'${projection.name}' ${reason}`;
 			throw this.#behind(attempt.obstacle);
@@ -187,7 +188,7 @@ export class ViewReads {
 		for (const { name } of sources) {
 			const [has = 0, needs = 0] = [generation.cursors[name], attempt.wanted[name]];
 			if (has >= needs) continue;
-			attempt.behind = view;
+			attempt.behind = runtime;
 			refuse(`has read ${name} up to position ${has}, not ${needs}`);
 		}
 		if (generation.version !== projection.version) attempt.borrowed = projection.name;
@@ -197,22 +198,22 @@ export class ViewReads {
 	#templateOf({ strings }: SqlStatement): Template {
 		const known = this.#templates.get(strings);
 		if (known !== undefined) return known;
-		const views = viewsNamed(strings.join('?')).map(
+		const runtimes = projectionsNamed(strings.join('?')).map(
 			(name) =>
-				this.#parts.views.find(({ projection }) => projection.name === name) ??
+				this.#parts.runtimes.find(({ projection }) => projection.name === name) ??
 				refuseProjection(
 					name,
 					`'${this.#parts.store.database.name}' reads it, but does not list it in \`projections\``,
 				),
 		);
-		const template = { views, generations: '', strings };
+		const template = { runtimes, generations: '', strings };
 		this.#templates.set(strings, template);
 		return template;
 	}
 
 	#behind(reason: string): FlotillaError {
-		const message = `A read of ${this.#parts.store.database.name} waited for a view in vain: ${reason}.`;
-		return new FlotillaError('FLOTILLA_VIEW_BEHIND', message);
+		const message = `A read of ${this.#parts.store.database.name} waited for a projection in vain: ${reason}.`;
+		return new FlotillaError('FLOTILLA_PROJECTION_BEHIND', message);
 	}
 }
 

@@ -3,9 +3,9 @@ import type { Host } from '../../host/host.ts';
 import type { Projection } from '../../service/projection.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { FollowedLog } from '../event-streaming/followed-log.ts';
-import type { ViewStore } from './view-store.ts';
+import type { GenerationStore } from './generation-store.ts';
 
-/** A log from which a view is derived. */
+/** A log from which a projection is derived. */
 export interface Source {
 	/** The name of the emitting service. */
 	readonly name: string;
@@ -15,13 +15,13 @@ export interface Source {
 }
 
 /** A projection in a running process. */
-export interface View {
+export interface ProjectionRuntime {
 	readonly projection: Projection;
 	readonly sources: readonly Source[];
-	readonly store: ViewStore;
+	readonly store: GenerationStore;
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly logger: Logger;
-	/** Tells the waiting queries of all instances that the view has moved on. */
+	/** Tells the waiting queries of all instances that the projection has moved on. */
 	readonly moved: () => void;
 }

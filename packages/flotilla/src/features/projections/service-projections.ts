@@ -8,25 +8,26 @@ import type { Service } from '../../service/service.ts';
 import { requireDatabase } from '../../work/calling-context.ts';
 import { FollowedLog } from '../event-streaming/followed-log.ts';
 import { ChangeSignal } from '../events/change-signal.ts';
+import { GenerationStore } from './generation-store.ts';
 import { readable } from './generations.ts';
-import { progressOf, type ViewProgress } from './progress.ts';
+import { type ProjectionProgress, progressOf } from './progress.ts';
 import { refuseProjection } from './projection.ts';
+import { ProjectionReads } from './projection-reads.ts';
 import { Projector } from './projector.ts';
-import type { Source, View } from './view.ts';
-import { ViewReads } from './view-reads.ts';
-import { ViewStore } from './view-store.ts';
+import type { ProjectionRuntime, Source } from './runtime.ts';
 
 /** The notifications between the instances of a service. */
+// These strings pass between processes of different releases.
 const messages = { moved: 'view moved', rebuilds: 'view rebuilds' } as const;
 
-/** The views of one service in this process. */
-export class ServiceViews {
+/** The projections of one service in this process. */
+export class ServiceProjections {
 	readonly #parts: FeatureParts;
 	readonly #projections: readonly Projection[];
-	readonly #store: ViewStore;
+	readonly #store: GenerationStore;
 	readonly #moves: ChangeSignal;
-	/** The newest version of each view. Older ones only keep their tables up to date. */
-	readonly #views: readonly View[];
+	/** The newest version of each projection. Older ones only keep their tables up to date. */
+	readonly #runtimes: readonly ProjectionRuntime[];
 	readonly #projectors: readonly Projector[];
 	readonly #sweeper: BackgroundTask;
 	#isClosed = false;
@@ -36,20 +37,27 @@ export class ServiceViews {
 		const { host, telemetry, units, peers } = parts;
 		const { contract, projections = [] } = service;
 		const unit = requireDatabase(units.get(contract.name), contract.name);
-		const store = new ViewStore(unit.database, host.clock);
+		const store = new GenerationStore(unit.database, host.clock);
 		const moves = new ChangeSignal(host.clock);
 		const moved = (): void => {
 			moves.changed(undefined);
 			unit.database.notify(messages.moved);
 		};
 		const shared = { store, host, telemetry, moved, logger: loggerOf(telemetry, contract.name) };
-		const views = withSources(service, parts).map((one) => ({ ...one, ...shared }));
-		const newest = views.filter(
+		const runtimes = withSources(service, parts).map((one) => ({ ...one, ...shared }));
+		const newest = runtimes.filter(
 			({ projection: own }) =>
 				!projections.some(({ name, version }) => name === own.name && version > own.version),
 		);
-		const stalled = (view: View): void => this.#projectors[views.indexOf(view)]?.standIn();
-		const reads = new ViewReads({ views: newest, store, moves, stalled, clock: host.clock });
+		const stalled = (runtime: ProjectionRuntime): void =>
+			this.#projectors[runtimes.indexOf(runtime)]?.standIn();
+		const reads = new ProjectionReads({
+			runtimes: newest,
+			store,
+			moves,
+			stalled,
+			clock: host.clock,
+		});
 		unit.snapshot = (work, request) => reads.snapshot(work, request);
 		unit.database.onNotify((message) => {
 			if (message === messages.moved) moves.changed(undefined);
@@ -59,32 +67,32 @@ export class ServiceViews {
 		this.#projections = projections;
 		this.#store = store;
 		this.#moves = moves;
-		this.#views = newest;
-		this.#projectors = views.map((view) => new Projector(view, peers.instance));
+		this.#runtimes = newest;
+		this.#projectors = runtimes.map((runtime) => new Projector(runtime, peers.instance));
 		this.#sweeper = new BackgroundTask({
 			clock: host.clock,
 			intervalMs: limits.viewRetiredKeptMs,
 			run: () => store.sweep(projections),
 			onError: (error) => {
 				const fields = { service: contract.name, error: String(error) };
-				telemetry.log('warn', 'old tables of views could not be dropped', fields);
+				telemetry.log('warn', 'old tables of runtimes could not be dropped', fields);
 			},
 		});
 	}
 
 	async start(): Promise<void> {
 		for (const { name } of await this.#store.open(this.#projections)) {
-			this.#parts.telemetry.log('warn', 'a view was built before an upcaster of its events', {
+			this.#parts.telemetry.log('warn', 'a projection was built before an upcaster of its events', {
 				service: this.#store.database.name,
-				view: name,
-				remedy: 'If the upcaster changes a value that the view stores, raise its version.',
+				projection: name,
+				remedy: 'If the upcaster changes a value that the projection stores, raise its version.',
 			});
 		}
 		for (const projector of this.#projectors) projector.start();
 		this.#sweeper.start();
 	}
 
-	/** Waits until no view borrows the tables of another version, so that a rolling deploy keeps its instances so long. */
+	/** Waits until no projection borrows the tables of another version, so that a rolling deploy keeps its instances so long. */
 	async ready(): Promise<void> {
 		if (!this.#store.database.shared) return;
 		using moved = this.#moves.watch('');
@@ -99,30 +107,32 @@ export class ServiceViews {
 		}
 		throw new FlotillaError(
 			'FLOTILLA_UNAVAILABLE',
-			'This process stopped before its views were built.',
+			'This process stopped before its projections were built.',
 		);
 	}
 
-	async progress(): Promise<readonly ViewProgress[]> {
+	async progress(): Promise<readonly ProjectionProgress[]> {
 		const all = (await this.#store.list()).filter(({ state }) => state !== 'retired');
-		const ofView = (view: View) =>
-			all.filter((one) => one.view === view.projection.name).map((one) => progressOf(view, one));
-		return Promise.all(this.#views.flatMap(ofView));
+		const progressOfAll = (runtime: ProjectionRuntime) =>
+			all
+				.filter((one) => one.projection === runtime.projection.name)
+				.map((one) => progressOf(runtime, one));
+		return Promise.all(this.#runtimes.flatMap(progressOfAll));
 	}
 
-	/** Begins to build a view again. @returns The new generation; none if the service has no such view. */
+	/** Begins to build a projection again. @returns The new generation; none if the service has no such projection. */
 	async rebuild(
-		view: string,
-	): Promise<readonly Pick<ViewProgress, 'service' | 'view' | 'generation'>[]> {
+		wanted: string,
+	): Promise<readonly Pick<ProjectionProgress, 'service' | 'projection' | 'generation'>[]> {
 		const { database } = this.#store;
-		const projection = this.#views
+		const projection = this.#runtimes
 			.map((one) => one.projection)
-			.find(({ name }) => [name, `${database.name}/${name}`].includes(view));
+			.find(({ name }) => [name, `${database.name}/${name}`].includes(wanted));
 		if (projection === undefined) return [];
 		const { number } = await this.#store.rebuild(projection);
 		this.#reload();
 		database.notify(messages.rebuilds);
-		return [{ service: database.name, view: projection.name, generation: number }];
+		return [{ service: database.name, projection: projection.name, generation: number }];
 	}
 
 	async close(): Promise<void> {
@@ -139,11 +149,11 @@ export class ServiceViews {
 	}
 }
 
-/** Finds the logs of each projection. Views of one log share its long poll. */
+/** Finds the logs of each projection. Projections of one log share its long poll. */
 function withSources(
 	{ contract, needs, projections = [] }: Service,
 	{ peers, host: { clock } }: FeatureParts,
-): readonly Pick<View, 'projection' | 'sources'>[] {
+): readonly Pick<ProjectionRuntime, 'projection' | 'sources'>[] {
 	const logs = [contract, ...Object.values(needs)].map((emitter) => ({
 		emitter,
 		log: new FollowedLog({ reader: contract.name, emitter, peers, clock }),

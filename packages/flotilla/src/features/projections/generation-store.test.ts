@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { nodeHost } from '../../node/node-host.ts';
 import { Notes } from '../event-streaming/testing-notes.ts';
+import { GenerationStore } from './generation-store.ts';
 import type { Generation } from './generations.ts';
 import { projection } from './projection.ts';
-import { ViewStore } from './view-store.ts';
 
 const lines = projection('lines', {
 	version: 1,
@@ -16,13 +16,13 @@ const lines = projection('lines', {
 	on: { notes: { written: () => {} } },
 });
 
-test('a writer that knows an old state neither moves a generation nor makes the view go back', async () => {
+test('a writer that knows an old state neither moves a generation nor makes the projection go back', async () => {
 	await using opened = new AsyncDisposableStack();
-	const { path: folder } = opened.use(await mkdtempDisposable(join(tmpdir(), 'views-')));
+	const { path: folder } = opened.use(await mkdtempDisposable(join(tmpdir(), 'projections-')));
 	const { databases, clock } = nodeHost();
 	const database = await databases.open('notes', { folder });
 	opened.defer(() => database.close());
-	const store = new ViewStore(database, clock);
+	const store = new GenerationStore(database, clock);
 	const newest = async () => (await store.list()).at(-1) ?? assert.fail();
 	const advance = (generation: Generation, notes: number) =>
 		store.advance(generation, { cursors: { notes }, positionsRead: notes }, async () => {});

@@ -10,7 +10,7 @@ import { type Cursors, type Generation, hasReached, maintained, unneeded } from 
 import { refuseProjection } from './projection.ts';
 import { type GenerationId, storedName } from './table-names.ts';
 
-/** Views are disposable, so their catalogue needs no migration: it appears with the first of them. */
+/** Projections are disposable, so their catalogue needs no migration: it appears with the first of them. */
 const catalogue = `create table if not exists flotilla_views (
 	name text not null,
 	version bigint not null,
@@ -25,8 +25,8 @@ const catalogue = `create table if not exists flotilla_views (
 	primary key (name, number)
 )`;
 
-/** The generations of the views in the database of one service. */
-export class ViewStore {
+/** The generations of the projections in the database of one service. */
+export class GenerationStore {
 	readonly database: Database;
 	readonly #clock: Clock;
 
@@ -66,7 +66,7 @@ export class ViewStore {
 		});
 	}
 
-	/** Lists all generations, the oldest of each view first. */
+	/** Lists all generations, the oldest of each projection first. */
 	async list(session?: SqlSession): Promise<readonly Generation[]> {
 		if (session === undefined) {
 			return singleStatement(this.database, 'snapshot', (own) => this.list(own));
@@ -100,13 +100,13 @@ export class ViewStore {
 	}
 
 	/**
-	 * Makes queries read a generation, unless the one that it replaces is ahead: a view never goes back.
+	 * Makes queries read a generation, unless the one that it replaces is ahead: a projection never goes back.
 	 *
 	 * @param rewound The logs that have gone back themselves.
 	 * @returns Whether it has switched.
 	 */
 	switchTo(next: GenerationId, rewound: readonly string[]): Promise<boolean> {
-		const { view: name, version, number } = next;
+		const { projection: name, version, number } = next;
 		return this.database.transaction(async (session) => {
 			await this.#claim(session, { name, version });
 			const own = maintained(await this.list(session), { name, version });
@@ -155,8 +155,8 @@ export class ViewStore {
 			select name, number from flotilla_views where used_at_ms <= ${this.#now} - ${limits.viewUnusedKeptMs}
 				or (state = 'retired' and used_at_ms <= ${this.#now} - ${limits.viewRetiredKeptMs})`);
 		if (rows.length === 0) return [];
-		return unneeded(await this.list(session), running).filter(({ view, number }) =>
-			rows.some((row) => row.name === view && row.number === number),
+		return unneeded(await this.list(session), running).filter(({ projection, number }) =>
+			rows.some((row) => row.name === projection && row.number === number),
 		);
 	}
 
@@ -177,13 +177,13 @@ export class ViewStore {
 	}
 
 	async #create(session: ScriptSession, projection: Projection): Promise<GenerationId> {
-		const { name: view, version, layout } = projection;
+		const { name, version, layout } = projection;
 		const { rows } = await session.query(sql`
 			insert into flotilla_views (name, version, number, state, definition, created_at_ms, used_at_ms)
-			values (${view}, ${version}, (select coalesce(max(number), 0) + 1 from flotilla_views where name = ${view}),
+			values (${name}, ${version}, (select coalesce(max(number), 0) + 1 from flotilla_views where name = ${name}),
 				'building', ${definitionOf(projection)}, ${this.#now}, ${this.#now})
 			returning number`);
-		const generation = { view, version, number: Number(rows[0]?.number) };
+		const generation = { projection: name, version, number: Number(rows[0]?.number) };
 		for (const [table, { columns, indexes = [] }] of Object.entries(layout)) {
 			const name = storedName(generation, table);
 			await session.script(`create table ${name} (${columns}\n)`);
@@ -212,8 +212,8 @@ function withoutTables(
 	});
 }
 
-function rowOf({ view, version, number }: GenerationId): Sql {
-	return sql`name = ${view} and version = ${version} and number = ${number}`;
+function rowOf({ projection, version, number }: GenerationId): Sql {
+	return sql`name = ${projection} and version = ${version} and number = ${number}`;
 }
 
 /** The tables of a projection, and its events with their schema versions. Order and white space do not count. */
@@ -244,7 +244,7 @@ function predatesUpcasters(projection: Projection, own: readonly Generation[]): 
 
 function toGeneration(row: SqlRow): Generation {
 	return {
-		view: String(row.name),
+		projection: String(row.name),
 		version: Number(row.version),
 		number: Number(row.number),
 		state: row.state as Generation['state'],

@@ -13,9 +13,9 @@ import { UsageError } from '../usage-error.ts';
 
 const PROGRESS_EVERY_MS = 1_000;
 
-interface ViewProgress {
+interface ProjectionProgress {
 	readonly service: string;
-	readonly view: string;
+	readonly projection: string;
 	readonly version: number;
 	readonly generation: number;
 	readonly state: 'building' | 'live';
@@ -26,28 +26,30 @@ interface ViewProgress {
 	readonly error?: string;
 }
 
-const nameOf = ({ service, view }: ViewProgress): string => `${service}/${view}`;
-const idOf = (row: ViewProgress): string => `${nameOf(row)} ${row.generation}`;
+const nameOf = ({ service, projection }: ProjectionProgress): string => `${service}/${projection}`;
+const idOf = (row: ProjectionProgress): string => `${nameOf(row)} ${row.generation}`;
 
-export async function views(asked: AskedProcesses): Promise<void> {
-	const answers = await askProcesses<ViewProgress>(asked, 'GET /events/views');
-	// Each instance of a service reports the same views.
+export async function projections(asked: AskedProcesses): Promise<void> {
+	const answers = await askProcesses<ProjectionProgress>(asked, 'GET /events/projections');
+	// Each instance of a service reports the same projections.
 	const all = [...new Map(answers.map((row) => [idOf(row), row])).values()];
 	printRows(all, asked.json, () => {
-		if (all.length === 0) return 'No service here has a view.';
+		if (all.length === 0) return 'No service here has a projection.';
 		const rows = all.map((row) => [nameOf(row), String(row.version), row.state, progressText(row)]);
-		return table([['VIEW', 'VERSION', 'STATE', 'PROGRESS'], ...rows]);
+		return table([['PROJECTION', 'VERSION', 'STATE', 'PROGRESS'], ...rows]);
 	});
 }
 
-export async function rebuild(view: string, asked: AskedProcesses): Promise<void> {
-	const ports = [await portOf(view, asked)];
-	const [begun] = await askOperations<ViewProgress>(ports, 'POST /events/rebuild', { view });
+export async function rebuild(projection: string, asked: AskedProcesses): Promise<void> {
+	const ports = [await portOf(projection, asked)];
+	const [begun] = await askOperations<ProjectionProgress>(ports, 'POST /events/rebuild', {
+		projection,
+	});
 	for (;;) {
-		const all = await askOperations<ViewProgress>(ports, 'GET /events/views');
+		const all = await askOperations<ProjectionProgress>(ports, 'GET /events/projections');
 		const row = all.find((one) => begun !== undefined && idOf(one) === idOf(begun));
 		if (row === undefined)
-			throw new UsageError(`Another rebuild of ${view} has replaced this one.`);
+			throw new UsageError(`Another rebuild of ${projection} has replaced this one.`);
 		const isDone = row.state === 'live';
 		printRows([row], asked.json, () => `${nameOf(row)}: ${isDone ? 'rebuilt' : progressText(row)}`);
 		if (isDone) return;
@@ -60,19 +62,21 @@ export async function rebuild(view: string, asked: AskedProcesses): Promise<void
 	}
 }
 
-/** Finds one process with the view: its instances share the tables. */
-async function portOf(view: string, { data }: AskedProcesses): Promise<OperationsPort> {
+/** Finds one process with the projection: its instances share the tables. */
+async function portOf(projection: string, { data }: AskedProcesses): Promise<OperationsPort> {
 	const found = new Map<string, OperationsPort>();
 	for (const port of findOperationsPorts(data)) {
-		for (const row of await askOperations<ViewProgress>([port], 'GET /events/views')) {
-			if (view === row.view || view === nameOf(row)) found.set(nameOf(row), port);
+		for (const row of await askOperations<ProjectionProgress>([port], 'GET /events/projections')) {
+			if (projection === row.projection || projection === nameOf(row)) found.set(nameOf(row), port);
 		}
 	}
 	const [port] = found.values();
 	if (port === undefined)
-		throw new UsageError(`No service here has a view '${view}'. See \`flotilla events views\`.`);
+		throw new UsageError(
+			`No service here has a projection '${projection}'. See \`flotilla events projections\`.`,
+		);
 	if (found.size > 1)
-		throw new UsageError(`Name one of these views: ${[...found.keys()].join(', ')}.`);
+		throw new UsageError(`Name one of these projections: ${[...found.keys()].join(', ')}.`);
 	return port;
 }
 
@@ -82,7 +86,7 @@ function progressText({
 	perSecond,
 	secondsLeft = 0,
 	error,
-}: ViewProgress): string {
+}: ProjectionProgress): string {
 	if (error !== undefined) return `stuck: ${firstLine(error)}`;
 	if (lagPositions === 0) return 'up to date';
 	const behind = `${quantity(lagPositions, 'position')} behind`;

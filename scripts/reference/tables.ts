@@ -1,7 +1,10 @@
+import { globSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { limitRanges } from '@flotilla/gateway';
+import { gatewayLimitTable } from '@flotilla/gateway';
 import { errorTable } from 'flotilla';
-import { faults, limits } from 'flotilla/engine';
+import { faults } from 'flotilla/engine';
+import { type LimitTable, limitTable } from 'flotilla/run';
 import { table } from './markdown.ts';
 import { type Member, membersOf } from './members.ts';
 import { activities, messages, metrics, spans } from './telemetry.ts';
@@ -14,7 +17,8 @@ const EFFECTS = {
 	done: 'it took effect',
 } as const;
 
-const number = (text: string): string => Number(text.replaceAll('_', '')).toLocaleString('en');
+const number = (value: string | number): string =>
+	Number(`${value}`.replaceAll('_', '')).toLocaleString('en').replace('∞', '`Infinity`');
 
 const ofMembers =
 	(head: string, cells: (member: Member) => readonly string[]) =>
@@ -28,17 +32,39 @@ const ofMembers =
 			]),
 		);
 
+const fixedLimits = ofMembers('limit | value | what it bounds', ({ value }) => [number(value)]);
+
+function rangesOf(limits: LimitTable): string {
+	return table(
+		'limit | default | range | what it bounds',
+		Object.entries(limits).map(([name, limit]) => [
+			`\`${name}\``,
+			number(limit.default),
+			`${number(limit.min)} to ${number(limit.max)}`,
+			limit.description,
+		]),
+	);
+}
+
+/** A section for the `limits.ts` of each directory below `directory`, so that a new one cannot be left out. */
+function fixedLimitsIn(directory = ''): string {
+	const sections = globSync('*/**/limits.ts', { cwd: `${root}/${directory}` })
+		.sort()
+		.map((file) => {
+			const path = `${directory}/${file}`;
+			const [, name] = /export const (\w+)/.exec(readFileSync(`${root}/${path}`, 'utf8')) ?? [];
+			return `### \`${dirname(file)}\`\n\n${fixedLimits(path, name)}`;
+		});
+	return sections.join('\n\n');
+}
+
 /** Makes the text between two markers, by the first word of the marker. */
 export const TABLES: Readonly<Record<string, (...words: string[]) => string | Promise<string>>> = {
 	options: ofMembers('option | required | meaning', ({ isOptional }) => [isOptional ? '' : 'yes']),
 	members: ofMembers('member | meaning', () => []),
-	limits: ofMembers('limit | value | what it bounds', ({ name, value }) => [
-		number(/^[\d_]+$/.test(value) ? value : `${limits[name as keyof typeof limits]}`),
-	]),
-	ranges: ofMembers('limit | standard | range | what it bounds', ({ name }) => {
-		const { min, standard, max } = limitRanges[name as keyof typeof limitRanges];
-		return [number(`${standard}`), `${number(`${min}`)} to ${number(`${max}`)}`];
-	}),
+	limits: fixedLimits,
+	'limit-table': (name) => rangesOf(name === 'gateway' ? gatewayLimitTable : limitTable),
+	'fixed-limits': fixedLimitsIn,
 	faults: (family) =>
 		table(
 			'fault | what happens',

@@ -14,7 +14,10 @@ const fleet = await run(app, {
 		token: FLEET_TOKEN,
 		...(options.postgres === undefined && { registry: registryOf(ports) }),
 	},
-	...(options.postgres !== undefined && { databases: databasesOn(options.postgres) }),
+	...(options.postgres !== undefined && {
+		databases: databasesOn(options.postgres),
+		limits: { databaseConnections: 4 },
+	}),
 	logLevel: 'error',
 });
 await fleet.ready();

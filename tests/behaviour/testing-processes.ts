@@ -65,7 +65,7 @@ export async function openProcesses(
 				token: FLEET_TOKEN,
 				...(server === undefined && { registry: registryOf(ports) }),
 			},
-			...(server && { databases: databasesOn(server) }),
+			...(server && { databases: databasesOn(server), limits: { databaseConnections: 4 } }),
 		}),
 	);
 	return {
@@ -78,7 +78,7 @@ export async function openProcesses(
 
 /** The databases of a process, and the registry of its fleet. */
 export function databasesOn(server: { readonly url: string; readonly prefix: string }) {
-	return postgres({ ...server, layout: 'schema', maxConnections: 4 });
+	return postgres({ ...server, layout: 'schema' });
 }
 
 export const FLEET_TOKEN = 'the token of this test fleet';

@@ -14,7 +14,7 @@ export function testOnPostgres(
 		try {
 			await work({ url, prefix });
 		} finally {
-			const databases = postgres({ url, layout: 'schema', prefix, maxConnections: 1 });
+			const databases = postgres({ url, layout: 'schema', prefix });
 			const broom = await databases.open('broom', { folder: '' });
 			const drops = [...services, 'broom'].map(
 				(service) => `drop schema if exists ${prefix}${service} cascade`,

@@ -34,7 +34,8 @@ const filesFor = (database: object) => ({
 		import { customerTokens } from '${shop}/customer-tokens.ts';
 		export default {
 			port: 0, logLevel: 'warn', fleetToken: 'the token of this test', auth: { verifier: customerTokens },
-			database: postgres({ ...${JSON.stringify(database)}, layout: 'schema', maxConnections: 4 }),
+			database: postgres({ ...${JSON.stringify(database)}, layout: 'schema' }),
+			limits: { databaseConnections: 4 },
 		};`,
 });
 

@@ -13,7 +13,8 @@ import type { ScoresOptions } from './scores-test.ts';
 const [WRITERS, TIMES] = [16, 4];
 const { dataDir, rounds, version, database } = JSON.parse(process.argv[2] ?? '') as ScoresOptions;
 const databases = database && {
-	databases: postgres({ ...database, layout: 'schema', maxConnections: 12 }),
+	databases: postgres({ ...database, layout: 'schema' }),
+	limits: { databaseConnections: 12 },
 };
 await using fleet = await run(scores(version), { dataDir, logLevel: 'error', ...databases });
 const [games, league] = [fleet.client(Games), fleet.client(League)];

@@ -11,7 +11,8 @@ const fleet = await run(app, {
 	dataDir,
 	logLevel: 'error',
 	...(database !== undefined && {
-		databases: postgres({ ...database, layout: 'schema', maxConnections: 8 }),
+		databases: postgres({ ...database, layout: 'schema' }),
+		limits: { databaseConnections: 8 },
 	}),
 });
 

@@ -32,6 +32,7 @@ test(
 			const fleet = await run(club, {
 				dataDir: join(folder, name),
 				databases: databasesOn(server),
+				limits: { databaseConnections: 4 },
 				logLevel: 'error',
 			});
 			return opened.use(fleet).client(Members);

@@ -7,10 +7,13 @@ import { lockSuite } from '@flotilla/conformance';
 import { etcd } from '@flotilla/etcd';
 import { zookeeper } from '@flotilla/zookeeper';
 import { app, contract, type HeldLock, service } from 'flotilla';
-import { limits, nodeHost, SqlLocks } from 'flotilla/engine';
+import { nodeHost, SqlLocks } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import { startInstance } from './testing-instance.ts';
 import { insist } from './testing-servers.ts';
+
+/** As docs/reference/limits.md states them. */
+const lockLimits = { waiters: 1_000, locksPerInstance: 10_000, locksPerCall: 100 };
 
 const patient = { ttlMs: 3_600_000, waitMs: 100_000 };
 const overloaded = { code: 'FLOTILLA_OVERLOADED', effect: 'none' };
@@ -141,13 +144,13 @@ test('a lock has 1,000 waiters, which operators see, and which leave with their 
 	await instance.act(({ lock }) => lock('a/b', patient));
 	const callers = new AbortController();
 	const cancelled = { code: 'FLOTILLA_CANCELLED', effect: 'none' };
-	const waits = times(limits.lockWaiters / 100, () =>
+	const waits = times(lockLimits.waiters / 100, () =>
 		instance.act(
 			({ lock }) => Promise.all(times(100, () => assert.rejects(lock('a/b', patient), cancelled))),
 			callers.signal,
 		),
 	);
-	await insist(() => hasWaiters(limits.lockWaiters));
+	await insist(() => hasWaiters(lockLimits.waiters));
 	await assert.rejects(
 		instance.act(({ lock }) => lock('a/b', patient)),
 		overloaded,
@@ -160,10 +163,10 @@ test('a lock has 1,000 waiters, which operators see, and which leave with their 
 test('a call has 100 locks, and an instance 10,000', async () => {
 	await using instance = await startInstance();
 	let held: HeldLock[] = [];
-	for (let call = 0; call < limits.locks / limits.locksOfCall; call++) {
+	for (let call = 0; call < lockLimits.locksPerInstance / lockLimits.locksPerCall; call++) {
 		await instance.act(async ({ lock }) => {
 			held = await Promise.all(
-				times(limits.locksOfCall, (index) => lock(`${call} ${index}`, patient)),
+				times(lockLimits.locksPerCall, (index) => lock(`${call} ${index}`, patient)),
 			);
 			await assert.rejects(lock('more'), overloaded);
 		});

@@ -194,7 +194,7 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/database/lease.ts',
 		changes: [
 			[
-				'		return this.#seen.stillMs >= limits.deliveryLeaseMs ? this.#take(this.#seen) : false;',
+				'		return this.#seen.stillMs >= this.#parts.leaseMs ? this.#take(this.#seen) : false;',
 				'		return false;',
 			],
 		],
@@ -668,7 +668,7 @@ export const bank: readonly Mutant[] = [
 		name: 'a hasty caller opens the breaker for all',
 		story: 'A call that misses its deadline speaks against the instance, however short that was.',
 		file: 'packages/flotilla/src/call/attempts.ts',
-		changes: [['isImpatience(error.code, tookMs, operation.timeoutMs)', 'false']],
+		changes: [['isImpatience(error.code, tookMs, timeoutMs)', 'false']],
 		simulations: [spared],
 	},
 	{
@@ -792,7 +792,7 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/database/membership.ts',
 		changes: [
 			[
-				'			const isAlive = seen.stillMs < limits.deliveryLeaseMs;\n',
+				'			const isAlive = seen.stillMs < this.#parts.leaseMs;\n',
 				'			const isAlive = seen.renewal > 0;\n',
 			],
 		],

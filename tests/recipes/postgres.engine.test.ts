@@ -6,7 +6,8 @@ for (const recipe of recipes) {
 	const name = `${recipe.page} in two instances on PostgreSQL: ${recipe.claim}`;
 	testOnPostgres(name, recipe.services, (database) => {
 		const instance = () => ({
-			databases: postgres({ ...database, layout: 'schema', maxConnections: 4 }),
+			databases: postgres({ ...database, layout: 'schema' }),
+			limits: { databaseConnections: 4 },
 		});
 		return checkRecipe(recipe, [instance(), instance()]);
 	});

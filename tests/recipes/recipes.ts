@@ -156,7 +156,7 @@ export const recipes: readonly Recipe[] = [
 /** Runs the code of a recipe's page in one instance for each of the options, and checks its claim. */
 export async function checkRecipe(
 	{ page, file, services, check }: Recipe,
-	instances: readonly Pick<RunOptions, 'databases'>[],
+	instances: readonly Pick<RunOptions, 'databases' | 'limits'>[],
 ): Promise<void> {
 	const exported = await importFence<{ default?: App } & Record<string, Service>>(page, file);
 	const printed =

@@ -45,7 +45,7 @@ export async function serveConsole(
 			auth,
 			title: 'Flotilla console',
 			pages: [{ at: '/', folder: page }],
-			limits: { drainTimeoutMs: 1_000 },
+			limits: { drainMs: 1_000 },
 		}),
 	);
 	return opened.move();

@@ -64,7 +64,9 @@ export type {
 export type { Disk, DiskFile, DiskLock, OpenOptions } from './host/disk.ts';
 // Faults.
 export { type FaultName, type FaultPoint, type FaultPoints, faults } from './host/faults.ts';
+export { formatLimits } from './host/format-limits.ts';
 export type { Host } from './host/host.ts';
+export { hostLimits } from './host/limits.ts';
 export type {
 	LockClaim,
 	LockPlace,
@@ -87,7 +89,7 @@ export type {
 export type { RandomSource } from './host/random.ts';
 export { eitherRegistry, serviceName } from './host/registry.ts';
 export { type TextKind, type TypedText, typedText } from './host/typed-text.ts';
-export { limits } from './limits.ts';
+export { defaultLimits, type Limits } from './limits.ts';
 export { NodeCryptography } from './node/cryptography.ts';
 export { NodeDatabases } from './node/databases.ts';
 export { inEmptyContext } from './node/empty-context.ts';
@@ -105,6 +107,7 @@ export { bucketBoundsSeconds } from './telemetry/histogram.ts';
 // The wire.
 export { describeFrames } from './transport/describe-frames.ts';
 export { bareMessage } from './transport/error-body.ts';
+export { transportLimits } from './transport/limits.ts';
 export type { CallClaims, CertifiedProcess, Mesh } from './transport/mesh.ts';
 // Rates that several processes count together.
 export type {

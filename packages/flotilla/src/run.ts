@@ -16,6 +16,13 @@ export { backoffMs } from './host/backoff.ts';
 export type { Address, TlsOptions } from './host/network.ts';
 export { type Endpoint, type Registry, staticRegistry } from './host/registry.ts';
 export { readWhole, writeWhole } from './host/whole-file.ts';
+export {
+	type LimitDefinition,
+	type Limits,
+	type LimitTable,
+	type LimitValues,
+	limitTable,
+} from './limits.ts';
 export { type DnsOptions, dns } from './node/dns-registry.ts';
 export { fileRegistry } from './node/file-registry.ts';
 export { LogView } from './node/log-view.ts';
@@ -29,7 +36,9 @@ export {
 export type { CallOrigin, Fleet, Health } from './run/fleet.ts';
 export { main } from './run/main.ts';
 export { type MigrateOptions, migrateApp } from './run/migrate-app.ts';
-export { checkData, checkOptions, type RunOptions, run } from './run/run.ts';
+export { resolveLimits, resolveLimitTable, shutdownTimeoutMs } from './run/resolve-limits.ts';
+export { checkData, checkOptions, run } from './run/run.ts';
+export type { RunOptions } from './run/run-options.ts';
 export type {
 	Feature,
 	FeatureFactory,

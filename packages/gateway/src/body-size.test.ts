@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { contract } from 'flotilla';
 import { z } from 'zod';
 import { largestBody } from './body-size.ts';
-import { completeLimits } from './limits.ts';
+import { resolveGatewayLimits } from './limits.ts';
 
-const limits = completeLimits();
+const limits = resolveGatewayLimits();
 
 function largest(input: z.ZodType) {
 	const Tested = contract('tested', { version: 1, queries: { ask: { input } } });

@@ -165,7 +165,7 @@ test('event streams end, and say that it is not the end of their values', async 
 });
 
 test('a request that does not end in time is cut off', async () => {
-	await using gateway = await openTestGateway({ limits: { drainTimeoutMs: 200 } });
+	await using gateway = await openTestGateway({ limits: { drainMs: 200 } });
 	using connection = await gateway.connect();
 	connection.write(get('/v1/held/a'));
 	const signal = await gateway.handlers.begun('a');

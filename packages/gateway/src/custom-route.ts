@@ -1,6 +1,6 @@
 import { type Client, type Contract, FlotillaError, type Principal } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
-import { limitRanges } from './limits.ts';
+import { gatewayLimitTable } from './limits.ts';
 
 /** Access to a route of your own. */
 export interface RouteOptions {
@@ -58,7 +58,7 @@ export function route(address: string, options: RouteOptions, handle: RouteHandl
 		refuse('it must look like GET /reports/{month}');
 	const [, method = '', path = ''] = found;
 	if (typeof auth !== 'string' || auth === '') refuse("auth must be 'public' or a scope");
-	const { max } = limitRanges.bodyBytes;
+	const { max } = gatewayLimitTable.bodyBytes;
 	if (!(Number.isInteger(bodyBytes) && bodyBytes >= 0 && bodyBytes <= max)) {
 		refuse(`bodyBytes must be 0 to ${max}`);
 	}

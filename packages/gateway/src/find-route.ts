@@ -2,7 +2,7 @@ import findMyWay from 'find-my-way';
 import type { Contract } from 'flotilla';
 import type { GatewayOptions } from './gateway.ts';
 import { proxiedMethods } from './gateway-routes.ts';
-import { completeLimits } from './limits.ts';
+import { resolveGatewayLimits } from './limits.ts';
 import { graphqlPath, ownPaths } from './own-routes.ts';
 import { loadPages } from './pages/page-folder.ts';
 import { PageRoutes } from './pages/page-routes.ts';
@@ -90,7 +90,7 @@ export async function findRoute(
 
 async function grpcEntries(contracts: readonly Contract[]): Promise<readonly Entry[]> {
 	const { grpcServices } = await import('./grpc/grpc-methods.ts');
-	const { methods } = grpcServices(contracts, undefined, completeLimits());
+	const { methods } = grpcServices(contracts, undefined, resolveGatewayLimits());
 	return [...methods].map(([path, { operation }]) => ({
 		path,
 		reachable: operation,

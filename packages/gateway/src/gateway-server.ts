@@ -87,7 +87,7 @@ export class GatewayServer {
 		await this.connections.acceptWaiting();
 		await listener.close();
 		this.#parts.pipeline.endStreams();
-		await this.connections.drain(this.#options.limits.drainTimeoutMs);
+		await this.connections.drain(this.#options.limits.drainMs);
 		await this.#parts.upstreams.close();
 		await this.#router.options.rates.close();
 		this.#options.tls?.close();

@@ -12,7 +12,7 @@ import type { GatewayRoute } from './gateway-routes.ts';
 import { GatewayServer, type ServerOptions } from './gateway-server.ts';
 import { GatewayTls, type GatewayTlsOptions, type RenewedTls } from './gateway-tls.ts';
 import type { Link } from './graphql/link.ts';
-import { completeLimits, type GatewayLimits } from './limits.ts';
+import { type GatewayLimits, resolveGatewayLimits } from './limits.ts';
 import { type GatewayListener, listen } from './listener.ts';
 import { loadPages, type Pages } from './pages/page-folder.ts';
 import { LocalRateCounter } from './rates/rate-counter.ts';
@@ -107,7 +107,7 @@ export interface Gateway extends AsyncDisposable {
 	 * Closes gracefully. Reports that the gateway is not ready, and sends `Connection: close` with every
 	 * response. Accepts connections for another 250 ms, so that load balancers can react. Then stops
 	 * listening, ends event streams, closes each connection once it is idle, and cuts off the rest after
-	 * `drainTimeoutMs`.
+	 * `drainMs`.
 	 *
 	 * Requests on accepted connections get a response within that time. Connections made after it stopped
 	 * listening are refused. A connection that the operating system had accepted, but not yet handed over, may
@@ -132,7 +132,10 @@ export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promi
 	if (options.listener !== undefined && (options.port ?? options.host) !== undefined) {
 		throw new TypeError('gateway() takes either `listener`, or `port` and `host`.');
 	}
-	const limits = completeLimits(options.limits);
+	const limits = resolveGatewayLimits({
+		...options.limits,
+		drainMs: options.limits?.drainMs ?? fleet.limits.drainMs,
+	});
 	await using opened = new AsyncDisposableStack();
 	const listener =
 		options.listener ??

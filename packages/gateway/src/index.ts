@@ -26,7 +26,12 @@ export type { GatewayTlsOptions, RenewedTls } from './gateway-tls.ts';
 // GraphQL.
 export { type Link, link } from './graphql/link.ts';
 // Limits.
-export { fixedLimits, type GatewayLimits, limitRanges } from './limits.ts';
+export {
+	fixedLimits,
+	type GatewayLimits,
+	gatewayLimitTable,
+	resolveGatewayLimits,
+} from './limits.ts';
 export { type GatewayListener, type ListenOptions, listen } from './listener.ts';
 export type { Pages } from './pages/page-folder.ts';
 // Errors.

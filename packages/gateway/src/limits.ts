@@ -1,99 +1,185 @@
 import { FlotillaError } from 'flotilla';
+import { type LimitValues, limitTable, resolveLimitTable } from 'flotilla/run';
 
-/** The limits of a gateway that operators may change, within the ranges of `limitRanges`. */
-export interface GatewayLimits {
-	/** Bytes of a body, where the schema of the operation has no smaller bound; a larger one gets 413. */
-	readonly bodyBytes: number;
-	/** Bytes of a request of gRPC, where the schema of the operation has no smaller bound; a larger one gets RESOURCE_EXHAUSTED. */
-	readonly grpcMessageBytes: number;
-	/** Bytes of the bodies of all requests in progress. Beyond it, the slowest senders get 503. */
-	readonly bodiesBytes: number;
-	/** Bytes of the request line and headers together; larger ones get 431. */
-	readonly headerBytes: number;
-	/** Characters of a query string; a longer one gets 414. */
-	readonly queryLength: number;
-	/**
-	 * Fields of objects and items of arrays in a body, where the schema of the operation has no smaller bound;
-	 * more get 400.
-	 */
-	readonly jsonEntries: number;
-	/**
-	 * Nesting depth of objects and arrays in a body, where the schema of the operation has no smaller bound; a
-	 * deeper one gets 400.
-	 */
-	readonly jsonDepth: number;
-	/**
-	 * Fields and items in an answer of GraphQL; further ones fail. Every 100 characters count as one more, a call or link
-	 * as 5 more, and an error as 100.
-	 */
-	readonly graphqlValues: number;
-	/** Open connections; further ones are closed immediately. */
-	readonly connections: number;
-	/** Open connections from one address, at most half of `connections`; further ones are closed. Proxies are not limited. */
-	readonly connectionsPerAddress: number;
-	/** Requests in progress from one address on all its HTTP/2 connections; further ones are refused and can be sent again. Proxies are not limited. */
-	readonly requestsPerAddress: number;
-	/** Connections that wait for the gateway to start; further ones are closed. */
-	readonly connectionsWaiting: number;
-	/**
-	 * Attempts a minute from one address at operations with `limitAttemptsBy`, such as to sign in; further ones
-	 * get 429. Clients that have succeeded before are not counted.
-	 */
-	readonly attemptsPerAddress: number;
-	/** Attempts a minute at one account; further ones get 429. */
-	readonly attemptsPerAccount: number;
-	/** Open event streams, and WebSockets, which count as such; further ones get 503. */
-	readonly streams: number;
-	/** Open event streams of one principal, at most half of `streams`; further ones get 503. */
-	readonly streamsPerPrincipal: number;
-	/** Open event streams from one address, at most half of `streams`; further ones get 503. */
-	readonly streamsPerAddress: number;
-	/** Time from the start of a connection or request to the end of its headers; then 408. */
-	readonly headersTimeoutMs: number;
-	/** Time from the start of a request to the end of its body; then 408. */
-	readonly requestTimeoutMs: number;
-	/** How long an idle connection or WebSocket stays open. It must be longer than that of a load balancer in front. */
-	readonly keepAliveTimeoutMs: number;
-	/** How long closing waits for requests in progress before it cuts them off. */
-	readonly drainTimeoutMs: number;
-	/** Interval between heartbeats on a quiet event stream. */
-	readonly heartbeatMs: number;
-	/** How long a client may stop reading a response or event stream before it is disconnected. */
-	readonly stallTimeoutMs: number;
-}
+const ownLimits = {
+	bodyBytes: {
+		min: 1_024,
+		default: 1_048_576,
+		max: 67_108_864,
+		unit: 'bytes',
+		description:
+			'Bytes of a body, where the schema of the operation has no smaller bound; a larger one gets 413.',
+	},
+	grpcMessageBytes: {
+		min: 1_024,
+		default: 4_194_304,
+		max: 67_108_864,
+		unit: 'bytes',
+		description:
+			'Bytes of a gRPC request, where the schema of the operation has no smaller bound; a larger one gets RESOURCE_EXHAUSTED.',
+	},
+	bodiesBytes: {
+		min: 1_024,
+		default: 67_108_864,
+		max: 4_294_967_296,
+		unit: 'bytes',
+		description:
+			'Bytes of the bodies of all requests in flight. Beyond it, the slowest senders get 503.',
+	},
+	headerBytes: {
+		min: 1_024,
+		default: 16_384,
+		max: 131_072,
+		unit: 'bytes',
+		description: 'Bytes of the request line and headers together; larger ones get 431.',
+	},
+	queryLength: {
+		min: 128,
+		default: 8_192,
+		max: 65_536,
+		unit: 'characters',
+		description: 'Characters of a query string; a longer one gets 414.',
+	},
+	jsonEntries: {
+		min: 100,
+		default: 10_000,
+		max: 10_000_000,
+		unit: 'count',
+		description:
+			'Fields of objects and items of arrays in a body, where the schema of the operation has no smaller bound; more get 400.',
+	},
+	jsonDepth: {
+		min: 2,
+		default: 100,
+		max: 200,
+		unit: 'count',
+		description:
+			'Nesting depth of objects and arrays in a body, where the schema of the operation has no smaller bound; a deeper one gets 400.',
+	},
+	graphqlValues: {
+		min: 1_000,
+		default: 100_000,
+		max: 100_000_000,
+		unit: 'count',
+		description:
+			'Fields and items in a GraphQL response; further ones fail. Every 100 characters count as one more, a call or link as 5 more, and an error as 100.',
+	},
+	connections: {
+		min: 1,
+		default: 10_000,
+		max: 1_000_000,
+		unit: 'count',
+		description: 'Open connections; further ones are closed immediately.',
+	},
+	connectionsPerAddress: {
+		min: 1,
+		default: 1_000,
+		max: 1_000_000,
+		unit: 'count',
+		description:
+			'Open connections from one address, at most half of `connections`; further ones are closed. Proxies are not limited.',
+	},
+	requestsPerAddress: {
+		min: 1,
+		default: 2_000,
+		max: 100_000_000,
+		unit: 'count',
+		description:
+			'Requests in flight from one address on all its HTTP/2 connections; further ones are rejected and can be sent again. Proxies are not limited.',
+	},
+	connectionsWaiting: {
+		min: 0,
+		default: 1_000,
+		max: 100_000,
+		unit: 'count',
+		description: 'Connections that wait for the gateway to start; further ones are closed.',
+	},
+	attemptsPerAddress: {
+		min: 1,
+		default: 20,
+		max: 1_000_000,
+		unit: 'count',
+		description:
+			'Attempts a minute from one address at operations with `limitAttemptsBy`, such as to sign in; further ones get 429. Clients that have succeeded before are not counted.',
+	},
+	attemptsPerAccount: {
+		min: 1,
+		default: 10,
+		max: 1_000_000,
+		unit: 'count',
+		description: 'Attempts a minute at one account; further ones get 429.',
+	},
+	streams: {
+		min: 0,
+		default: 1_000,
+		max: 100_000,
+		unit: 'count',
+		description: 'Open event streams, and WebSockets, which count as such; further ones get 503.',
+	},
+	streamsPerPrincipal: {
+		min: 1,
+		default: 20,
+		max: 100_000,
+		unit: 'count',
+		description:
+			'Open event streams of one principal, at most half of `streams`; further ones get 503.',
+	},
+	streamsPerAddress: {
+		min: 1,
+		default: 100,
+		max: 100_000,
+		unit: 'count',
+		description:
+			'Open event streams from one address, at most half of `streams`; further ones get 503.',
+	},
+	headersTimeoutMs: {
+		min: 100,
+		default: 10_000,
+		max: 120_000,
+		unit: 'ms',
+		description:
+			'Time from the start of a connection or request to the end of its headers; then 408.',
+	},
+	requestTimeoutMs: {
+		min: 100,
+		default: 30_000,
+		max: 600_000,
+		unit: 'ms',
+		description: 'Time from the start of a request to the end of its body; then 408.',
+	},
+	keepAliveTimeoutMs: {
+		min: 100,
+		default: 65_000,
+		max: 600_000,
+		unit: 'ms',
+		description:
+			'How long an idle connection or WebSocket stays open. It must be longer than that of a load balancer in front.',
+	},
+	heartbeatMs: {
+		min: 100,
+		default: 15_000,
+		max: 300_000,
+		unit: 'ms',
+		description: 'Interval between heartbeats on a quiet event stream.',
+	},
+	stallTimeoutMs: {
+		min: 100,
+		default: 60_000,
+		max: 600_000,
+		unit: 'ms',
+		description:
+			'How long a client may stop reading a response or event stream before it is disconnected.',
+	},
+} as const;
 
-/** The ranges and defaults of the limits. */
-export const limitRanges: {
-	readonly [Name in keyof GatewayLimits]: {
-		readonly min: number;
-		readonly standard: number;
-		readonly max: number;
-	};
-} = {
-	bodyBytes: { min: 1_024, standard: 1_048_576, max: 67_108_864 },
-	grpcMessageBytes: { min: 1_024, standard: 4_194_304, max: 67_108_864 },
-	bodiesBytes: { min: 1_024, standard: 67_108_864, max: 4_294_967_296 },
-	headerBytes: { min: 1_024, standard: 16_384, max: 131_072 },
-	queryLength: { min: 128, standard: 8_192, max: 65_536 },
-	jsonEntries: { min: 100, standard: 10_000, max: 10_000_000 },
-	jsonDepth: { min: 2, standard: 100, max: 200 },
-	graphqlValues: { min: 1_000, standard: 100_000, max: 100_000_000 },
-	connections: { min: 1, standard: 10_000, max: 1_000_000 },
-	connectionsPerAddress: { min: 1, standard: 1_000, max: 1_000_000 },
-	requestsPerAddress: { min: 1, standard: 2_000, max: 100_000_000 },
-	connectionsWaiting: { min: 0, standard: 1_000, max: 100_000 },
-	attemptsPerAddress: { min: 1, standard: 20, max: 1_000_000 },
-	attemptsPerAccount: { min: 1, standard: 10, max: 1_000_000 },
-	streams: { min: 0, standard: 1_000, max: 100_000 },
-	streamsPerPrincipal: { min: 1, standard: 20, max: 100_000 },
-	streamsPerAddress: { min: 1, standard: 100, max: 100_000 },
-	headersTimeoutMs: { min: 100, standard: 10_000, max: 120_000 },
-	requestTimeoutMs: { min: 100, standard: 30_000, max: 600_000 },
-	keepAliveTimeoutMs: { min: 100, standard: 65_000, max: 600_000 },
-	drainTimeoutMs: { min: 0, standard: 10_000, max: 600_000 },
-	heartbeatMs: { min: 100, standard: 15_000, max: 300_000 },
-	stallTimeoutMs: { min: 100, standard: 60_000, max: 600_000 },
+/** The limits that `gateway(fleet, { limits })` accepts. Only `drainMs` is also a limit of `run`, and defaults to the fleet's. */
+export const gatewayLimitTable: typeof ownLimits & Pick<typeof limitTable, 'drainMs'> = {
+	...ownLimits,
+	drainMs: limitTable.drainMs,
 };
+
+/** The limits of a gateway. `gatewayLimitTable` describes them. */
+export type GatewayLimits = LimitValues<typeof gatewayLimitTable>;
 
 /** Limits that cannot be changed. */
 export const fixedLimits = {
@@ -219,21 +305,17 @@ export const fixedLimits = {
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a limit is unknown or out of range.
  */
-export function completeLimits(given: Partial<GatewayLimits> = {}): GatewayLimits {
-	for (const [name, value] of Object.entries(given)) {
-		const range = limitRanges[name as keyof GatewayLimits];
-		if (range === undefined) refuse(`the limit '${name}' is unknown`);
-		if (!Number.isSafeInteger(value) || value < range.min || value > range.max) {
-			refuse(`the limit '${name}' is ${value}, but must be ${range.min} to ${range.max}`);
-		}
-	}
-	const standard = Object.entries(limitRanges).map(([name, range]) => [name, range.standard]);
-	const limits = { ...(Object.fromEntries(standard) as unknown as GatewayLimits), ...given };
+export function resolveGatewayLimits(given: Partial<GatewayLimits> = {}): GatewayLimits {
+	const limits = resolveLimitTable(gatewayLimitTable, given);
 	if (limits.headersTimeoutMs > limits.requestTimeoutMs) {
-		refuse('headersTimeoutMs must not be longer than requestTimeoutMs');
+		refuse(
+			`headersTimeoutMs (${limits.headersTimeoutMs}) must not be longer than requestTimeoutMs (${limits.requestTimeoutMs})`,
+		);
 	}
 	if (limits.bodyBytes > limits.bodiesBytes) {
-		refuse('bodyBytes must not be larger than bodiesBytes');
+		refuse(
+			`bodyBytes (${limits.bodyBytes}) must not be larger than bodiesBytes (${limits.bodiesBytes})`,
+		);
 	}
 	const { connections, connectionsPerAddress, streams } = limits;
 	const half = (total: number, given: number): number => Math.min(given, Math.ceil(total / 2));

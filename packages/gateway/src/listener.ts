@@ -1,7 +1,7 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { FlotillaError } from 'flotilla';
 import { inEmptyContext } from 'flotilla/engine';
-import { completeLimits, fixedLimits, type GatewayLimits } from './limits.ts';
+import { fixedLimits, type GatewayLimits, resolveGatewayLimits } from './limits.ts';
 
 /** The address of a gateway that starts later. */
 export interface ListenOptions {
@@ -41,7 +41,7 @@ export interface GatewayListener extends AsyncDisposable {
  */
 export async function listen(options: ListenOptions): Promise<GatewayListener> {
 	const { port, host = '127.0.0.1' } = options;
-	const limits = completeLimits(options.limits);
+	const limits = resolveGatewayLimits(options.limits);
 	// Half-open, because a client may end its side and still read. Without delay, because responses are
 	// written whole. Paused, because nothing may be read before the gateway starts.
 	const server = createServer({ allowHalfOpen: true, noDelay: true, pauseOnConnect: true });

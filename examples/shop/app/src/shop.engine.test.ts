@@ -18,7 +18,10 @@ if (url === undefined) {
 	})) {
 		test(`${promise} (PostgreSQL)`, async () => {
 			await using schemas = freshSchemas(url);
-			await using shop = await openTestShop({ databases: schemas.databases });
+			await using shop = await openTestShop({
+				databases: schemas.databases,
+				limits: { databaseConnections: 4 },
+			});
 			await check(shop);
 		});
 	}
@@ -29,7 +32,7 @@ function freshSchemas(
 	server: string,
 ): AsyncDisposable & { readonly databases: ReturnType<typeof postgres> } {
 	const prefix = `test_${randomBytes(4).toString('hex')}_`;
-	const databases = postgres({ url: server, layout: 'schema', prefix, maxConnections: 4 });
+	const databases = postgres({ url: server, layout: 'schema', prefix });
 	return {
 		databases,
 		[Symbol.asyncDispose]: async () => {

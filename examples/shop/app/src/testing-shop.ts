@@ -39,7 +39,7 @@ export interface Customer
 }
 
 export async function openTestShop(
-	options: Pick<RunOptions, 'databases' | 'rerunTransactions'> = {},
+	options: Pick<RunOptions, 'databases' | 'limits' | 'rerunTransactions'> = {},
 ): Promise<TestShop> {
 	await using opened = new AsyncDisposableStack();
 	const dataDir = await mkdtemp(join(tmpdir(), 'shop-'));

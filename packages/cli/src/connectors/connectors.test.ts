@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { app, contract, inboundConnector } from 'flotilla';
-import { type BrokerClient, type BrokerMessage, limits } from 'flotilla/engine';
+import type { BrokerClient, BrokerMessage } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { flotilla, inFolder } from '../sim/testing-command.ts';
@@ -13,7 +13,7 @@ const Carrier = contract('carrier', {
 });
 
 test('an inbound connector waits at its limit of rejected messages, until an operator retries or drops some', async () => {
-	const most = limits.feedMessagesRejected;
+	const most = 1_000;
 	const messages = Array.from({ length: most + 1 }, (_, index) => ({
 		cursor: `${index + 1}`,
 		topic: 'scans',

@@ -10,8 +10,7 @@ import {
 	serveOf,
 	WAYS_OUT,
 } from '@flotilla/server/project';
-import { limits } from 'flotilla/engine';
-import { fileRegistry } from 'flotilla/run';
+import { fileRegistry, resolveLimits, shutdownTimeoutMs } from 'flotilla/run';
 import { UsageError } from '../usage-error.ts';
 
 /** Everything that the files of a deployment are made from. It holds no secret. */
@@ -36,7 +35,7 @@ const LAUNCHER = 'node_modules/flotilla/bin/flotilla.js';
 export const REGISTRY_FILE = '/etc/flotilla/registry.json';
 
 /** A stop waits for the requests at the gateway, then for calls, for deliveries, and for `stop` of the services. */
-export const STOP_SECONDS: number = (4 * limits.drainMs) / 1_000 + 5;
+export const STOP_SECONDS: number = shutdownTimeoutMs(resolveLimits()) / 1_000;
 
 /**
  * Checks the processes against the storage. Without `processes`, one kind of process runs the whole app.

@@ -37,7 +37,7 @@ async function run(request: DevRequest, tell: (message: DevMessage) => void): Pr
 			extendLock(app, project.folder);
 			const running = await startApp(app, settings, {
 				project,
-				drainTimeoutMs: DRAIN_MS,
+				drainMs: DRAIN_MS,
 				verifier: async (fleet, data, host) =>
 					isLoopback(host) ? developer(fleet, data) : undefined,
 			});

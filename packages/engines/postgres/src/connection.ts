@@ -1,6 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import {
-	limits,
+	hostLimits,
 	type PreparedTransaction,
 	type ServerConnection,
 	type SqlResult,
@@ -30,7 +30,7 @@ const ANSWER_GRACE_MS = 5_000;
  * After this time the server ends a transaction whose client has stopped, and releases its locks before others give up
  * on them. A transaction awaits only its statements, so a running process is never idle for so long.
  */
-const IDLE_IN_TRANSACTION_MS = limits.preparedAwaitedMs - 1_000;
+const IDLE_IN_TRANSACTION_MS = hostLimits.preparedWaitMs - 1_000;
 
 /** The driver's limit. It finds out only after it has accepted the next statement. */
 const PARAMETERS_MAX = 65_533;
@@ -153,7 +153,7 @@ export class PostgresConnection implements ServerConnection {
 			connection: {
 				application_name: `flotilla ${options.name}`,
 				statement_timeout: options.statementTimeoutMs,
-				lock_timeout: limits.preparedAwaitedMs,
+				lock_timeout: hostLimits.preparedWaitMs,
 				idle_in_transaction_session_timeout: IDLE_IN_TRANSACTION_MS,
 				// Settings of the server or the role must not change how values are printed.
 				bytea_output: 'hex',

@@ -41,11 +41,8 @@ test('busy services of one process stay within its connections', { skip }, async
 		dataDir,
 		operations: false,
 		logLevel: 'error',
-		databases: postgres({
-			url: server ?? '',
-			layout: 'schema',
-			maxConnectionsOfProcess: CONNECTIONS,
-		}),
+		databases: postgres({ url: server ?? '', layout: 'schema' }),
+		limits: { databaseConnectionsPerProcess: CONNECTIONS },
 	});
 	opened.defer(() => fleet.close());
 	const calls = contracts.flatMap((one) =>

@@ -73,7 +73,8 @@ test('no answered order is lost when the primary is killed and its standby takes
 	t.after(() => rm(dataDir, { recursive: true }));
 	await using fleet = await run(app('failover', [orders, mail]), {
 		dataDir,
-		databases: postgres({ url, maxConnections: 4 }),
+		databases: postgres({ url }),
+		limits: { databaseConnections: 4 },
 		operations: false,
 		logLevel: 'error',
 	});

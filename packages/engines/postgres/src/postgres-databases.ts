@@ -3,7 +3,9 @@ import {
 	type Database,
 	type DatabaseInspection,
 	type Databases,
+	defaultLimits,
 	endOfTurn,
+	type Limits,
 	nodeHost,
 	type OpenDatabaseOptions,
 	type RandomSource,
@@ -26,7 +28,7 @@ import { walPositions } from './wal-positions.ts';
  */
 export type PostgresLayout = 'database' | 'schema';
 
-/** The address of the server, and how services use it. */
+/** The address of the server, and how services use it. Pool sizes and the statement timeout are among the `limits` of `run`. */
 export interface PostgresOptions {
 	/**
 	 * `postgres://USER:PASSWORD@HOST:PORT/DATABASE`; add `?sslmode=verify-full` for verified TLS. Several hosts,
@@ -44,18 +46,6 @@ export interface PostgresOptions {
 	readonly layout?: PostgresLayout;
 	/** A prefix for the name of each database or schema: `a-z`, `0-9` and `_`; empty when absent. */
 	readonly prefix?: string;
-	/**
-	 * Connections for each service, without the one for notifications: 1 to 1_000; 10 when absent. Transactions that
-	 * write leave one of them free for decisions about `atomic`, so use at least 2.
-	 */
-	readonly maxConnections?: number;
-	/**
-	 * Connections of one process in all, with those for notifications: 1 to 10_000; 50 when absent. Services share them
-	 * evenly, but each may always have 3. The list of instances of a fleet needs up to 3 more.
-	 */
-	readonly maxConnectionsOfProcess?: number;
-	/** How long a statement may take before the server ends it: 1 to 3_600_000; 30_000 when absent. */
-	readonly statementTimeoutMs?: number;
 	/** Randomises the pauses after a conflict; the real random source when absent. */
 	readonly random?: Pick<RandomSource, 'next'>;
 }
@@ -82,7 +72,7 @@ export class PostgresDatabases implements Databases {
 
 	/**
 	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL is invalid.
-	 * @throws {TypeError} Another option is out of its range.
+	 * @throws {TypeError} The prefix is invalid.
 	 */
 	constructor(options: PostgresOptions) {
 		checkOptions(options);
@@ -90,16 +80,20 @@ export class PostgresDatabases implements Databases {
 	}
 
 	/** Ignores the folder. */
-	async open(name: string, { rerunShare = 0, among = 1 }: OpenDatabaseOptions): Promise<Database> {
+	async open(
+		name: string,
+		{ rerunShare = 0, among = 1, limits = defaultLimits }: OpenDatabaseOptions,
+	): Promise<Database> {
 		const servers = this.#serversOf(name);
 		const replicas = this.#replicasOf(name);
 		const { clock, random } = nodeHost();
-		const connection = this.#connectionTo(name, this.#placesOf(name).place);
+		const connection = this.#connectionTo(name, this.#placesOf(name).place, limits);
 		const options: ServerDatabaseOptions = {
 			name,
 			dialect: 'postgres',
 			connect: () => connectTo(servers, connection),
-			connectionsMax: this.#connectionsMax(among),
+			connectionsMax: connectionsPerService(limits, among),
+			queuedMax: limits.queuedTransactions,
 			clock,
 			random: this.#options.random ?? random,
 			endOfTurn,
@@ -121,7 +115,8 @@ export class PostgresDatabases implements Databases {
 	async inspect(name: string): Promise<DatabaseInspection> {
 		const places = this.#placesOf(name);
 		const servers = this.#serversOf(name);
-		const connect = (place: Place) => connectTo(servers, this.#connectionTo(name, place));
+		const connect = (place: Place) =>
+			connectTo(servers, this.#connectionTo(name, place, defaultLimits));
 		try {
 			return await inspect({ ...places, addresses: servers.addresses, connect });
 		} catch (error) {
@@ -138,21 +133,14 @@ export class PostgresDatabases implements Databases {
 			: { place: database, other: schema };
 	}
 
-	#connectionTo(name: string, place: Place): ServiceConnection {
+	#connectionTo(name: string, place: Place, limits: Limits): ServiceConnection {
 		return {
 			name,
 			physicalName: this.#physicalName(name),
-			statementTimeoutMs: this.#options.statementTimeoutMs ?? 30_000,
+			statementTimeoutMs: limits.statementTimeoutMs,
 			texts: new StatementTexts(),
 			...place,
 		};
-	}
-
-	/** The connections of one of several services, besides the one for notifications. */
-	#connectionsMax(services: number): number {
-		const { maxConnections = 10, maxConnectionsOfProcess = 50 } = this.#options;
-		const share = Math.floor(maxConnectionsOfProcess / services) - 1;
-		return Math.min(maxConnections, Math.max(2, share));
 	}
 
 	#serversOf(name: string): Servers {
@@ -177,6 +165,12 @@ export class PostgresDatabases implements Databases {
 		}
 		return physicalName;
 	}
+}
+
+/** The connections of one of several services, besides the one for notifications. */
+function connectionsPerService(limits: Limits, services: number): number {
+	const share = Math.floor(limits.databaseConnectionsPerProcess / services) - 1;
+	return Math.min(limits.databaseConnections, Math.max(2, share));
 }
 
 async function openOrMake(
@@ -229,21 +223,12 @@ async function make(servers: Servers, connection: ServiceConnection, sql: string
 }
 
 function checkOptions(options: PostgresOptions): void {
-	const { url, prefix = '', maxConnections = 10, statementTimeoutMs = 30_000 } = options;
-	const { maxConnectionsOfProcess = 50 } = options;
+	const { url, prefix = '' } = options;
 	if (typeof url !== 'function') new Servers(url, URL_SUBJECT);
 	if (typeof options.replicaUrl === 'string') new Servers(options.replicaUrl, REPLICA_SUBJECT);
 	if (!/^[a-z0-9_]*$/.test(prefix)) {
 		throw new TypeError(`a prefix has a-z, 0-9 and _, unlike ${prefix}`);
 	}
-	checkRange('maxConnections', maxConnections, 1_000);
-	checkRange('maxConnectionsOfProcess', maxConnectionsOfProcess, 10_000);
-	checkRange('statementTimeoutMs', statementTimeoutMs, 3_600_000);
-}
-
-function checkRange(name: string, value: number, most: number): void {
-	if (Number.isInteger(value) && value >= 1 && value <= most) return;
-	throw new TypeError(`${name} is a whole number from 1 to ${most}, unlike ${value}`);
 }
 
 function unavailable(database: string, servers: Servers, error: unknown): FlotillaError {

@@ -1,5 +1,5 @@
 import { type ErrorCode, FlotillaError, isFlotillaError } from 'flotilla';
-import { limits } from 'flotilla/engine';
+import { hostLimits } from 'flotilla/engine';
 
 /** An error of the server (https://www.postgresql.org/docs/15/errcodes-appendix.html). */
 interface ServerError {
@@ -43,7 +43,7 @@ export function postgresError(database: string, error: unknown): FlotillaError {
 		);
 	}
 	if (code === LOCKED) {
-		const waited = `waited ${limits.preparedAwaitedMs} ms for a row or table that another transaction has locked`;
+		const waited = `waited ${hostLimits.preparedWaitMs} ms for a row or table that another transaction has locked`;
 		return new FlotillaError(
 			'FLOTILLA_DATABASE_CONTENTION',
 			`A statement of database ${database} ${waited}. If this goes on, \`flotilla transactions list\` shows whether that one waits for its outcome.`,
@@ -53,7 +53,7 @@ export function postgresError(database: string, error: unknown): FlotillaError {
 	if (code === TOO_MANY_CONNECTIONS) {
 		return new FlotillaError(
 			'FLOTILLA_DATABASE_UNAVAILABLE',
-			`Database ${database}: ${message}. Raise 'max_connections' of the server, or lower 'maxConnectionsOfProcess'.`,
+			`Database ${database}: ${message}. Raise 'max_connections' of the server, or lower the limit 'databaseConnectionsPerProcess'.`,
 			{ details: { isCrowded: true }, cause: error },
 		);
 	}

@@ -5,6 +5,7 @@ import { type AddressInfo, connect as connectSocket, createServer, type Socket }
 import { after, describe, test } from 'node:test';
 import { type DatabaseUnderTest, databaseSuite } from '@flotilla/conformance';
 import type { Database, SqlSession, SqlStatement, SqlValue } from 'flotilla/engine';
+import { type Limits, resolveLimits } from 'flotilla/run';
 import connect from 'postgres';
 import { type PostgresLayout, type PostgresOptions, postgres } from './postgres-databases.ts';
 
@@ -38,9 +39,6 @@ function ownScenarios(url: string): void {
 	test('options that make no sense are refused at once', () => {
 		assert.throws(() => postgres({ url: 'http://127.0.0.1' }), { code: 'FLOTILLA_CONFIGURATION' });
 		assert.throws(() => postgres({ url, prefix: 'Shop"' }), TypeError);
-		assert.throws(() => postgres({ url, maxConnections: 0 }), TypeError);
-		assert.throws(() => postgres({ url, maxConnectionsOfProcess: 0 }), TypeError);
-		assert.throws(() => postgres({ url, statementTimeoutMs: 0.5 }), TypeError);
 	});
 
 	test('a name that is none, or too long, is refused', async () => {
@@ -137,7 +135,7 @@ function ownScenarios(url: string): void {
 
 	test('the rest of a transaction never runs without its beginning', async () => {
 		await using proxy = await openProxy(url);
-		const subject = await open(proxy.url, { layout: 'schema', maxConnections: 1 });
+		const subject = await open(proxy.url, { layout: 'schema', limits: { databaseConnections: 1 } });
 		const { database } = subject;
 		await makeCounter(database);
 		await database.exclusive((t) => t.script('create table blobs (bytes bytea)'));
@@ -169,7 +167,7 @@ function ownScenarios(url: string): void {
 
 	test('a transaction sends what it need not wait for at once', async () => {
 		await using proxy = await openProxy(url);
-		const subject = await open(proxy.url, { layout: 'schema', maxConnections: 1 });
+		const subject = await open(proxy.url, { layout: 'schema', limits: { databaseConnections: 1 } });
 		const { database } = subject;
 		await makeCounter(database);
 		const read = (t: SqlSession) => t.query(sql`select value from counter`);
@@ -206,7 +204,10 @@ function ownScenarios(url: string): void {
 
 	test('an answer that never comes is not waited for without end', async () => {
 		await using proxy = await openProxy(url);
-		const subject = await open(proxy.url, { layout: 'schema', statementTimeoutMs: 100 });
+		const subject = await open(proxy.url, {
+			layout: 'schema',
+			limits: { statementTimeoutMs: 100 },
+		});
 		const { database } = subject;
 		await makeCounter(database);
 		proxy.swallowAt('update counter');
@@ -219,7 +220,7 @@ function ownScenarios(url: string): void {
 	});
 
 	test('a statement that takes too long is ended by the server', async () => {
-		const subject = await open(url, { layout: 'schema', statementTimeoutMs: 100 });
+		const subject = await open(url, { layout: 'schema', limits: { statementTimeoutMs: 100 } });
 		const { database } = subject;
 		const outcome = database.transaction((t) => t.query(sql`select pg_sleep(10)`));
 		await assert.rejects(outcome, { code: 'FLOTILLA_DATABASE_UNAVAILABLE', effect: 'none' });
@@ -273,7 +274,7 @@ function ownScenarios(url: string): void {
 	});
 
 	test('a changed table does not confuse statements that were sent together', async () => {
-		const subject = await open(url, { layout: 'schema', maxConnections: 1 });
+		const subject = await open(url, { layout: 'schema', limits: { databaseConnections: 1 } });
 		const { database } = subject;
 		await makeCounter(database);
 		const everything = sql`select * from counter`;
@@ -320,7 +321,7 @@ function ownScenarios(url: string): void {
 	});
 
 	test('no more connections are made than were allowed, and none is left after closing', async () => {
-		const subject = await open(url, { layout: 'schema', maxConnections: 3 });
+		const subject = await open(url, { layout: 'schema', limits: { databaseConnections: 3 } });
 		const { database } = subject;
 		const mine = `flotilla ${database.name}`;
 		const count = async (): Promise<number> => {
@@ -335,7 +336,7 @@ function ownScenarios(url: string): void {
 	});
 
 	test('texts that are put together anew each time do not pile up on the server', async () => {
-		const subject = await open(url, { layout: 'schema', maxConnections: 1 });
+		const subject = await open(url, { layout: 'schema', limits: { databaseConnections: 1 } });
 		const { rows } = await subject.database.snapshot(async (t) => {
 			for (let index = 0; index < 100; index += 1) {
 				await t.query({ strings: [`select ${index}`], values: [] });
@@ -382,12 +383,14 @@ async function open(
 	options: Omit<PostgresOptions, 'url'> & {
 		readonly layout: PostgresLayout;
 		readonly rerunShare?: number;
+		readonly limits?: Partial<Limits>;
 	},
 ): Promise<DatabaseUnderTest> {
 	const name = freshName();
-	const { rerunShare = 0 } = options;
-	const databases = postgres({ url, ...options });
-	const reopen = () => databases.open(name, { folder: '', rerunShare });
+	const { rerunShare = 0, limits, ...own } = options;
+	const databases = postgres({ url, ...own });
+	const reopen = () =>
+		databases.open(name, { folder: '', rerunShare, limits: resolveLimits(limits) });
 	const database = await reopen();
 	return {
 		database,

@@ -1,4 +1,4 @@
-import { limits, refuseReservedVerb, type SqlStatement } from 'flotilla/engine';
+import { hostLimits, refuseReservedVerb, type SqlStatement } from 'flotilla/engine';
 import { quotientsOf } from './quotients.ts';
 
 export interface PostgresStatement {
@@ -22,7 +22,7 @@ export class StatementTexts {
 		const known = this.#byTemplate.get(strings);
 		if (known !== undefined) {
 			// A template that was used twice will be used again. Dynamic texts never are.
-			if (!known.prepare && this.#prepared < limits.statementsKept) {
+			if (!known.prepare && this.#prepared < hostLimits.cachedStatements) {
 				this.#prepared++;
 				known.prepare = true;
 			}

@@ -2,10 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
 	decodeClaim,
 	encodeClaim,
+	hostLimits,
 	type LockClaim,
 	type LockQueues,
 	type LockTicket,
-	limits,
 	type QueuedClaim,
 } from 'flotilla/engine';
 import { RedisConnection } from './connection.ts';
@@ -63,7 +63,7 @@ export class RedisLocks implements LockQueues {
 			if (!this.#isClosed) await this.#messages.subscribe(this.#keys[0] as string);
 			if ((await this.#run(HOLDER, values)) === id) return;
 			const early = { signal: AbortSignal.any([signal, woken.signal]) };
-			await sleep(limits.locksPolledEveryMs, undefined, early).catch(() => {});
+			await sleep(hostLimits.lockPollIntervalMs, undefined, early).catch(() => {});
 		}
 	}
 

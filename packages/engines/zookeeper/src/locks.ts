@@ -1,11 +1,12 @@
 import {
 	decodeClaim,
+	defaultLimits,
 	encodeClaim,
+	hostLimits,
 	type LockClaim,
 	type LockPlace,
 	type LockQueues,
 	type LockTicket,
-	limits,
 	type QueuedClaim,
 } from 'flotilla/engine';
 import type { Session } from './session.ts';
@@ -22,7 +23,7 @@ export function zooKeeperLocks(sessions: Sessions, root: string): LockQueues {
 		ticket: (claim) =>
 			new ZooKeeperTicket(sessions, `${root}/_${encodeURIComponent(claim.name)}`, claim),
 		async list() {
-			const session = sessions.lasting(limits.lockLastsMs);
+			const session = sessions.lasting(defaultLimits.lockTtlMs);
 			const locks = await session.children(root);
 			return (await Promise.all(locks.map((lock) => claimsOf(session, `${root}/${lock}`)))).flat();
 		},
@@ -95,7 +96,7 @@ class ZooKeeperTicket implements LockTicket {
 			const node = this.#node || (await this.#findNode());
 			await Promise.all([node && session.remove(node), session.remove(this.#lock)]);
 		} catch (error) {
-			this.#releaseIn(limits.locksPolledEveryMs);
+			this.#releaseIn(hostLimits.lockPollIntervalMs);
 			throw error;
 		}
 	}

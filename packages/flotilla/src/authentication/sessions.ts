@@ -4,7 +4,8 @@ import type { PublicKey } from '../host/cryptography.ts';
 /** The sessions of users, in the database of the service that signs them in. */
 export interface Sessions {
 	/**
-	 * Begins a session of 30 days. Check the password before. The 100 newest sessions of a user in a tenant remain.
+	 * Begins a session that lasts for the limit `sessionTtlMs` (30 days by default). Check the password first. A user keeps
+	 * the newest `sessionsPerUser` sessions in each tenant.
 	 *
 	 * @param user.subject The id of the user, which becomes the `subject` of the principal.
 	 * @param user.scopes What the user may do: the values that `auth` has in contracts. They stay the same for the
@@ -33,7 +34,7 @@ export interface Sessions {
 
 	/**
 	 * Ends the session of a refresh token, also of an earlier one. Its last access token remains valid until it expires,
-	 * for 10 minutes at most. Does nothing if the session has ended.
+	 * for `accessTokenTtlMs` at most. Does nothing if the session has ended.
 	 */
 	end(t: Writer, refreshToken: string | undefined): Promise<void>;
 
@@ -57,7 +58,7 @@ export interface Sessions {
 
 /** The tokens of a session. Neither must be stored as the recorded answer of a command: set `idempotent`. */
 export interface SessionTokens {
-	/** The access token, a signed JSON Web Token that is valid for 10 minutes. */
+	/** The access token, a signed JSON Web Token that is valid for the limit `accessTokenTtlMs` (10 minutes by default). */
 	readonly token: string;
 	/** The secret that `renew` exchanges for new tokens. Keep it from scripts: in a cookie. */
 	readonly refreshToken: string;

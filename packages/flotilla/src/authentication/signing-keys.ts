@@ -1,9 +1,11 @@
 import { base64url } from '../context/base64url.ts';
 import type { Schema } from '../contract/schema.ts';
+import { databaseLimits } from '../database/limits.ts';
 import type { Reader, Writer } from '../database/session.ts';
 import type { Cryptography } from '../host/cryptography.ts';
-import { limits } from '../limits.ts';
+import type { Limits } from '../limits.ts';
 import { columns } from './columns.ts';
+import { sessionLimits } from './limits.ts';
 import type { VerificationKey } from './sessions.ts';
 
 interface StoredKey {
@@ -34,14 +36,15 @@ export async function renewedKeys(
 	t: Writer,
 	crypto: Cryptography,
 	nowMs: number,
+	limits: Limits,
 ): Promise<readonly StoredKey[]> {
 	const keys = await storedKeys(t);
 	const newest = keys.at(-1);
-	if (newest !== undefined && newest.createdAtMs > nowMs + limits.clockJumpMs) {
+	if (newest !== undefined && newest.createdAtMs > nowMs + databaseLimits.clockJumpMs) {
 		// A clock was far ahead, and the key would have no successor until that time.
 		await t.run`update flotilla_signing_keys set created_at_ms = ${nowMs} where number = ${newest.number}`;
 	}
-	if (newest !== undefined && nowMs - newest.createdAtMs < limits.signingKeyMs) return keys;
+	if (newest !== undefined && nowMs - newest.createdAtMs < limits.signingKeyRotationMs) return keys;
 	const { x, d } = crypto.generateKeyPair().privateKey;
 	const number = (newest?.number ?? 0) + 1;
 	const kid = base64url(crypto.randomBytes(12));
@@ -49,7 +52,7 @@ export async function renewedKeys(
 		insert into flotilla_signing_keys (number, kid, x, d, created_at_ms)
 		values (${number}, ${kid}, ${x}, ${d}, ${nowMs})
 		on conflict do nothing`; // If another instance was faster, its key wins.
-	// The newest key has signed for weeks, so the tokens of those before it have expired.
+	// The newest key has signed for longer than any token is valid, so the tokens of earlier keys have expired.
 	await t.run`delete from flotilla_signing_keys where number < ${number - 1}`;
 	return storedKeys(t);
 }
@@ -65,7 +68,7 @@ export function signingKey<Key extends { readonly createdAtMs: number }>(
 	nowMs: number,
 ): Key | undefined {
 	const isKnown = ({ createdAtMs }: Key): boolean =>
-		nowMs - createdAtMs >= limits.signingKeyAnnouncedMs;
+		nowMs - createdAtMs >= sessionLimits.keyPublicationMs;
 	return keys.findLast(isKnown) ?? keys[0];
 }
 

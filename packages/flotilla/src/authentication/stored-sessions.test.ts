@@ -5,11 +5,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { contract } from '../contract/contract.ts';
-import { limits } from '../limits.ts';
+import { defaultLimits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { run } from '../run/run.ts';
 import { app } from '../service/app.ts';
 import { service } from '../service/service.ts';
+import { sessionLimits } from './limits.ts';
 import { sessionTables } from './session-tables.ts';
 
 const Tokens = z.object({ token: z.string().optional(), refreshToken: z.string().optional() });
@@ -131,7 +132,9 @@ test('sessions in one tenant neither end with those in another nor push them out
 	];
 	const inAcme = await desk.begin(acme);
 	desk.later(1_000);
-	await Promise.all(Array.from({ length: limits.sessionsOfUser }, () => desk.begin(globex)));
+	await Promise.all(
+		Array.from({ length: defaultLimits.sessionsPerUser }, () => desk.begin(globex)),
+	);
 	const inGlobex = await desk.begin(globex);
 	await desk.endAll(globex);
 	assert.deepEqual(await desk.renew(inGlobex), {});
@@ -143,13 +146,13 @@ test('sessions in one tenant neither end with those in another nor push them out
 test('a refresh token that comes again soon gets the same successor, also at the same time', async () => {
 	await using desk = await openDesk();
 	const first = await desk.begin(ann);
-	desk.later(limits.refreshRepeatedMs);
+	desk.later(sessionLimits.refreshReuseMs);
 	const all = await Promise.all([1, 2, 3].map(() => desk.renew(first)));
 	const [second = {}] = all;
 	assert.notEqual(second.refreshToken, first.refreshToken);
 	// A page that is loaded again at once sends the successor, while the first one is still on its way elsewhere.
 	for (const old of [second, first, second, first]) all.push(await desk.renew(old));
-	desk.later(limits.refreshRepeatedMs - 5_000);
+	desk.later(sessionLimits.refreshReuseMs - 5_000);
 	all.push(await desk.renew(first));
 	assert.deepEqual(new Set(all.map(({ refreshToken }) => refreshToken)).size, 1);
 });
@@ -158,14 +161,14 @@ test('a refresh token that comes again later ends its session, for the thief and
 	await using desk = await openDesk();
 	const first = await desk.begin(ann);
 	const other = await desk.begin(ann);
-	desk.later(limits.refreshRepeatedMs);
+	desk.later(sessionLimits.refreshReuseMs);
 	const second = await desk.renew(first);
-	desk.later(limits.refreshRepeatedMs);
+	desk.later(sessionLimits.refreshReuseMs);
 	assert.deepEqual(await desk.renew(first), {});
 	assert.deepEqual(await desk.renew(second), {});
 	const next = await desk.renew(other);
 	assert.ok(next.token, 'another session of the user goes on');
-	desk.later(limits.refreshRepeatedMs);
+	desk.later(sessionLimits.refreshReuseMs);
 	const last = await desk.renew(next);
 	assert.deepEqual(await desk.renew(other), {}, 'two exchanges ago is never soon enough');
 	assert.deepEqual(await desk.renew(last), {});
@@ -181,7 +184,7 @@ test('a session ends when it is withdrawn, alone or with all of its user, and af
 	assert.ok((await desk.renew(two)).token);
 	await desk.endAll(ann);
 	assert.deepEqual(await Promise.all([desk.renew(two), desk.renew(three)]), [{}, {}]);
-	desk.later(limits.sessionMs - 60_000);
+	desk.later(defaultLimits.sessionTtlMs - 60_000);
 	const last = await desk.renew(bobs);
 	assert.ok(last.token);
 	desk.later(60_000);
@@ -198,10 +201,10 @@ test('a user keeps the newest hundred sessions, and expired ones leave the datab
 	desk.later(1);
 	const next = await desk.begin(ann);
 	desk.later(1);
-	for (let count = 2; count <= limits.sessionsOfUser; count++) await desk.begin(ann);
+	for (let count = 2; count <= defaultLimits.sessionsPerUser; count++) await desk.begin(ann);
 	assert.deepEqual(await desk.renew(oldest), {});
 	assert.ok((await desk.renew(next)).token);
-	desk.later(limits.sessionMs);
+	desk.later(defaultLimits.sessionTtlMs);
 	await desk.begin({ subject: 'bob' });
 	assert.equal(JSON.parse((await desk.dump()).text).length, 1);
 });
@@ -223,15 +226,15 @@ test('a key that signs is replaced each month, and its successor is public befor
 		keys.map(({ kid }) => kid),
 		'the first key signs at once',
 	);
-	desk.later(limits.signingKeyMs);
+	desk.later(defaultLimits.signingKeyRotationMs);
 	const old = await desk.begin(ann);
 	assert.equal((await desk.opened(old.token)).kid, keys[0]?.kid);
 	const both = (await desk.keys()).keys.map(({ kid }) => kid);
 	assert.deepEqual([both.length, both[0]], [2, keys[0]?.kid]);
-	desk.later(limits.signingKeyAnnouncedMs);
+	desk.later(sessionLimits.keyPublicationMs);
 	assert.equal(await kidOf(), both[1]);
 	await desk.opened(old.token);
-	desk.later(limits.signingKeyMs);
+	desk.later(defaultLimits.signingKeyRotationMs);
 	await kidOf();
 	const last = (await desk.keys()).keys.map(({ kid }) => kid);
 	assert.deepEqual([last.length, last[0]], [2, both[1]], 'the first key is gone');
@@ -244,7 +247,7 @@ test('refresh tokens and keys go on changing after a clock was a year ahead', as
 	const first = await desk.begin(ann);
 	desk.later(-yearMs);
 	assert.notEqual((await desk.renew(first)).refreshToken, first.refreshToken);
-	desk.later(limits.signingKeyMs);
+	desk.later(defaultLimits.signingKeyRotationMs);
 	assert.equal((await desk.prepareKeys()).keys.length, 2);
 });
 

@@ -1,12 +1,14 @@
 import type { Logger } from '../call/logger.ts';
 import { base64url } from '../context/base64url.ts';
 import { isTenant, tenantLengthMax } from '../context/principal.ts';
+import { databaseLimits } from '../database/limits.ts';
 import type { Reader, Writer } from '../database/session.ts';
 import { sql } from '../database/sql.ts';
 import type { Host } from '../host/host.ts';
-import { limits } from '../limits.ts';
+import type { Limits } from '../limits.ts';
 import { signedToken } from './access-token.ts';
 import { columns } from './columns.ts';
+import { sessionLimits } from './limits.ts';
 import type { KeySet, SessionOptions, Sessions, SessionTokens } from './sessions.ts';
 import { renewedKeys, signingKey, storedKeys, verificationKey } from './signing-keys.ts';
 
@@ -20,6 +22,12 @@ const Session = columns({
 	turn: 'number',
 	renewedAtMs: 'number',
 });
+
+export interface StoredSessionsParts {
+	readonly host: Pick<Host, 'clock' | 'crypto'>;
+	readonly log: Logger;
+	readonly limits: Limits;
+}
 
 /** A user in a tenant, which is empty for none. */
 interface User {
@@ -37,14 +45,13 @@ export class StoredSessions implements Sessions {
 	readonly #issuer: string;
 	readonly #host: Pick<Host, 'clock' | 'crypto'>;
 	readonly #log: Logger;
+	readonly #limits: Limits;
 
-	constructor(
-		{ issuer }: SessionOptions,
-		{ host, log }: { readonly host: Pick<Host, 'clock' | 'crypto'>; readonly log: Logger },
-	) {
+	constructor({ issuer }: SessionOptions, { host, log, limits }: StoredSessionsParts) {
 		this.#issuer = issuer;
 		this.#host = host;
 		this.#log = log;
+		this.#limits = limits;
 	}
 
 	async begin(
@@ -68,7 +75,7 @@ export class StoredSessions implements Sessions {
 		await t.run`
 			insert into flotilla_sessions (id, subject, tenant, scope, seed, turn, renewed_at_ms, expires_at_ms)
 			values (${this.#idOf(family)}, ${subject}, ${tenant ?? null}, ${scope}, ${seed}, 1, ${nowMs},
-				${nowMs + limits.sessionMs})`;
+				${nowMs + this.#limits.sessionTtlMs})`;
 		const refreshToken = `${family}.${this.#proof(family, seed, 1)}`;
 		return { token: await this.#sign(t, { ...user, scope }, nowMs), refreshToken };
 	}
@@ -85,7 +92,7 @@ export class StoredSessions implements Sessions {
 			this.#host.crypto.equal(Buffer.from(given), Buffer.from(this.#proof(family, seed, number)));
 		// At most one exchange in that time, so that a request which was on its way meanwhile is never two behind.
 		const ageMs = nowMs - renewedAtMs;
-		const isRecent = ageMs < limits.refreshRepeatedMs && ageMs > -limits.clockJumpMs;
+		const isRecent = ageMs < sessionLimits.refreshReuseMs && ageMs > -databaseLimits.clockJumpMs;
 		if (!isOfTurn(turn) && !(isRecent && isOfTurn(turn - 1))) {
 			this.#log.warn('an old refresh token came again, so its session has ended', { subject });
 			await t.run`delete from flotilla_sessions where id = ${id}`;
@@ -119,7 +126,7 @@ export class StoredSessions implements Sessions {
 	}
 
 	async prepareKeys(t: Writer): Promise<KeySet> {
-		const keys = await renewedKeys(t, this.#host.crypto, this.#nowMs());
+		const keys = await renewedKeys(t, this.#host.crypto, this.#nowMs(), this.#limits);
 		return { keys: keys.map(verificationKey) };
 	}
 
@@ -129,11 +136,11 @@ export class StoredSessions implements Sessions {
 		nowMs: number,
 	): Promise<string> {
 		const { crypto } = this.#host;
-		const key = signingKey(await renewedKeys(t, crypto, nowMs), nowMs);
+		const key = signingKey(await renewedKeys(t, crypto, nowMs, this.#limits), nowMs);
 		if (key === undefined) throw new TypeError('The service has no key to sign tokens.');
 		const { kid, x, d } = key;
 		const iat = Math.floor(nowMs / 1_000);
-		const exp = iat + limits.accessTokenMs / 1_000;
+		const exp = iat + Math.floor(this.#limits.accessTokenTtlMs / 1_000);
 		const claims = {
 			iss: this.#issuer,
 			sub: subject,
@@ -151,11 +158,11 @@ export class StoredSessions implements Sessions {
 	async #sweep(t: Writer, { subject, tenant }: User, nowMs: number): Promise<void> {
 		await t.run`
 			delete from flotilla_sessions where id in (
-				select id from flotilla_sessions where expires_at_ms <= ${nowMs} limit ${limits.sessionsSweptAtOnce})`;
+				select id from flotilla_sessions where expires_at_ms <= ${nowMs} limit ${sessionLimits.sweepBatchSize})`;
 		await t.run`
 			delete from flotilla_sessions where id in (
 				select id from flotilla_sessions where subject = ${subject} and coalesce(tenant, '') = ${tenant}
-				order by expires_at_ms desc limit ${limits.sessionsSweptAtOnce} offset ${limits.sessionsOfUser - 1})`;
+				order by expires_at_ms desc limit ${sessionLimits.sweepBatchSize} offset ${this.#limits.sessionsPerUser - 1})`;
 	}
 
 	#proof(family: string, seed: string, turn: number): string {

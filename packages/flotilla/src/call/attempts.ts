@@ -4,7 +4,7 @@ import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { backoffMs } from '../host/backoff.ts';
 import type { Timer } from '../host/clock.ts';
 import type { Host } from '../host/host.ts';
-import { limits } from '../limits.ts';
+import type { Limits } from '../limits.ts';
 import type { ClientConnection } from '../transport/client-connection.ts';
 import type { CalledService } from '../transport/discovery/called-service.ts';
 import type { Instances } from '../transport/discovery/instances.ts';
@@ -12,6 +12,7 @@ import type { Target } from '../transport/discovery/target.ts';
 import { bareMessage } from '../transport/error-body.ts';
 import { type CallEnd, isImpatience } from '../transport/resilience/circuit-breaker.ts';
 import type { CallContext } from './call-context.ts';
+import { callLimits } from './limits.ts';
 import { pause } from './pause.ts';
 import { isRetried, mayRetry } from './retry.ts';
 
@@ -35,10 +36,12 @@ export class Attempts {
 	readonly #host: Host;
 	readonly #operation: Operation;
 	readonly #service: CalledService;
+	readonly #limits: Limits;
 
 	constructor(host: Host, instances: Instances, operation: Operation) {
 		this.#host = host;
 		this.#operation = operation;
+		this.#limits = instances.limits;
 		this.#service = instances.service(`${operation.service}@${operation.version}`);
 	}
 
@@ -78,14 +81,15 @@ export class Attempts {
 			throw error;
 		}
 		const tries = failed.push({ target, error });
-		const waitMs = this.#host.random.next() * backoffMs(tries, retryFirstMs, limits.callRetryMaxMs);
+		const waitMs =
+			this.#host.random.next() * backoffMs(tries, retryFirstMs, this.#limits.callBackoffMaxMs);
 		const again =
 			// A participant that may have prepared its changes must not do it again.
 			(call.branch === undefined || error.effect === 'none') &&
 			mayRetry({
 				code: error.code,
 				tries,
-				triesMax: limits.callAttempts,
+				triesMax: this.#limits.callAttempts,
 				waitMs,
 				isAnswered: false,
 				remainingMs: call.cancellation.reason === undefined ? call.remainingMs : 0,
@@ -103,7 +107,7 @@ export class Attempts {
 	#firstAnswer<T>(call: CallContext, target: Target, attempt: Attempt<T>): Promise<T> {
 		// The caller may have cancelled while the connection was opened.
 		if (call.cancellation.reason !== undefined) throw call.cancellation.reason;
-		const silentMs = silentMsOf(this.#service, call);
+		const silentMs = silentMsOf(this.#service, call, this.#limits);
 		if (silentMs === undefined) return this.#attemptAt(target, attempt);
 		return new Promise((resolve, reject) => {
 			const asked: Target[] = [];
@@ -161,7 +165,7 @@ export class Attempts {
 			if (!isHeld()) throw error;
 			const nowMs = this.#nowMs();
 			end(
-				endOf(operation, error, nowMs - beganMs),
+				endOf(operation, error, nowMs - beganMs, this.#limits),
 				nowMs,
 				isFlotillaError(error) ? error : undefined,
 			);
@@ -178,7 +182,7 @@ export class Attempts {
 	#releaseWhenQuiet(release: () => void): () => boolean {
 		if (!this.#operation.streaming) return always;
 		let isHeld = true;
-		const timer = this.#host.clock.setTimer(limits.queryAttemptMs, () => {
+		const timer = this.#host.clock.setTimer(callLimits.quietStreamMs, () => {
 			isHeld = false;
 			release();
 		});
@@ -197,11 +201,10 @@ export class Attempts {
 function silentMsOf(
 	{ policy }: CalledService,
 	{ operation, branch }: CallContext,
+	limits: Limits,
 ): number | undefined {
 	if (operation.streaming || branch !== undefined) return undefined;
-	return (
-		policy.attemptTimeoutMs ?? (operation.kind === 'query' ? limits.queryAttemptMs : undefined)
-	);
+	return policy.attemptTimeoutMs ?? (operation.kind === 'query' ? limits.queryHedgeMs : undefined);
 }
 
 /** The errors that speak against an instance. All others are answers. */
@@ -211,10 +214,11 @@ const failures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 	'FLOTILLA_DEADLINE_EXCEEDED',
 ]);
 
-function endOf(operation: Operation, error: unknown, tookMs: number): CallEnd {
+function endOf(operation: Operation, error: unknown, tookMs: number, limits: Limits): CallEnd {
 	if (!isFlotillaError(error) || isNested(operation, error)) return 'succeeded';
 	if (error.code === 'FLOTILLA_CANCELLED') return 'cancelled';
-	if (isImpatience(error.code, tookMs, operation.timeoutMs)) return 'cancelled';
+	const { timeoutMs = limits.callTimeoutMs } = operation;
+	if (isImpatience(error.code, tookMs, timeoutMs)) return 'cancelled';
 	return failures.has(error.code) ? 'failed' : 'succeeded';
 }
 
@@ -224,7 +228,7 @@ function isNested({ address }: Operation, { details }: FlotillaError): boolean {
 }
 
 function overloaded({ address }: Operation, { policy }: CalledService): FlotillaError {
-	const message = `${address} was not called: this process has ${policy.concurrency} calls to its service in progress already.`;
+	const message = `${address} was not called: this process has ${policy.concurrency} calls in flight to its service (limit 'callsPerService', or its entry in 'policies').`;
 	return new FlotillaError('FLOTILLA_OVERLOADED', message, { details: { operation: address } });
 }
 

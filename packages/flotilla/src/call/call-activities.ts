@@ -1,6 +1,6 @@
 import type { Operation } from '../contract/compile-operations.ts';
 import { refuseContract } from '../contract/refusal.ts';
-import { limits } from '../limits.ts';
+import { telemetryLimits } from '../telemetry/limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { InvokeOptions } from './call-context.ts';
 
@@ -45,7 +45,8 @@ export class CallActivities {
 
 	#find(given: string | undefined, way: Way): Activity {
 		const known = this.#known[way];
-		const caller = known.size < limits.seriesPerMetric || known.has(given) ? given : 'other';
+		const caller =
+			known.size < telemetryLimits.seriesPerMetric || known.has(given) ? given : 'other';
 		const found = known.get(caller) ?? this.#create(caller, way);
 		known.set(caller, found);
 		return found;

@@ -9,7 +9,7 @@ import { contract } from '../contract/contract.ts';
 import { DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
 import { CodedError } from '../errors/coded-error.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { limits } from '../limits.ts';
+import { defaultLimits } from '../limits.ts';
 import type { CallContext } from './call-context.ts';
 import { failureOf, type Pipeline, pipeline, quiet } from './testing-pipeline.ts';
 
@@ -504,13 +504,13 @@ test('calls nested deeper than the limit are refused', async () => {
 	);
 	const { code } = await failureOf(endless.call('again'));
 	assert.equal(code, 'FLOTILLA_OVERLOADED');
-	assert.equal(depth, limits.callDepth + 1);
+	assert.equal(depth, defaultLimits.callDepth + 1);
 });
 
 test('calls beyond the limit are refused and counted, and possible again later', async () => {
 	const waiting: ((value: unknown) => void)[] = [];
 	const { call, telemetry, records } = world(() => new Promise((resolve) => waiting.push(resolve)));
-	const calls = Array.from({ length: limits.callsUnderWay }, () => call('get', { id: 'a' }));
+	const calls = Array.from({ length: defaultLimits.callsInFlight }, () => call('get', { id: 'a' }));
 	const { code, effect } = await failureOf(call('get', { id: 'a' }));
 	assert.deepEqual([code, effect], ['FLOTILLA_OVERLOADED', 'none']);
 	assert.match(telemetry.metrics.prometheusText(), /_count\{.*outcome="FLOTILLA_OVERLOADED"\} 1\n/);
@@ -528,7 +528,7 @@ test('background work of other instances is refused while there is still room fo
 	const get = contract.operations.get('get') ?? assert.fail();
 	const background = () =>
 		caller.invoke(get, { id: 'a' }, { remote: { peer: 'jobs', depth: 0, priority: 'background' } });
-	const calls = Array.from({ length: limits.callsUnderWay / 2 }, background);
+	const calls = Array.from({ length: defaultLimits.callsInFlight / 2 }, background);
 	const refused = assert.rejects(background(), { code: 'FLOTILLA_OVERLOADED', effect: 'none' });
 	calls.push(call('get', { id: 'a' }));
 	resolve({ id: 'a' });

@@ -14,7 +14,7 @@ import { type ErrorCode, errorTable } from '../errors/error-table.ts';
 import { withCauses } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
-import { limits } from '../limits.ts';
+import type { Limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { Mesh } from '../transport/mesh.ts';
 import type { Branch } from './atomic-calls.ts';
@@ -44,6 +44,13 @@ export interface LocalOperation {
 	readonly logger: Logger;
 }
 
+export interface CallPipelineParts {
+	readonly host: Host;
+	readonly telemetry: Telemetry;
+	readonly limits: Limits;
+	readonly mesh?: Mesh | undefined;
+}
+
 interface Registered extends LocalOperation {
 	readonly activities: CallActivities;
 	/** Whether it runs in another process; `run` then sends the call there. */
@@ -59,6 +66,7 @@ export class CallPipeline {
 	readonly mesh: Mesh | undefined;
 	readonly #host: Host;
 	readonly #telemetry: Telemetry;
+	readonly #limits: Limits;
 	readonly #deadlines: Deadlines;
 	readonly #operations = new Map<string, Registered>();
 	#remote: ((operation: Operation) => LocalOperation) | undefined;
@@ -69,14 +77,15 @@ export class CallPipeline {
 	#closing: Promise<void> | undefined;
 	#idle: (() => void) | undefined;
 
-	constructor(host: Host, telemetry: Telemetry, mesh?: Mesh) {
+	constructor({ host, telemetry, limits, mesh }: CallPipelineParts) {
+		this.#limits = limits;
 		this.mesh = mesh;
 		this.#host = host;
 		this.#telemetry = telemetry;
 		this.#deadlines = new Deadlines(host.clock);
 		const { metrics } = telemetry;
 		metrics.gauge('flotilla.calls.limit', 'The most calls in progress.', {}).value =
-			limits.callsUnderWay;
+			limits.callsInFlight;
 		const active = metrics.gauge('flotilla.calls.active', 'Calls in progress.', {});
 		metrics.observe(() => {
 			active.value = this.#underWay;
@@ -136,7 +145,8 @@ export class CallPipeline {
 		const inner = innerCommandOf(operation, parent, input, options);
 		const opened =
 			inner?.refusal ??
-			this.#refusal(operation, target, parent, this.#underWay, roomFor(parent, options)) ??
+			this.#refusal(operation, target, parent) ??
+			this.#tooManyCalls(operation, parent, options) ??
 			this.#open(target as Registered, parent, sent, startMs, options, inner);
 		if (opened instanceof FlotillaError) {
 			inner?.unanswered();
@@ -166,7 +176,8 @@ export class CallPipeline {
 		const target = this.#targetOf(operation);
 		const startMs = this.#host.clock.monotonicMs();
 		const opened =
-			this.#refusal(operation, target, parent, this.#streams, limits.streamsOpen) ??
+			this.#refusal(operation, target, parent) ??
+			this.#tooManyStreams(operation) ??
 			this.#open(target as Registered, parent, { input, schemaVersion: 1 }, startMs, options);
 		if (opened instanceof FlotillaError) {
 			this.#refused(target, parent, startMs, options, opened);
@@ -217,8 +228,6 @@ export class CallPipeline {
 		operation: Operation,
 		target: Registered | undefined,
 		parent: Context | undefined,
-		present: number,
-		limit: number,
 	): FlotillaError | undefined {
 		if (parent?.inTransaction) {
 			const message = `${operation.address} was called inside a transaction and did not run.`;
@@ -241,15 +250,34 @@ export class CallPipeline {
 			const message = `${operation.address} does not run in this process, or is stopping.`;
 			return new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 		}
-		if (present >= limit) {
-			const message = `${operation.address} was refused: ${limit} calls are in progress.`;
-			return new FlotillaError('FLOTILLA_OVERLOADED', message);
-		}
-		if (parent instanceof CallContext && parent.depth >= limits.callDepth) {
-			const message = `${operation.address} was refused: it is nested in ${limits.callDepth} calls, probably a cycle.`;
+		const { callDepth } = this.#limits;
+		if (parent instanceof CallContext && parent.depth >= callDepth) {
+			const message = `${operation.address} was rejected: it is nested in ${callDepth} calls (limit 'callDepth'), probably a cycle.`;
 			return new FlotillaError('FLOTILLA_OVERLOADED', message);
 		}
 		return undefined;
+	}
+
+	/** Background calls leave half of the capacity to users. */
+	#tooManyCalls(
+		operation: Operation,
+		parent: Context | undefined,
+		options: InvokeOptions | undefined,
+	): FlotillaError | undefined {
+		const { callsInFlight } = this.#limits;
+		const isBackground = (parent?.priority ?? options?.remote?.priority) === 'background';
+		if (this.#underWay < (isBackground ? callsInFlight / 2 : callsInFlight)) return undefined;
+		const limit = isBackground
+			? `half of the limit 'callsInFlight' of ${callsInFlight}`
+			: "limit 'callsInFlight'";
+		const message = `${operation.address} was rejected: ${this.#underWay} calls are in flight (${limit}).`;
+		return new FlotillaError('FLOTILLA_OVERLOADED', message);
+	}
+
+	#tooManyStreams(operation: Operation): FlotillaError | undefined {
+		if (this.#streams < this.#limits.streamingCalls) return undefined;
+		const message = `${operation.address} was rejected: ${this.#streams} streaming calls are open (limit 'streamingCalls').`;
+		return new FlotillaError('FLOTILLA_OVERLOADED', message);
 	}
 
 	#open(
@@ -281,7 +309,8 @@ export class CallPipeline {
 		if (forged !== undefined) return forged;
 		const current = upcastInput(operation, sent);
 		if ('problem' in current) return upcastError(operation, current);
-		const ownMs = startMs + (options?.timeoutMs ?? operation.timeoutMs);
+		const ownMs =
+			startMs + (options?.timeoutMs ?? operation.timeoutMs ?? this.#limits.callTimeoutMs);
 		const deadlineMs =
 			parent !== undefined && parent.deadlineMs < ownMs ? parent.deadlineMs : ownMs;
 		const given = parent?.cancellation.reason;
@@ -405,12 +434,6 @@ export class CallPipeline {
 	#signalIdle(): void {
 		if (this.#underWay + this.#streams === 0) this.#idle?.();
 	}
-}
-
-/** The most calls in progress beside which another one may begin. Background work leaves half of the room to users. */
-function roomFor(parent: Context | undefined, options: InvokeOptions | undefined): number {
-	const priority = parent?.priority ?? options?.remote?.priority;
-	return priority === 'background' ? limits.callsUnderWay / 2 : limits.callsUnderWay;
 }
 
 /** Refuses an unknown consistency level, and a weak one for a command. */

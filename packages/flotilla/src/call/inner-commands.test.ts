@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { limits } from '../limits.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { InnerCommands } from './inner-commands.ts';
+import { callLimits } from './limits.ts';
 
 const { crypto } = nodeHost();
 const order = {
@@ -27,7 +28,7 @@ test('each try gives the same keys in the same order, and each call has its own'
 		{ takesGuests: true },
 	].flatMap((other) => keysOf(tried(other)));
 	assert.equal(new Set([...keys, ...others]).size, 15);
-	for (const key of keys) assert.ok(key.length <= limits.idempotencyKeyLength);
+	for (const key of keys) assert.ok(key.length <= formatLimits.idempotencyKeyLength);
 });
 
 test('a call that is repeated by hand keeps its key, and one that is given up keeps its number', () => {
@@ -47,7 +48,7 @@ test('a call that is repeated by hand keeps its key, and one that is given up ke
 
 test('a handler with too many calls without an answer may only repeat those', () => {
 	const commands = tried();
-	for (let index = 0; index < limits.innerCommandsUnanswered; index++) {
+	for (let index = 0; index < callLimits.failedNestedCommands; index++) {
 		const call = commands.begin('charge', index);
 		assert.equal(call.refusal, undefined);
 		call.unanswered();

@@ -1,8 +1,8 @@
 import { hex } from '../context/hex.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
-import { limits } from '../limits.ts';
 import { digestOf } from './input-digest.ts';
+import { callLimits } from './limits.ts';
 import { madeKeys } from './made-keys.ts';
 
 /** The command whose handler calls others. */
@@ -64,7 +64,7 @@ export class InnerCommands {
 	}
 
 	get #isFull(): boolean {
-		return this.#unansweredCount >= limits.innerCommandsUnanswered;
+		return this.#unansweredCount >= callLimits.failedNestedCommands;
 	}
 
 	#next(address: string): number {
@@ -97,6 +97,6 @@ export class InnerCommands {
 }
 
 function tooMany(calledBy: string, address: string): FlotillaError {
-	const message = `${address} did not run: ${limits.innerCommandsUnanswered} commands that ${calledBy} called have failed.`;
+	const message = `${address} did not run: ${callLimits.failedNestedCommands} commands that ${calledBy} called have failed.`;
 	return new FlotillaError('FLOTILLA_OVERLOADED', message);
 }

@@ -1,8 +1,8 @@
 import type { Operation } from '../contract/compile-operations.ts';
 import { DeclaredError } from '../contract/declared-error.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import type { Host } from '../host/host.ts';
-import { limits } from '../limits.ts';
 import type { ClientConnection } from '../transport/client-connection.ts';
 import type { Instances } from '../transport/discovery/instances.ts';
 import { decodeError } from '../transport/error-body.ts';
@@ -68,7 +68,7 @@ function requestOf(call: CallContext, { mesh }: ClientConnection): string {
 		idempotencyKey: operation.kind === 'command' ? call.idempotencyKey : undefined,
 		onlyRecorded: call.onlyRecorded || undefined,
 		transaction: call.branch?.transaction,
-		credit: operation.streaming ? limits.streamItemsAhead : undefined,
+		credit: operation.streaming ? formatLimits.streamItemsAhead : undefined,
 		consistency: call.consistency === 'strong' ? undefined : call.consistency,
 		seen: call.seen?.text,
 		schemaVersion: sent.schemaVersion === 1 ? undefined : sent.schemaVersion,

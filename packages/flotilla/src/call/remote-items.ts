@@ -1,5 +1,5 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { limits } from '../limits.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import type { ClientConnection } from '../transport/client-connection.ts';
 import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../transport/frame.ts';
 import type { CallContext } from './call-context.ts';
@@ -21,7 +21,7 @@ export class RemoteItems implements AsyncIterableIterator<unknown> {
 	#end: { readonly error: unknown } | undefined;
 	#taken = 0;
 	/** How many of the requested items have not arrived yet. */
-	#due: number = limits.streamItemsAhead;
+	#due: number = formatLimits.streamItemsAhead;
 	#begin: Waiting | undefined;
 
 	constructor(
@@ -60,7 +60,7 @@ export class RemoteItems implements AsyncIterableIterator<unknown> {
 		if (this.#items.length > 0) {
 			const value = this.#items.shift();
 			// Request items in batches: a frame for each item would cost too much.
-			if (++this.#taken * 2 >= limits.streamItemsAhead) {
+			if (++this.#taken * 2 >= formatLimits.streamItemsAhead) {
 				this.#connection.grant(this.#number, this.#taken);
 				this.#due += this.#taken;
 				this.#taken = 0;

@@ -7,7 +7,7 @@ import { runInContext } from '../context/current.ts';
 import { DeclaredError } from '../contract/declared-error.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { limits } from '../limits.ts';
+import { transportLimits } from '../transport/limits.ts';
 import type { ResilienceOptions } from './resilient.ts';
 import { ResilientCallers } from './resilient-callers.ts';
 import { ManualClock } from './testing-manual-clock.ts';
@@ -87,7 +87,7 @@ test('requests beyond the bound are refused, those of every call under one name 
 
 test('a server that fails gets no requests for a while, then one that finds out', async () => {
 	const { clock, sms, warnings } = open();
-	for (let count = 0; count < limits.breakerCallsMin; count++) {
+	for (let count = 0; count < transportLimits.breakerMinCalls; count++) {
 		await assert.rejects(sms.run(fail), broken);
 	}
 	assert.equal(warnings.length, 1);
@@ -97,7 +97,7 @@ test('a server that fails gets no requests for a while, then one that finds out'
 		sms.run(() => assert.fail()),
 		spared,
 	);
-	clock.advance(limits.breakerOpenFirstMs);
+	clock.advance(transportLimits.breakerOpenMinMs);
 	const probe = Promise.withResolvers<void>();
 	const probing = sms.run(() => probe.promise);
 	await assert.rejects(
@@ -148,7 +148,7 @@ test('a caller that leaves during a pause causes no further request', async () =
 
 test('callers with hasty deadlines do not open the circuit breaker for others', async () => {
 	const { sms } = open();
-	for (let count = 0; count < limits.breakerCallsMin; count++) {
+	for (let count = 0; count < transportLimits.breakerMinCalls; count++) {
 		await leaving('FLOTILLA_DEADLINE_EXCEEDED', () => sms.run(() => new Promise(() => {})));
 	}
 	await sms.run(() => {});

@@ -6,7 +6,6 @@ import { stringOf } from '../errors/error-text.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { backoffMs } from '../host/backoff.ts';
 import type { Host } from '../host/host.ts';
-import { limits } from '../limits.ts';
 import type { Metrics } from '../telemetry/metrics.ts';
 import { BOUND_MAX } from '../transport/discovery/policy.ts';
 import { Bulkhead } from '../transport/resilience/bulkhead.ts';
@@ -16,6 +15,7 @@ import {
 	isImpatience,
 } from '../transport/resilience/circuit-breaker.ts';
 import { RetryBudget } from '../transport/resilience/retry-budget.ts';
+import { callLimits } from './limits.ts';
 import type { Logger } from './logger.ts';
 import { pause } from './pause.ts';
 import type { ResilienceOptions, ResilientCaller } from './resilient.ts';
@@ -53,7 +53,7 @@ export class ResilientCallers {
 		this.#callers.delete(name);
 		this.#callers.set(name, caller);
 		const [oldest] = this.#callers.keys();
-		if (this.#callers.size > limits.guards) this.#callers.delete(oldest as string);
+		if (this.#callers.size > callLimits.resilientTargets) this.#callers.delete(oldest as string);
 		return caller;
 	};
 }

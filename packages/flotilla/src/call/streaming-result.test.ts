@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { currentContext } from '../context/current.ts';
 import { stream } from '../contract/definition.ts';
 import type { FlotillaError } from '../errors/flotilla-error.ts';
-import { limits } from '../limits.ts';
+import { defaultLimits } from '../limits.ts';
 import type { CallContext } from './call-context.ts';
 import { failureOf, type Pipeline, pipeline, quiet } from './testing-pipeline.ts';
 
@@ -300,7 +300,7 @@ test('more streams than the limit are refused, and possible again later', async 
 	const { open } = world(async function* () {
 		yield { n: 1 };
 	});
-	const all = Array.from({ length: limits.streamsOpen }, () => open('count', input));
+	const all = Array.from({ length: defaultLimits.streamingCalls }, () => open('count', input));
 	assert.throws(() => open('count', input), /FLOTILLA_OVERLOADED/);
 	await Promise.all(all.map((values) => values.return?.()));
 	assert.equal((await open('count', input).next()).done, false);

@@ -2,6 +2,7 @@ import { type Contract, contract } from '../contract/contract.ts';
 import type { ContractDefinition } from '../contract/definition.ts';
 import type { Host } from '../host/host.ts';
 import type { LogLevel, LogRecord } from '../host/logs.ts';
+import { defaultLimits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
 import type { CallContext } from './call-context.ts';
@@ -46,7 +47,7 @@ export function pipeline(
 	const uint32 = (): number => Math.imul(++drawn, 2_654_435_761) >>> 0;
 	const { crypto } = nodeHost();
 	const host = { clock, random: { uint32 }, logs, crypto } as unknown as Host;
-	const caller = new CallPipeline(host, telemetry);
+	const caller = new CallPipeline({ host, telemetry, limits: defaultLimits });
 	const add = (more: Contract, run: Readonly<Record<string, TestHandler>>): LooseCall => {
 		const write = (level: LogLevel) => (message: string, fields?: object) =>
 			telemetry.log(level, message, fields as Record<string, unknown>);

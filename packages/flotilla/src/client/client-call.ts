@@ -1,8 +1,12 @@
 import type { Operation } from '../contract/compile-operations.ts';
 import type { CodedError } from '../errors/coded-error.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
+import type { limitTable } from '../limits.ts';
 import { effectIfLost, failure, lost } from './failure.ts';
 import type { Web } from './web.ts';
+
+/** The default of the limit `callTimeoutMs`. A client does not know the limits of its server. */
+const DEFAULT_TIMEOUT_MS: (typeof limitTable)['callTimeoutMs']['default'] = 10_000;
 
 /** The longest timer of browsers and Node: 24 days. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
@@ -30,7 +34,7 @@ export class ClientCall {
 		this.operation = operation;
 		this.#web = web;
 		this.#caller = options.signal;
-		const { timeoutMs = operation.timeoutMs } = options;
+		const { timeoutMs = operation.timeoutMs ?? DEFAULT_TIMEOUT_MS } = options;
 		if (!(timeoutMs > 0)) throw new TypeError(`timeoutMs is ${timeoutMs}, but must be above 0.`);
 		// A longer timer would fire immediately.
 		this.#cancelDeadline =

@@ -1,4 +1,4 @@
-import { jobsUnderWayMax, jobsUnderWayOfCommandMax } from '../limits.ts';
+import type { limitTable } from '../limits.ts';
 import { compileSchema } from './compile-schema.ts';
 import type {
 	AwaitOutcome,
@@ -36,13 +36,14 @@ export interface Operation {
 	readonly errors: ReadonlyMap<string, DeclaredErrorType>;
 	readonly http: HttpOperation | undefined;
 	readonly auth: string | undefined;
-	readonly timeoutMs: number;
+	/** `undefined` for the limit `callTimeoutMs` of the calling process. */
+	readonly timeoutMs: number | undefined;
 	readonly slo: OperationDefinition['slo'];
 	readonly deprecated: Deprecation | undefined;
 	/** Whether the answers of the command are not recorded. */
 	readonly idempotent: boolean;
-	/** How many jobs of the command run at once. */
-	readonly concurrency: number;
+	/** How many jobs of the command run at once; `undefined` for half of the limit `jobConcurrency`. */
+	readonly concurrency: number | undefined;
 	/** How many jobs of the command start in a second; `undefined` for no limit. */
 	readonly perSecond: number | undefined;
 }
@@ -82,6 +83,9 @@ const statusOfName: ReadonlyMap<string, number> = new Map([
 	['gone', 410],
 	['tooManyRequests', 429],
 ]);
+
+/** The maximum of the limit `jobConcurrency`. Pages import contracts, and must not load the table of limits. */
+const jobConcurrencyMax: (typeof limitTable)['jobConcurrency']['max'] = 1_024;
 
 const knownKeys = [
 	'description',
@@ -132,11 +136,12 @@ function compileOperation(
 	refuseUnknownKeys(address, given, known);
 	const streaming = isStream(given.output);
 	if (streaming && kind === 'command') refuse(address, 'only queries can have streaming results');
-	const { timeoutMs = streaming ? Number.POSITIVE_INFINITY : 10_000 } = given;
-	if (!streaming || timeoutMs !== Infinity)
+	const { timeoutMs = streaming ? Number.POSITIVE_INFINITY : undefined } = given;
+	if (timeoutMs !== undefined && (!streaming || timeoutMs !== Infinity))
 		checkRange(address, 'timeoutMs', timeoutMs, 1, 3_600_000, false);
-	const { concurrency = jobsUnderWayOfCommandMax, perSecond } = given;
-	checkRange(address, 'concurrency', concurrency, 1, jobsUnderWayMax);
+	const { concurrency, perSecond } = given;
+	if (concurrency !== undefined)
+		checkRange(address, 'concurrency', concurrency, 1, jobConcurrencyMax);
 	if (perSecond !== undefined) checkRange(address, 'perSecond', perSecond, 0.001, 1_000, false);
 	if (given.auth !== undefined && !/^[\x21\x23-\x5b\x5d-\x7e]{1,255}$/.test(given.auth)) {
 		refuse(address, `auth is '${given.auth}', but must be 'public' or a scope (RFC 6749, 3.3)`);

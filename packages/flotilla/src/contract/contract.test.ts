@@ -72,7 +72,7 @@ test('a contract is checked and made ready', () => {
 	assert.deepEqual(operation('get')?.http?.pathFields, ['id']);
 	assert.deepEqual(
 		[operation('get')?.timeoutMs, operation('watch')?.timeoutMs],
-		[10_000, Infinity],
+		[undefined, Infinity],
 	);
 	assert.deepEqual([operation('place')?.timeoutMs, operation('place')?.http?.status], [2_000, 201]);
 	assert.deepEqual(operation('place')?.http?.awaitOutcome, {

@@ -103,7 +103,7 @@ export interface OperationDefinition {
 	readonly http?: HttpRoute | HttpBinding;
 	/** The permitted callers: `public`, or principals with this scope. Required when there is an `http` binding. */
 	readonly auth?: string;
-	/** The default timeout of callers, 1 to 3_600_000 ms; 10_000 when absent, none for streams. */
+	/** The default timeout of callers, 1 to 3_600_000 ms. By default the limit `callTimeoutMs`, and none for streams. */
 	readonly timeoutMs?: number;
 	/**
 	 * The service level objective: the fraction `target` of the calls (between 0 and 1) succeeds within `latencyMs`.

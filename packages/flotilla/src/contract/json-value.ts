@@ -1,4 +1,4 @@
-import { issuePathLengthMax, jsonDepthMax } from '../limits.ts';
+import { formatLimits } from '../host/format-limits.ts';
 
 /** The reason why a value is not JSON, and its place, a JSON Pointer (RFC 6901). */
 export class NotJson {
@@ -23,8 +23,8 @@ export function pointerSegment(key: PropertyKey): string {
 
 /** The path of an issue below another one. It is bounded, because every issue below a long key would repeat that key. */
 export function issuePath(parent: string, key: PropertyKey): string {
-	if (parent.length >= issuePathLengthMax) return parent;
-	return `${parent}/${pointerSegment(String(key).slice(0, issuePathLengthMax).toWellFormed())}`;
+	if (parent.length >= formatLimits.issuePathLength) return parent;
+	return `${parent}/${pointerSegment(String(key).slice(0, formatLimits.issuePathLength).toWellFormed())}`;
 }
 
 /**
@@ -51,7 +51,7 @@ export function isExactJson(value: unknown, depth = 0): boolean {
 			return Number.isFinite(value) && !Object.is(value, -0);
 		case 'object': {
 			if (value === null) return true;
-			if (depth > jsonDepthMax) return false;
+			if (depth > formatLimits.jsonDepth) return false;
 			if (Array.isArray(value)) return isExactArray(value, depth + 1);
 			if (Object.getPrototypeOf(value) !== Object.prototype) return false;
 			for (const key in value) {
@@ -89,7 +89,8 @@ export function copyJson(value: unknown, depth = 0): unknown {
 			return Number.isFinite(value) ? value + 0 : new NotJson(`${value} is not a JSON number`);
 		case 'object':
 			if (value === null) return value;
-			if (depth > jsonDepthMax) return new NotJson(`nested deeper than ${jsonDepthMax}`);
+			if (depth > formatLimits.jsonDepth)
+				return new NotJson(`nested deeper than ${formatLimits.jsonDepth}`);
 			return Array.isArray(value) ? copyArray(value, depth + 1) : copyObject(value, depth + 1);
 		case 'undefined':
 			return new NotJson('undefined is not JSON');

@@ -1,16 +1,18 @@
+import type { Limits } from '../limits.ts';
 import type { WireSchema } from './schema.ts';
 import { wireForm } from './wire-form.ts';
 
 /**
  * Validates a value that a transaction stores, and turns it into JSON in wire form.
  *
- * @param lengthMax The most characters of the JSON.
+ * @param limit The name of the limit on the characters of the JSON.
  * @returns The JSON, or the reason why the value cannot be stored.
  */
-export function storedJson(
+export function storedJson<Limit extends keyof Limits>(
 	schema: WireSchema,
 	value: unknown,
-	lengthMax: number,
+	limits: Pick<Limits, Limit>,
+	limit: Limit,
 ): { readonly json: string } | { readonly problem: string } {
 	const checked = schema.check(value);
 	if (checked instanceof Promise) {
@@ -22,7 +24,9 @@ export function storedJson(
 		return { problem: `${first?.path || 'its data'}: ${first?.message}` };
 	}
 	const json = JSON.stringify(wireForm(schema, value, checked.value));
-	if (json.length > lengthMax)
-		return { problem: `its data is longer than ${lengthMax} characters` };
+	if (json.length > limits[limit])
+		return {
+			problem: `its data has ${json.length} characters, more than ${limits[limit]} (limit '${limit}')`,
+		};
 	return { json };
 }

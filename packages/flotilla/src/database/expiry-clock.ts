@@ -1,9 +1,9 @@
 import type { Clock } from '../host/clock.ts';
-import { limits } from '../limits.ts';
+import { databaseLimits } from './limits.ts';
 
 /**
  * The time by which stored data expires. It ignores a far jump forward of the wall clock until that has lasted for
- * `limits.clockJumpMs`: a wrong clock comes back, but deleted data does not.
+ * `databaseLimits.clockJumpMs`: a wrong clock comes back, but deleted data does not.
  */
 export class ExpiryClock {
 	readonly #clock: Clock;
@@ -21,9 +21,10 @@ export class ExpiryClock {
 		const wallMs = this.#clock.wallMs();
 		const monotonicMs = this.#clock.monotonicMs();
 		const expectedMs = monotonicMs + this.#offsetMs;
-		if (wallMs - expectedMs > limits.clockJumpMs) {
+		if (wallMs - expectedMs > databaseLimits.clockJumpMs) {
 			this.#jumpedAtMs ??= monotonicMs;
-			if (monotonicMs - this.#jumpedAtMs < limits.clockJumpMs) return Math.floor(expectedMs);
+			if (monotonicMs - this.#jumpedAtMs < databaseLimits.clockJumpMs)
+				return Math.floor(expectedMs);
 		}
 		this.#jumpedAtMs = undefined;
 		this.#offsetMs = wallMs - monotonicMs;

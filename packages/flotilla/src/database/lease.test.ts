@@ -6,9 +6,10 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ManualClock } from '../call/testing-manual-clock.ts';
 import { messagingMigrations } from '../features/events/migrations.ts';
-import { limits } from '../limits.ts';
+import { defaultLimits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { Lease } from './lease.ts';
+import { databaseLimits } from './limits.ts';
 import { migrate } from './migrate.ts';
 
 interface Instance {
@@ -36,6 +37,7 @@ async function compete(opened: AsyncDisposableStack, count: number): Promise<rea
 			clock,
 			name: 'delivery',
 			holder: `instance ${number}`,
+			leaseMs: defaultLimits.leaseMs,
 		});
 		const pass = async (ms: number): Promise<void> => {
 			clock.advance(ms);
@@ -57,13 +59,13 @@ test('a holder that renews its lease keeps it, and the next one gets it on relea
 	await using opened = new AsyncDisposableStack();
 	const instances = await compete(opened, 2);
 	const [first, second] = instances as [Instance, Instance];
-	for (let ms = 0; ms < 3 * limits.deliveryLeaseMs; ms += limits.pollEveryMs) {
-		await first.pass(limits.pollEveryMs);
-		await second.pass(limits.pollEveryMs);
+	for (let ms = 0; ms < 3 * defaultLimits.leaseMs; ms += databaseLimits.pollIntervalMs) {
+		await first.pass(databaseLimits.pollIntervalMs);
+		await second.pass(databaseLimits.pollIntervalMs);
 		assert.deepEqual(holders(instances), [true, false]);
 	}
 	await first.lease.close();
-	await second.pass(limits.pollEveryMs);
+	await second.pass(databaseLimits.pollIntervalMs);
 	assert.deepEqual(holders(instances), [false, true]);
 });
 
@@ -72,12 +74,12 @@ test('one of the others replaces a holder that stands still, which learns of it 
 	const instances = await compete(opened, 3);
 	const [first, ...others] = instances as [Instance, ...Instance[]];
 	const passAll = (ms: number) => Promise.all(others.map((one) => one.pass(ms)));
-	await passAll(limits.pollEveryMs);
+	await passAll(databaseLimits.pollIntervalMs);
 	assert.deepEqual(holders(instances), [true, false, false]);
-	await passAll(limits.deliveryLeaseMs);
+	await passAll(defaultLimits.leaseMs);
 	assert.equal(others.filter(({ lease }) => lease.held).length, 1);
 	assert.ok(first.lease.held, 'it does not know yet');
-	await first.pass(limits.deliveryLeaseMs);
+	await first.pass(defaultLimits.leaseMs);
 	assert.ok(!first.lease.held);
 	assert.deepEqual(first.told, ['gained', 'lost']);
 });
@@ -86,9 +88,9 @@ test('an instance that lost its lease unnoticed releases nothing when it closes'
 	await using opened = new AsyncDisposableStack();
 	const instances = await compete(opened, 3);
 	const [first, second, third] = instances as [Instance, Instance, Instance];
-	await second.pass(limits.deliveryLeaseMs);
+	await second.pass(defaultLimits.leaseMs);
 	assert.deepEqual(holders(instances), [true, true, false]);
 	await first.lease.close();
-	await third.pass(limits.pollEveryMs);
+	await third.pass(databaseLimits.pollIntervalMs);
 	assert.deepEqual(holders(instances), [false, true, false]);
 });

@@ -3,7 +3,8 @@ import { BackgroundTask, type TaskLease } from '../host/background-task.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
-import { limits } from '../limits.ts';
+import type { Limits } from '../limits.ts';
+import { limitTable } from '../limits.ts';
 import {
 	changeGrant,
 	type ObservedGrant,
@@ -12,7 +13,11 @@ import {
 	releaseOf,
 	renewalOf,
 } from './lease-table.ts';
+import { databaseLimits } from './limits.ts';
 import { type Sql, sql } from './sql.ts';
+
+/** Independent of `leaseMs`, because another instance may be configured with the shortest one. */
+const renewalIntervalMs = limitTable.leaseMs.min / 3;
 
 export interface LeaseParts {
 	readonly database: Database;
@@ -21,6 +26,8 @@ export interface LeaseParts {
 	readonly name: string;
 	/** The unique name of the instance. */
 	readonly holder: string;
+	/** How long the lease of another instance must go without a renewal before this one takes it. */
+	readonly leaseMs: number;
 }
 
 /** The process that competes for a lease. */
@@ -30,6 +37,7 @@ export interface TaskLeaseParts {
 	readonly host: Pick<Host, 'clock' | 'random'>;
 	/** The name of this instance. */
 	readonly instance: string;
+	readonly limits: Limits;
 }
 
 /**
@@ -39,11 +47,11 @@ export interface TaskLeaseParts {
  * @returns `undefined` for an embedded database, which has only one process.
  */
 export function taskLease(name: string, parts: TaskLeaseParts): TaskLease | undefined {
-	const { database, host, instance } = parts;
+	const { database, host, instance, limits } = parts;
 	if (!database.shared) return undefined;
 	// A restarted process is another holder, even if it keeps its name.
 	const holder = `${instance}/${uuidV7(host.clock, host.random)}`;
-	return new Lease({ database, clock: host.clock, name, holder });
+	return new Lease({ database, clock: host.clock, name, holder, leaseMs: limits.leaseMs });
 }
 
 /**
@@ -88,7 +96,7 @@ export class Lease implements TaskLease {
 		// If the database is unavailable, it is for the other instances too.
 		this.#held = await (wasHeld ? this.#renew() : this.#tryFor()).catch(() => wasHeld);
 		if (this.#held !== wasHeld && this.#task.isActive) this.#onChange(this.#held);
-		this.#task.wakeIn(this.#held ? limits.deliveryLeaseMs / 3 : limits.pollEveryMs);
+		this.#task.wakeIn(this.#held ? renewalIntervalMs : databaseLimits.pollIntervalMs);
 	}
 
 	#renew(): Promise<boolean> {
@@ -101,7 +109,7 @@ export class Lease implements TaskLease {
 		const [row] = await readGrants(database, query);
 		if (row === undefined) return this.#take(undefined);
 		this.#seen = observeGrant(row, this.#seen, clock);
-		return this.#seen.stillMs >= limits.deliveryLeaseMs ? this.#take(this.#seen) : false;
+		return this.#seen.stillMs >= this.#parts.leaseMs ? this.#take(this.#seen) : false;
 	}
 
 	async #take(from: ObservedGrant | undefined): Promise<boolean> {

@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { ManualClock } from '../call/testing-manual-clock.ts';
 import { messagingMigrations } from '../features/events/migrations.ts';
-import { limits } from '../limits.ts';
+import { defaultLimits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
+import { databaseLimits } from './limits.ts';
 import { Membership } from './membership.ts';
 import { migrate } from './migrate.ts';
 
@@ -18,16 +19,28 @@ async function openGroup(opened: AsyncDisposableStack) {
 	const database = await host.databases.open('group', { folder });
 	opened.defer(() => database.close());
 	await migrate(database, { platform: messagingMigrations, service: [] }, host);
-	const silent = new Membership({ database, clock: new ManualClock(), group: 'a', name: 'one' });
+	const silent = new Membership({
+		database,
+		clock: new ManualClock(),
+		group: 'a',
+		name: 'one',
+		leaseMs: defaultLimits.leaseMs,
+	});
 	opened.defer(() => silent.leave());
 	await silent.enter('the first');
 	const clock = new ManualClock(1_000_000);
-	const watcher = new Membership({ database, clock, group: 'a', name: 'two' });
+	const watcher = new Membership({
+		database,
+		clock,
+		group: 'a',
+		name: 'two',
+		leaseMs: defaultLimits.leaseMs,
+	});
 	/** Watches for a time without a renewal. */
 	const watch = async (ms: number): Promise<readonly string[]> => {
 		let found = await watcher.find();
-		for (let passed = 0; passed < ms; passed += limits.pollEveryMs) {
-			clock.advance(limits.pollEveryMs);
+		for (let passed = 0; passed < ms; passed += databaseLimits.pollIntervalMs) {
+			clock.advance(databaseLimits.pollIntervalMs);
 			found = await watcher.find();
 		}
 		return found;
@@ -46,8 +59,10 @@ test('a member is found by its description until it leaves', async () => {
 test('a member that does not renew its lease is gone after its time', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { watch } = await openGroup(opened);
-	assert.deepEqual(await watch(limits.deliveryLeaseMs - limits.pollEveryMs), ['the first']);
-	assert.deepEqual(await watch(limits.pollEveryMs), []);
+	assert.deepEqual(await watch(defaultLimits.leaseMs - databaseLimits.pollIntervalMs), [
+		'the first',
+	]);
+	assert.deepEqual(await watch(databaseLimits.pollIntervalMs), []);
 });
 
 test('nobody is gone because the database was away', async () => {
@@ -55,5 +70,5 @@ test('nobody is gone because the database was away', async () => {
 	const { watcher, clock, watch } = await openGroup(opened);
 	await watcher.find();
 	clock.advance(60_000);
-	assert.deepEqual(await watch(limits.deliveryLeaseMs / 2), ['the first']);
+	assert.deepEqual(await watch(defaultLimits.leaseMs / 2), ['the first']);
 });

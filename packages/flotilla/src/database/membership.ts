@@ -1,6 +1,5 @@
 import type { Clock } from '../host/clock.ts';
 import type { Database } from '../host/database.ts';
-import { limits } from '../limits.ts';
 import { Lease } from './lease.ts';
 import {
 	changeGrant,
@@ -9,6 +8,7 @@ import {
 	observeGrant,
 	readGrants,
 } from './lease-table.ts';
+import { databaseLimits } from './limits.ts';
 import { sql } from './sql.ts';
 
 export interface MembershipParts {
@@ -18,6 +18,8 @@ export interface MembershipParts {
 	readonly group: string;
 	/** The unique name of this member. */
 	readonly name: string;
+	/** How long the lease of a member must go without a renewal before it counts as gone. */
+	readonly leaseMs: number;
 }
 
 /**
@@ -48,10 +50,11 @@ export class Membership {
 	 */
 	enter(description?: string): Promise<void> {
 		if (this.#lease !== undefined) return this.#entered.promise;
-		const { database, clock, name } = this.#parts;
+		const { database, clock, name, leaseMs } = this.#parts;
 		this.#lease = new Lease({
 			database,
 			clock,
+			leaseMs,
 			name: `${this.#prefix}${name}`,
 			holder: description ?? name,
 		});
@@ -74,7 +77,7 @@ export class Membership {
 				where name like ${`${this.#prefix}%`} order by name`,
 		);
 		const nowMs = clock.monotonicMs();
-		this.#watchedMs += Math.min(nowMs - this.#lookedAtMs, limits.pollEveryMs);
+		this.#watchedMs += Math.min(nowMs - this.#lookedAtMs, databaseLimits.pollIntervalMs);
 		this.#lookedAtMs = nowMs;
 		const before = this.#seen;
 		this.#seen = new Map();
@@ -83,7 +86,7 @@ export class Membership {
 		for (const row of rows) {
 			const seen = observeGrant(row, before.get(String(row.name)), watched);
 			this.#seen.set(seen.name, seen);
-			const isAlive = seen.stillMs < limits.deliveryLeaseMs;
+			const isAlive = seen.stillMs < this.#parts.leaseMs;
 			if (isAlive) living.push(seen.holder);
 			else await changeGrant(database, expiryOf(seen));
 		}

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
 import type { SqlRow, SqlSession, SqlStatement } from '../host/database.ts';
-import { limits } from '../limits.ts';
+import { defaultLimits } from '../limits.ts';
 import { reader, writer } from './reading.ts';
 import { sql } from './sql.ts';
 
@@ -16,7 +16,7 @@ function answering(rows: readonly SqlRow[], changes = 0) {
 			return { rows, changes };
 		},
 	};
-	return { statements, t: writer(session) };
+	return { statements, t: writer(session, defaultLimits) };
 }
 
 const row = (id: string) => ({ id, is_new: 1, secret: 'dropped' });
@@ -51,10 +51,10 @@ test('the wrong number of rows is told with the statement and without its values
 });
 
 test('more rows than the limit are refused', async () => {
-	const many = Array.from({ length: limits.rowsPerQuery + 1 }, () => row('a'));
+	const many = Array.from({ length: defaultLimits.rowsPerQuery + 1 }, () => row('a'));
 	await assert.rejects(answering(many).t.all(Item)`select`, { code: 'FLOTILLA_ROW_COUNT' });
 	const few = many.slice(1);
-	assert.equal((await answering(few).t.all(Item)`select`).length, limits.rowsPerQuery);
+	assert.equal((await answering(few).t.all(Item)`select`).length, defaultLimits.rowsPerQuery);
 });
 
 test('what writes says how many rows it changed', async () => {
@@ -66,5 +66,5 @@ test('what writes says how many rows it changed', async () => {
 
 test('what only reads has nothing to write with', () => {
 	const session = { query: () => Promise.reject(new Error('not called')) };
-	assert.deepEqual(Object.keys(reader(session)).sort(), ['all', 'first', 'one']);
+	assert.deepEqual(Object.keys(reader(session, defaultLimits)).sort(), ['all', 'first', 'one']);
 });

@@ -1,7 +1,7 @@
 import type { OutputOf, Schema } from '../contract/schema.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlResult, SqlRow, SqlSession } from '../host/database.ts';
-import { limits } from '../limits.ts';
+import type { Limits } from '../limits.ts';
 import { reported } from './reported.ts';
 import { decodeRow } from './row-decoding.ts';
 import type { Reader, SqlTag, Writer } from './session.ts';
@@ -31,7 +31,7 @@ function tag<R>(session: SqlSession, read: Read<R>, hasSchema = true): SqlTag<R>
 }
 
 /** Makes the handle of a snapshot: the reading half of a transaction's handle. */
-export function reader(session: SqlSession): Reader {
+export function reader(session: SqlSession, { rowsPerQuery }: Limits): Reader {
 	const decode = <S extends Schema>(schema: S, row: SqlRow): OutputOf<S> =>
 		decodeRow(schema, row) as OutputOf<S>;
 	return {
@@ -49,10 +49,10 @@ export function reader(session: SqlSession): Reader {
 			tag(session, ({ rows: [row] }) => (row === undefined ? undefined : decode(schema, row))),
 		all: <S extends Schema>(schema: S): SqlTag<OutputOf<S>[]> =>
 			tag(session, ({ rows }) => {
-				if (rows.length > limits.rowsPerQuery) {
+				if (rows.length > rowsPerQuery) {
 					throw new FlotillaError(
 						'FLOTILLA_ROW_COUNT',
-						`${rows.length} rows came, more than ${limits.rowsPerQuery}: add a limit.`,
+						`The query returned ${rows.length} rows, more than ${rowsPerQuery} (limit 'rowsPerQuery'). Add a LIMIT clause, or raise the limit.`,
 					);
 				}
 				return rows.map((row) => decode(schema, row));
@@ -61,8 +61,8 @@ export function reader(session: SqlSession): Reader {
 }
 
 /** Makes the handle of a transaction. */
-export function writer(session: SqlSession): Writer {
-	return { ...reader(session), run: tag(session, ({ changes }) => ({ changes }), false) };
+export function writer(session: SqlSession, limits: Limits): Writer {
+	return { ...reader(session, limits), run: tag(session, ({ changes }) => ({ changes }), false) };
 }
 
 /** Formats a statement on one line. Omits the values, which may be secret. */

@@ -1,6 +1,6 @@
 import type { OutputOf, Schema } from '../contract/schema.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { limits } from '../limits.ts';
+import { databaseLimits } from './limits.ts';
 import { snakeCase } from './row-decoding.ts';
 import type { Reader, Writer } from './session.ts';
 import { identifier, type Sql, type SqlParameter, sql } from './sql.ts';
@@ -60,7 +60,7 @@ export function versionedRows<S extends Schema>(
 	return {
 		find,
 		async change(t, key, decide, { expect } = {}) {
-			for (let tries = 0; tries < limits.rowChangeTries; tries++) {
+			for (let tries = 0; tries < databaseLimits.rowUpdateAttempts; tries++) {
 				const row = await find(t, key);
 				if (row === undefined) return { outcome: 'missing' };
 				const { version } = row as { readonly version: number };
@@ -70,7 +70,7 @@ export function versionedRows<S extends Schema>(
 					where ${keyColumn} = ${key} and version = ${version} returning *`;
 				if (changed !== undefined) return { outcome: 'changed', row: changed };
 			}
-			const message = `A row of '${table}' was not changed: other changes came first ${limits.rowChangeTries} times. Await each change of a row before the next one.`;
+			const message = `A row of '${table}' was not changed: other changes came first ${databaseLimits.rowUpdateAttempts} times. Await each change of a row before the next one.`;
 			throw new FlotillaError('FLOTILLA_DATABASE_CONTENTION', message);
 		},
 	};

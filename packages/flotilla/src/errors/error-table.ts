@@ -314,7 +314,7 @@ export const errorTable = {
 		when: 'The log has deleted events that a stream has yet to read.',
 		effect: 'none',
 		status: 410,
-		remedy: 'Begin a new stream and load the state again, or raise `keepEventsMs`.',
+		remedy: 'Begin a new stream and load the state again, or raise `eventRetentionMs`.',
 	},
 	FLOTILLA_PROJECTION_BEHIND: {
 		when: 'A projection has not reached the token of a read in time, or is still being built.',

@@ -1,4 +1,4 @@
-import { limits } from '../limits.ts';
+import { errorLimits } from './limits.ts';
 
 /** The most errors of one chain of causes in a text. */
 const CHAIN_MAX = 20;
@@ -30,5 +30,5 @@ export function storableText(text: string): string {
 /** An error and its causes as one text that every database can hold: an error may quote anything. */
 export function errorText(thrown: unknown): string {
 	const text = withCauses(thrown).map(stringOf).join(' Caused by: ');
-	return storableText(text.slice(0, limits.errorLength));
+	return storableText(text.slice(0, errorLimits.storedLength));
 }

@@ -1,3 +1,5 @@
+import type { Limits } from '../limits.ts';
+
 /**
  * The database of a service, on any engine. Transactions are serializable, and durable once
  * `transaction` resolves. Every implementation passes the suite of `@flotilla/conformance`.
@@ -231,4 +233,6 @@ export interface OpenDatabaseOptions {
 	readonly rerunShare?: number;
 	/** How many databases this process opens. They share what an engine bounds for a process. 1 when absent. */
 	readonly among?: number;
+	/** The limits of the process; `defaultLimits` by default. */
+	readonly limits?: Limits;
 }

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
+import { hostLimits } from '../host/limits.ts';
 import type { Address, ByteStream, ByteStreamHandlers, PeerIdentity } from '../host/network.ts';
-import { limits } from '../limits.ts';
 import { plainBytes } from './bytes.ts';
 
 /**
@@ -77,7 +77,7 @@ export class SocketStream implements ByteStream {
 		if (this.#endedThere || !this.#socket.writable) return true;
 		this.#cork();
 		this.#socket.write(bytes);
-		if (this.#socket.writableLength <= limits.streamBytesWaiting) return true;
+		if (this.#socket.writableLength <= hostLimits.writeBufferBytes) return true;
 		this.#full = true;
 		return false;
 	}

@@ -19,8 +19,8 @@ import type {
 	PrivateKey,
 	PublicKey,
 } from '../host/cryptography.ts';
-import { limits } from '../limits.ts';
 import { plainBytes } from './bytes.ts';
+import { nodeLimits } from './limits.ts';
 import { PasswordHasher } from './password-hash.ts';
 
 const randomBytesMax = 65_536;
@@ -120,7 +120,7 @@ class KeyCache<Key extends PublicKey> {
 		const read = known ?? this.#read(key);
 		this.#keys.delete(text);
 		this.#keys.set(text, read);
-		if (this.#keys.size > limits.keysKept) {
+		if (this.#keys.size > nodeLimits.cachedKeys) {
 			const [oldest = ''] = this.#keys.keys();
 			this.#keys.delete(oldest);
 		}

@@ -21,6 +21,7 @@ import type { Clock } from '../host/clock.ts';
 import type { Database, OpenDatabaseOptions } from '../host/database.ts';
 import type { DiskLock } from '../host/disk.ts';
 import type { RandomSource } from '../host/random.ts';
+import { defaultLimits } from '../limits.ts';
 import { lockFile } from './disk-lock.ts';
 import { endOfTurn } from './end-of-turn.ts';
 import { makeFolderDurably } from './make-folder.ts';
@@ -92,7 +93,7 @@ export class NodeDatabases implements EmbeddedDatabases {
 		use: (file: SqliteFile) => T,
 	): Promise<T> {
 		const path = pathOf(name, options.folder);
-		const { rerunShare = 0 } = options;
+		const { rerunShare = 0, limits = defaultLimits } = options;
 		const undo: (() => void)[] = [];
 		try {
 			await makeFolderDurably(options.folder);
@@ -113,6 +114,7 @@ export class NodeDatabases implements EmbeddedDatabases {
 				openReader: () => openSqliteReader(path),
 				lost: watchFiles([resolve(path), resolve(`${path}-wal`)]),
 				diskFailed: this.#diskFailed,
+				queuedMax: limits.queuedTransactions,
 				...(rerunShare > 0 && { rerun: () => this.#random.next() < rerunShare }),
 				afterClose: () => void lock.release(),
 			});

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Address } from '../host/network.ts';
-import { limits } from '../limits.ts';
+import { nodeLimits } from './limits.ts';
 import { bind } from './listener.ts';
 
 /** A request of an operator. */
@@ -43,7 +43,10 @@ export async function serveHttp(
 	bodyLengthMax: (head: HttpRequest) => number,
 ): Promise<HttpServer> {
 	const server = createServer(
-		{ headersTimeout: limits.operationsRequestMs, requestTimeout: limits.operationsRequestMs },
+		{
+			headersTimeout: nodeLimits.operationsRequestTimeoutMs,
+			requestTimeout: nodeLimits.operationsRequestTimeoutMs,
+		},
 		async (request, response) => {
 			// A pipelined request has no socket for its response yet, which would wait in memory.
 			if (response.socket === null) return void request.socket.destroy();
@@ -81,7 +84,7 @@ function boundConnections(server: Server): void {
 		open.add(socket);
 		socket.once('close', () => open.delete(socket));
 		const [oldest] = open;
-		if (open.size <= limits.operationsConnections || oldest === undefined) return;
+		if (open.size <= nodeLimits.operationsConnections || oldest === undefined) return;
 		open.delete(oldest);
 		oldest.destroy();
 	});

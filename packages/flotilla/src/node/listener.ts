@@ -3,8 +3,8 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from 'node:tls';
 import type { ErrorCode } from '../errors/error-table.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { hostLimits } from '../host/limits.ts';
 import type { Address, ByteStream, Listener, ListenOptions } from '../host/network.ts';
-import { limits } from '../limits.ts';
 import { SocketStream } from './byte-stream.ts';
 import { peerIdentity } from './peer-identity.ts';
 import { remoteAddress } from './remote-address.ts';
@@ -66,7 +66,7 @@ function boundHandshakes(server: TlsServer): TlsServer {
 			socket.once('close', () => begun.delete(name)),
 		);
 		for (const [oldestName, oldest] of begun) {
-			if (begun.size <= limits.handshakesAtOnce) return;
+			if (begun.size <= hostLimits.pendingHandshakes) return;
 			begun.delete(oldestName);
 			oldest.destroy();
 		}

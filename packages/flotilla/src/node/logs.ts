@@ -1,8 +1,8 @@
 import { isatty } from 'node:tty';
 import { type DestinationStream, destination, type Logger, pino } from 'pino';
 import type { LogLevel, LogRecord, LogSink } from '../host/logs.ts';
-import { limits } from '../limits.ts';
 import { holdEnd, releaseEnd } from './end-process.ts';
+import { nodeLimits } from './limits.ts';
 import { readableLine } from './log-line.ts';
 import { shortenRecord } from './shorten-record.ts';
 
@@ -84,7 +84,7 @@ export class NodeLogs implements LogSink {
 				this.#stalled = true;
 				this.#flushes.delete(end);
 				resolve();
-			}, limits.logFlushMs);
+			}, nodeLimits.logFlushTimeoutMs);
 			this.#flushes.add(end);
 		});
 	}
@@ -93,13 +93,13 @@ export class NodeLogs implements LogSink {
 		// JSON escapes the other control characters. These could steer a terminal that shows the log.
 		let text = line.replaceAll(/[\u007f-\u009f]/g, escaped);
 		let bytes = Buffer.byteLength(text);
-		if (bytes > limits.logLineBytes && this.#record !== undefined) {
+		if (bytes > nodeLimits.logLineBytes && this.#record !== undefined) {
 			const record = { ...this.#record, fields: renamed(this.#record.fields) };
 			text = shortenRecord(record, timestamp(record.timeMs), bytes);
 		}
 		if (this.#isTerminal) text = `${readableLine(JSON.parse(text))}\n`;
 		bytes = Buffer.byteLength(text);
-		if (this.#unwrittenBytes + bytes > limits.logBytesWaiting) {
+		if (this.#unwrittenBytes + bytes > nodeLimits.logBufferBytes) {
 			this.#dropped += 1;
 			return;
 		}
@@ -117,7 +117,7 @@ export class NodeLogs implements LogSink {
 		this.#broken = false;
 		this.#stalled = false;
 		this.#unwrittenBytes = Math.max(0, this.#unwrittenBytes - bytes);
-		if (this.#dropped > 0 && this.#unwrittenBytes < limits.logBytesWaiting / 2)
+		if (this.#dropped > 0 && this.#unwrittenBytes < nodeLimits.logBufferBytes / 2)
 			this.#reportDropped();
 		if (this.#unwrittenBytes === 0) {
 			releaseEnd(this);

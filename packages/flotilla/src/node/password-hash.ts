@@ -8,7 +8,7 @@ import { randomBytes, type ScryptOptions, scrypt, timingSafeEqual } from 'node:c
 import { promisify } from 'node:util';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { PasswordOptions } from '../host/cryptography.ts';
-import { limits } from '../limits.ts';
+import { nodeLimits } from './limits.ts';
 
 /**
  * 2^15 rounds of 1 KiB: 32 MiB and about 60 ms per hash. OWASP recommends three times that work (p = 3).
@@ -74,8 +74,8 @@ export class PasswordHasher {
 
 	async hash(password: string, { signal }: PasswordOptions = {}): Promise<string> {
 		const bytes = Buffer.from(password);
-		if (bytes.length > limits.passwordBytes) {
-			throw new TypeError(`A password has at most ${limits.passwordBytes} bytes of UTF-8.`);
+		if (bytes.length > nodeLimits.passwordBytes) {
+			throw new TypeError(`A password has at most ${nodeLimits.passwordBytes} bytes of UTF-8.`);
 		}
 		const { cost } = this.#options;
 		const salt = Buffer.from(this.#options.randomBytes(saltBytes));
@@ -92,7 +92,7 @@ export class PasswordHasher {
 		const bytes = Buffer.from(password);
 		const parsed = hash === undefined ? this.#nobodys : parse(hash);
 		// No longer password was ever hashed, so it cannot match.
-		if (parsed === undefined || bytes.length > limits.passwordBytes) return false;
+		if (parsed === undefined || bytes.length > nodeLimits.passwordBytes) return false;
 		const size = parsed.hash.length;
 		const derived = await this.#derive(bytes, parsed.salt, parsed.cost, size, signal);
 		return timingSafeEqual(derived, parsed.hash) && hash !== undefined;
@@ -130,10 +130,10 @@ export class PasswordHasher {
 			this.#running += 1;
 			return;
 		}
-		if (this.#waiting.length >= limits.passwordsWaiting) {
+		if (this.#waiting.length >= nodeLimits.queuedPasswords) {
 			throw new FlotillaError(
 				'FLOTILLA_OVERLOADED',
-				`${limits.passwordsWaiting} password hashings are waiting already.`,
+				`${nodeLimits.queuedPasswords} password hashings are waiting already.`,
 			);
 		}
 		// A finished hash passes its place on directly, so that no new call can overtake the queue.

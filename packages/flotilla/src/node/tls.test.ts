@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
 import { test } from 'node:test';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
+import { hostLimits } from '../host/limits.ts';
 import type { ByteStream, ConnectOptions, Listener, TlsOptions } from '../host/network.ts';
-import { limits } from '../limits.ts';
 import { nodeHost } from './node-host.ts';
 import { alternativeNames } from './peer-identity.ts';
 import { testAuthority } from './testing-certificates.ts';
@@ -146,7 +146,7 @@ test('a client that does not speak TLS does no harm', async () => {
 });
 
 test('strangers that begin no handshake make room, and no client with a certificate does', async (t) => {
-	t.mock.property(limits as { handshakesAtOnce: number }, 'handshakesAtOnce', 2);
+	t.mock.property(hostLimits as { pendingHandshakes: number }, 'pendingHandshakes', 2);
 	await using server = await echo(serverTls);
 	const client = await server.connect(clientTls);
 	await client.say('a');

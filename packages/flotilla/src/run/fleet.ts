@@ -6,6 +6,7 @@ import type { Operation } from '../contract/compile-operations.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { Host } from '../host/host.ts';
 import type { Address } from '../host/network.ts';
+import type { Limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 
 /** A running app. Close it, or declare it with `await using`. */
@@ -25,6 +26,8 @@ export interface Fleet extends AsyncDisposable {
 	readonly host: Host;
 	/** The recorded metrics, spans and log lines. */
 	readonly telemetry: Telemetry;
+	/** The limits of this process, with the defaults filled in. */
+	readonly limits: Limits;
 
 	/**
 	 * Creates a typed client for callers outside of services. All clients of a fleet are one session for `causal` reads.

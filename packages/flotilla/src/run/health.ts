@@ -1,11 +1,12 @@
 import { sql } from '../database/sql.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
-import { limits } from '../limits.ts';
+import type { Limits } from '../limits.ts';
 import { type App, contractsOf } from '../service/app.ts';
 import type { Service } from '../service/service.ts';
 import type { Peers } from '../transport/discovery/peers.ts';
 import type { Health } from './fleet.ts';
+import { runLimits } from './limits.ts';
 
 type Part = Health['parts'][number];
 
@@ -18,6 +19,7 @@ export interface HealthCheckParts {
 	readonly peers: Peers;
 	/** The path of the data folder. */
 	readonly folder: string;
+	readonly limits: Limits;
 }
 
 /** Checks whether the parts of a process work. Callers that ask at the same time share one check. */
@@ -70,7 +72,7 @@ export class HealthCheck {
 				? others.every(({ ok }) => ok)
 				: others.some(({ ok }) => ok);
 		const health = { ready: canCall && own.every(({ ok }) => ok), parts: [...own, ...others] };
-		this.#last = { health, untilMs: host.clock.monotonicMs() + limits.healthCacheMs };
+		this.#last = { health, untilMs: host.clock.monotonicMs() + runLimits.healthCacheMs };
 		return health;
 	}
 
@@ -105,7 +107,7 @@ export class HealthCheck {
 		const path = `${folder}/${name}.health`;
 		const file = await host.disk.open(path, { create: true, mode: 0o600 });
 		try {
-			await file.append(new Uint8Array(limits.diskFreeBytes));
+			await file.append(new Uint8Array(runLimits.diskFreeBytes));
 		} finally {
 			await file.close();
 			await host.disk.remove(path);
@@ -119,7 +121,7 @@ export class HealthCheck {
 				timer.cancel();
 				resolve(part);
 			};
-			const timer = this.#parts.host.clock.setTimer(limits.healthCheckMs, () =>
+			const timer = this.#parts.host.clock.setTimer(this.#parts.limits.healthCheckTimeoutMs, () =>
 				settle({ name, ok: false, reason: late }),
 			);
 			check.then(

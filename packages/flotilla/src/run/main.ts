@@ -1,6 +1,5 @@
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
-import { limits } from '../limits.ts';
 import { NodeClock } from '../node/clock.ts';
 import {
 	announceProgram,
@@ -8,6 +7,7 @@ import {
 	type ProcessControl,
 	thisProcess,
 } from '../node/process.ts';
+import { runLimits } from './limits.ts';
 
 /**
  * Runs the main function of a program.
@@ -44,7 +44,7 @@ export async function runProgram(
 	try {
 		const started = await startedUnlessAbandoned(start(control), stop, clock);
 		if (started === 'abandoned') {
-			const seconds = limits.startAbandonedMs / 1_000;
+			const seconds = runLimits.startAbortMs / 1_000;
 			control.printError(
 				`The process was told to stop during its start, which did not end within ${seconds} seconds and was aborted.`,
 			);
@@ -85,7 +85,7 @@ async function startedUnlessAbandoned<T>(
 	const abandoned = new Promise<'abandoned'>((resolve) => {
 		void stop.then(() => {
 			if (!isPending) return;
-			const timer = clock.setTimer(limits.startAbandonedMs, () => resolve('abandoned'));
+			const timer = clock.setTimer(runLimits.startAbortMs, () => resolve('abandoned'));
 			cancel = () => timer.cancel();
 		});
 	});

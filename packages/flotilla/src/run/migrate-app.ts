@@ -4,12 +4,15 @@ import { nodeHost } from '../node/node-host.ts';
 import type { App } from '../service/app.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
-import { planOf, type RunOptions, servedServices } from './run.ts';
+import { resolveLimits } from './resolve-limits.ts';
+import { planOf, servedServices } from './run.ts';
+import type { RunOptions } from './run-options.ts';
 import { RunningFleet } from './running-fleet.ts';
 import { Storage } from './storage.ts';
 
 /** The databases to migrate. */
-export interface MigrateOptions extends Pick<RunOptions, 'dataDir' | 'appDir' | 'serve'> {
+export interface MigrateOptions
+	extends Pick<RunOptions, 'dataDir' | 'appDir' | 'serve' | 'limits'> {
 	/** A database server; embedded SQLite when absent. */
 	readonly databases?: Databases;
 	/** Whether the migrations are only examined and listed. Missing databases are still created, empty. */
@@ -29,6 +32,7 @@ export async function migrateApp(
 	options: MigrateOptions,
 ): Promise<readonly PendingMigration[]> {
 	const host = nodeHost();
+	const limits = resolveLimits(options.limits);
 	// In one order for all versions, or two runs could wait for each other.
 	const services = servedServices(app, options).toSorted((a, b) =>
 		a.contract.name < b.contract.name ? -1 : 1,
@@ -48,6 +52,7 @@ export async function migrateApp(
 		settings: new Map(),
 		databases: new Map(),
 		policies: {},
+		limits,
 		observers: [],
 		transport: undefined,
 		broker: undefined,
@@ -60,6 +65,7 @@ export async function migrateApp(
 		databases: options.databases ?? host.databases,
 		storage,
 		rerunShare: 0,
+		limits,
 	});
 	opened.defer(() => closeDatabases(databases));
 	const plans = services.flatMap((service) => planOf(service, databases, migrations));

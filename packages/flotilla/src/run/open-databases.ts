@@ -1,5 +1,6 @@
 import type { Member } from '../features/replication/member.ts';
 import type { Database, Databases } from '../host/database.ts';
+import type { Limits } from '../limits.ts';
 import type { Service } from '../service/service.ts';
 import type { DataFolder } from './data-folder.ts';
 import type { Storage } from './storage.ts';
@@ -8,6 +9,7 @@ export interface OpenDatabasesParts {
 	readonly databases: Databases;
 	readonly storage: Storage;
 	readonly rerunShare: number;
+	readonly limits: Limits;
 }
 
 /**
@@ -16,7 +18,7 @@ export interface OpenDatabasesParts {
  */
 export async function openDatabases(
 	services: readonly Service[],
-	{ databases, storage, rerunShare }: OpenDatabasesParts,
+	{ databases, storage, rerunShare, limits }: OpenDatabasesParts,
 ): Promise<ReadonlyMap<string, Database>> {
 	const names = services
 		.filter(({ migrations }) => migrations !== undefined)
@@ -26,7 +28,12 @@ export async function openDatabases(
 	const opened = new Map<string, Database>();
 	try {
 		for (const name of names) {
-			const options = { folder: storage.directoryOf(name), rerunShare, among: names.length };
+			const options = {
+				folder: storage.directoryOf(name),
+				rerunShare,
+				among: names.length,
+				limits,
+			};
 			opened.set(name, await databases.open(name, options));
 		}
 		return opened;

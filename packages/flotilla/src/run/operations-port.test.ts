@@ -6,11 +6,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { limits } from '../limits.ts';
+import { nodeLimits } from '../node/limits.ts';
 import { app } from '../service/app.ts';
 import type { FeatureFactory } from '../service/feature.ts';
 import { HealthCheck } from './health.ts';
-import { type RunOptions, run } from './run.ts';
+import { runLimits } from './limits.ts';
+import { run } from './run.ts';
+import type { RunOptions } from './run-options.ts';
 
 async function open(options: Partial<RunOptions> = {}, features: readonly FeatureFactory[] = []) {
 	const opened = new AsyncDisposableStack();
@@ -92,7 +94,7 @@ test('only the loopback address reaches the port, and no other spelling of a rou
 	assert.equal((await post.ask('/letters?/metrics')).status, 401);
 	for (const path of ['//letters', '/%6cetters', '/metrics/..%2fletters'])
 		assert.equal((await post.ask(path)).status, 404, path);
-	const body = 'x'.repeat(limits.operationsBodyLength + 1);
+	const body = 'x'.repeat(runLimits.operationsBodyLength + 1);
 	assert.equal((await post.ask('/aggregates/import', { method: 'POST', body })).status, 413);
 });
 
@@ -110,7 +112,7 @@ test('a client cannot pile up responses by pipelining its requests', async () =>
 test('clients that hold many connections keep out no health check', async () => {
 	await using worker = await open();
 	const { hostname, port } = new URL(worker.fleet.operationsUrl ?? '');
-	const held = Array.from({ length: limits.operationsConnections + 10 }, () =>
+	const held = Array.from({ length: nodeLimits.operationsConnections + 10 }, () =>
 		connect(Number(port), hostname),
 	);
 	for (const socket of held) {

@@ -3,7 +3,6 @@ import { isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { Address } from '../host/network.ts';
 import { writeWhole } from '../host/whole-file.ts';
-import { limits } from '../limits.ts';
 import {
 	type HttpRequest,
 	type HttpResponse,
@@ -14,6 +13,7 @@ import { thisProcess } from '../node/process.ts';
 import type { OperationsHandler } from '../service/feature.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { Health } from './fleet.ts';
+import { runLimits } from './limits.ts';
 
 /** In the data folder of a running process: where its operations port is, for its owner only. */
 const descriptionFile = 'operations.json';
@@ -54,8 +54,8 @@ export class OperationsPort {
 			(request) => answer(request, token, parts),
 			(head) =>
 				head.route.endsWith('/import') && hasToken(head, token, parts.host)
-					? limits.importBodyLength
-					: limits.operationsBodyLength,
+					? runLimits.importBodyLength
+					: runLimits.operationsBodyLength,
 		);
 		const port = new OperationsPort(server, parts);
 		try {

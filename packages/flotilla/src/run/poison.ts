@@ -3,10 +3,10 @@ import { madeKeys } from '../call/made-keys.ts';
 import { currentContext } from '../context/current.ts';
 import type { Host } from '../host/host.ts';
 import { readWhole } from '../host/whole-file.ts';
-import { limits } from '../limits.ts';
 import { onFailedExit, writeNote } from '../node/end-process.ts';
 import type { Feature } from '../service/feature.ts';
 import type { AnyHandler, Service } from '../service/service.ts';
+import { runLimits } from './limits.ts';
 import { Suspects } from './suspects.ts';
 
 const fileName = 'crashes.txt';
@@ -33,7 +33,7 @@ export async function avoidPoison(
 			stop = onFailedExit(() => {
 				const work = runningWork();
 				if (work === undefined) return undefined;
-				const text = [...crashes, work].slice(-limits.crashesKept).join('\n');
+				const text = [...crashes, work].slice(-runLimits.crashesKept).join('\n');
 				writeNote(`${folder}/${fileName}`, text, 'w');
 				return `The process ended in the handler of ${work}.`;
 			});

@@ -12,7 +12,8 @@ import { nodeHost } from '../node/node-host.ts';
 import { app } from '../service/app.ts';
 import { service } from '../service/service.ts';
 import type { Fleet } from './fleet.ts';
-import { type RunOptions, run } from './run.ts';
+import { run } from './run.ts';
+import type { RunOptions } from './run-options.ts';
 
 const token = 'a secret of the test';
 const Depth = z.object({ depth: z.int() });

@@ -7,8 +7,9 @@ import { z } from 'zod';
 import { contract } from '../contract/contract.ts';
 import { stream } from '../contract/definition.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import { type Registry, staticRegistry } from '../host/registry.ts';
-import { limits } from '../limits.ts';
+import { defaultLimits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { app } from '../service/app.ts';
 import { service } from '../service/service.ts';
@@ -132,7 +133,7 @@ test('a failed call is retried by its direct caller, not at each level above', a
 	const { caller } = await openTower(opened, below);
 	const error = await failureOf(caller.client(Top).refuse());
 	assert.equal(error.code, 'FLOTILLA_UNAVAILABLE');
-	assert.equal(below.calls, limits.callAttempts);
+	assert.equal(below.calls, defaultLimits.callAttempts);
 });
 
 for (const how of ['cancel', 'deadline'] as const) {
@@ -262,7 +263,7 @@ test('items that were not requested end a streaming result', async () => {
 	})();
 	const error = await failureOf(reading);
 	assert.equal(error.code, 'FLOTILLA_CONNECTION_LOST');
-	assert.ok(read.length <= limits.streamItemsAhead * 2, `${read.length} items`);
+	assert.ok(read.length <= formatLimits.streamItemsAhead * 2, `${read.length} items`);
 });
 
 test('a command that is cancelled before it was sent is not sent', async () => {

@@ -7,10 +7,12 @@ import { z } from 'zod';
 import { freshKey, madeKeys } from '../call/made-keys.ts';
 import { contract } from '../contract/contract.ts';
 import type { Clock } from '../host/clock.ts';
-import { limits } from '../limits.ts';
+import { formatLimits } from '../host/format-limits.ts';
+import { defaultLimits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { app } from '../service/app.ts';
 import { service } from '../service/service.ts';
+import { workLimits } from '../work/limits.ts';
 import { run } from './run.ts';
 
 const hourMs = 3_600_000;
@@ -70,7 +72,7 @@ class AdjustableClock implements Clock {
 	}
 
 	setTimer(delayMs: number, callback: () => void) {
-		if (delayMs !== limits.recordsSweepEveryMs) return this.#clock.setTimer(delayMs, callback);
+		if (delayMs !== workLimits.sweepIntervalMs) return this.#clock.setTimer(delayMs, callback);
 		this.sweep = callback;
 		return { keepAlive: () => {}, cancel: () => {} };
 	}
@@ -111,10 +113,10 @@ test('an answer is kept for 7 days, swept or not, and then the key is free again
 		await using world = await open();
 		const { clock, count, sweep } = world;
 		assert.equal(await count('k'), 1);
-		clock.aheadMs = limits.recordsKeptMs - hourMs;
+		clock.aheadMs = defaultLimits.idempotencyRetentionMs - hourMs;
 		if (isSwept) await sweep();
 		assert.equal(await count('k'), 1);
-		clock.aheadMs = limits.recordsKeptMs + hourMs;
+		clock.aheadMs = defaultLimits.idempotencyRetentionMs + hourMs;
 		if (isSwept) await sweep();
 		assert.equal(await count('k'), 2);
 		assert.equal(await count('k'), 2);
@@ -149,7 +151,7 @@ test('a call that the platform repeats after a long stop has no effect again', a
 	for (const [index, start] of Object.values(madeKeys).slice(1).entries()) {
 		clock.aheadMs = 0;
 		assert.equal(await count(`${start}1`), index + 1);
-		clock.aheadMs = limits.recordsKeptMs + hourMs;
+		clock.aheadMs = defaultLimits.idempotencyRetentionMs + hourMs;
 		assert.equal(await count(`${start}1`), index + 1);
 	}
 });
@@ -159,9 +161,9 @@ test('a generated key is refused when its answer may be gone, and never runs aga
 	const { clock, count, sweep, host } = world;
 	const key = freshKey(clock, host.random);
 	assert.equal(await count(key), 1);
-	clock.aheadMs = limits.recordsKeptMs - hourMs;
+	clock.aheadMs = defaultLimits.idempotencyRetentionMs - hourMs;
 	assert.equal(await count(key), 1);
-	clock.aheadMs = limits.recordsKeptMs + hourMs;
+	clock.aheadMs = defaultLimits.idempotencyRetentionMs + hourMs;
 	await sweep();
 	await assert.rejects(count(key), { code: 'FLOTILLA_IDEMPOTENCY_KEY_EXPIRED', effect: 'none' });
 });
@@ -169,11 +171,11 @@ test('a generated key is refused when its answer may be gone, and never runs aga
 test('an answer under a key that is ahead of the clock is kept as long as the key is good', async () => {
 	await using world = await open();
 	const { clock, count, sweep, host } = world;
-	clock.aheadMs = limits.idempotencyKeyAheadMs - hourMs;
+	clock.aheadMs = formatLimits.idempotencyKeyAheadMs - hourMs;
 	const key = freshKey(clock, host.random);
 	clock.aheadMs = 0;
 	assert.equal(await count(key), 1);
-	clock.aheadMs = limits.recordsKeptMs + hourMs;
+	clock.aheadMs = defaultLimits.idempotencyRetentionMs + hourMs;
 	await sweep();
 	assert.equal(await count(key), 1);
 });
@@ -181,12 +183,12 @@ test('an answer under a key that is ahead of the clock is kept as long as the ke
 test('a sweep takes what has expired, in as many steps as it needs, and leaves the rest', async () => {
 	await using world = await open();
 	const { clock, count, records, sweep } = world;
-	const many = limits.recordsSweptAtOnce + 100;
+	const many = workLimits.sweepBatchSize + 100;
 	await Promise.all(Array.from({ length: many }, (_, index) => count(`old ${index}`)));
-	clock.aheadMs = limits.recordsKeptMs / 2;
+	clock.aheadMs = defaultLimits.idempotencyRetentionMs / 2;
 	for (let index = 0; index < 5; index++) await count(`young ${index}`);
 	assert.equal(await records(), many + 5);
-	clock.aheadMs = limits.recordsKeptMs + hourMs;
+	clock.aheadMs = defaultLimits.idempotencyRetentionMs + hourMs;
 	await sweep();
 	assert.equal(await records(), 5);
 });

@@ -3,93 +3,34 @@ import { checkMigrations, type MigrationPlan, migrate } from '../database/migrat
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
 import { Member, transportOfMember } from '../features/replication/member.ts';
-import { isReplicated, type Replicated } from '../features/replication/replicated.ts';
-import type { Broker } from '../host/broker.ts';
-import type { Database, Databases } from '../host/database.ts';
+import { isReplicated } from '../features/replication/replicated.ts';
+import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
-import type { LockStore } from '../host/lock-store.ts';
-import type { LogLevel } from '../host/logs.ts';
-import type { Address } from '../host/network.ts';
-import { limits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { observeProcess } from '../node/process-gauges.ts';
 import { type App, addressesServed, contractsOf } from '../service/app.ts';
-import type { Feature, FeatureFactory } from '../service/feature.ts';
+import type { FeatureFactory } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
+import { telemetryLimits } from '../telemetry/limits.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
-import type { TransportOptions } from '../transport/discovery/peers.ts';
-import { checkPolicies, type Policy } from '../transport/discovery/policy.ts';
+import { checkPolicies } from '../transport/discovery/policy.ts';
 import type { Fleet } from './fleet.ts';
 import { withToken } from './fleet-token.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
 import { checkRegistry, openRegistry } from './open-registry.ts';
 import { avoidPoison } from './poison.ts';
+import { resolveLimits } from './resolve-limits.ts';
+import { checkOptionNames, type RunOptions } from './run-options.ts';
 import { RunningFleet } from './running-fleet.ts';
 import { readSettings } from './service-settings.ts';
 import { startChecks } from './start-checks.ts';
 import { Storage } from './storage.ts';
 
-/** Options for an app in this process. */
-export interface RunOptions {
-	/** The folder of the embedded databases. It is created if necessary, and locked while the app runs. */
-	readonly dataDir: string;
-	/**
-	 * The data directory of the whole app, if several processes on this machine run parts of it; `dataDir` by default.
-	 * It has the databases, so services keep them when they move between these processes. Put each `dataDir` inside it.
-	 */
-	readonly appDir?: string;
-	/**
-	 * The names of the services that run here; all when absent. With an empty list this process only calls.
-	 * Only the contracts of the other services are used.
-	 */
-	readonly serve?: readonly string[];
-	/** The connection to other processes. When absent, this process must run every service that is needed. */
-	readonly transport?: TransportOptions;
-	/**
-	 * Bounds for the calls to services in other processes, by name of the service:
-	 * `{ payments: { concurrency: 200, attemptTimeoutMs: 500 } }`. Services without an entry have the usual ones.
-	 */
-	readonly policies?: Readonly<Record<string, Partial<Policy>>>;
-	/**
-	 * Wraps each call that is served here, outside of the features of the app: `(call, next) => next()`. For tenants,
-	 * audits and caches. Simulations run only the features of the app.
-	 */
-	readonly middleware?: NonNullable<Feature['middleware']>;
-	/**
-	 * The settings of services, by name of the service: `{ notifier: { smsKey } }`. Environment variables override them:
-	 * `NOTIFIER_SMS_KEY`.
-	 */
-	readonly settings?: Readonly<Record<string, object>>;
-	/** Another database than embedded SQLite: `postgres({ url })`, or `replicated({ member, members })`. */
-	readonly databases?: Databases | Replicated;
-	/** The broker of the connectors of the app, such as `nats({ servers })`. Without one they wait, and warn. */
-	readonly broker?: Broker;
-	/** A server for locks and elections, such as `etcd({ endpoints })`. When absent, each service keeps them in its database. */
-	readonly lockStore?: LockStore;
-	/**
-	 * Where this process serves health, metrics and the requests of operators; a free port of the loopback
-	 * interface when absent, `false` for none. The file `operations.json` of the data folder has the address.
-	 * A process in a simulation has none.
-	 */
-	readonly operations?: Address | false;
-	/** Another host than the real one, for simulations. */
-	readonly host?: Host;
-	/** Sends spans, log lines and metrics to a collector: `openTelemetry({ url })`. When absent they stay in memory. */
-	readonly telemetry?: FeatureFactory;
-	/** The lowest level of log records that are written; `info` when absent. */
-	readonly logLevel?: LogLevel;
-	/**
-	 * The share of transactions that run twice on purpose, 0 to 1; 0 when absent. For development and tests:
-	 * it finds transaction functions with side effects.
-	 */
-	readonly rerunTransactions?: number;
-}
-
 /**
  * Runs an app in this process: locks its data folder, migrates the database of each service, starts
  * the services, and delivers the events that an earlier process had not delivered.
  *
- * @throws {FlotillaError} The app, its data or a database is unusable, or the start would ignore existing data
+ * @throws {FlotillaError} An option is unknown or out of range, the app, its data or a database is unusable, or the start would ignore existing data
  *   (`FLOTILLA_DATA_FOREIGN`). Everything is closed again; only completed migrations have changed data.
  * @example
  * await using fleet = await run(app('hello', [greeter]), { dataDir: '.flotilla/hello' });
@@ -102,7 +43,7 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 }
 
 async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> {
-	const { services, settings, rerunShare } = await checked(app, options, host);
+	const { services, settings, rerunShare, limits } = await checked(app, options, host);
 	const { policies = {}, middleware } = options;
 	const [group, engine] = isReplicated(options.databases)
 		? [options.databases]
@@ -116,7 +57,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 	const telemetry = new Telemetry({
 		...host,
 		...(logLevel !== undefined && { logLevel }),
-		...(options.telemetry && { spanCapacity: limits.exportedSpans }),
+		...(options.telemetry && { spanCapacity: telemetryLimits.exportedSpans }),
 	});
 	const storage = await Storage.find(app, { ...options, services, host });
 	const folder = await storage.openFolder();
@@ -130,11 +71,17 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 				telemetry,
 				transport: transport ?? {},
 				rerunShare,
+				limits,
 				folder: `${folder.path}/replicated`,
 			}));
 		close = () => closeDatabases(new Map(), { folder, member });
 		const server = member ?? engine ?? host.databases;
-		const databases = await openDatabases(services, { databases: server, storage, rerunShare });
+		const databases = await openDatabases(services, {
+			databases: server,
+			storage,
+			rerunShare,
+			limits,
+		});
 		close = () => closeDatabases(databases, { folder, member });
 		const isMixed = !isEmbedded && app.elsewhere.length > 0;
 		const registry = await openRegistry(member ? undefined : transport, isMixed, {
@@ -142,6 +89,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			folder,
 			host,
 			serves: addressesServed(services),
+			limits,
 		});
 		close = async () => {
 			await registry?.close();
@@ -161,6 +109,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			registry,
 			member,
 			policies,
+			limits,
 			host,
 			telemetry,
 			folder,
@@ -209,6 +158,8 @@ export async function checkData(
 }
 
 async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Host) {
+	checkOptionNames(options);
+	const limits = resolveLimits(options.limits);
 	const services = servedServices(app, options);
 	if (options.transport === undefined) checkNeeds(app.name, services);
 	if (!isReplicated(options.databases))
@@ -223,7 +174,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	const names = contractsOf(app).map(({ name }) => name);
 	checkPolicies(options.policies ?? {}, names);
 	const settings = await readSettings(app, services, options.settings, host);
-	return { services, settings, rerunShare };
+	return { services, settings, rerunShare, limits };
 }
 
 function observersOf({ host, telemetry }: RunOptions): readonly FeatureFactory[] {

@@ -15,7 +15,7 @@ import type { Host } from '../host/host.ts';
 import type { LockStore } from '../host/lock-store.ts';
 import type { Address } from '../host/network.ts';
 import { eitherRegistry } from '../host/registry.ts';
-import { limits } from '../limits.ts';
+import type { Limits } from '../limits.ts';
 import { type App, addressesServed, contractsOf, contractsServed } from '../service/app.ts';
 import type { Feature, FeatureFactory } from '../service/feature.ts';
 import { loggerOf, startService } from '../service/running-service.ts';
@@ -56,6 +56,7 @@ interface RunningFleetParts {
 	readonly otherDirectories: readonly string[];
 	/** Databases by name of the service. */
 	readonly databases: ReadonlyMap<string, Database>;
+	readonly limits: Limits;
 }
 
 /** See `Fleet`. */
@@ -64,6 +65,7 @@ export class RunningFleet implements Fleet {
 	readonly contracts: readonly Contract[];
 	readonly host: Host;
 	readonly telemetry: Telemetry;
+	readonly limits: Limits;
 	readonly #folder: DataFolder;
 	readonly #databases: ReadonlyMap<string, Database>;
 	readonly #calls: CallPipeline;
@@ -81,14 +83,16 @@ export class RunningFleet implements Fleet {
 
 	/** Creates all services, without using a database. */
 	constructor(parts: RunningFleetParts) {
-		const { app, services, transport, policies, host, telemetry, folder, databases } = parts;
+		const { app, services, transport, policies, host, telemetry, folder, databases, limits } =
+			parts;
 		this.name = app.name;
 		this.contracts = transport === undefined ? contractsServed(services) : contractsOf(app);
 		this.host = host;
 		this.telemetry = telemetry;
+		this.limits = limits;
 		this.#folder = folder;
 		this.#databases = databases;
-		this.#calls = new CallPipeline(host, telemetry, transport?.mesh);
+		this.#calls = new CallPipeline({ host, telemetry, limits, mesh: transport?.mesh });
 		this.#registry = parts.registry;
 		this.#member = parts.member;
 		const registry = eitherRegistry(transport?.registry, parts.registry ?? parts.member?.roster);
@@ -96,6 +100,7 @@ export class RunningFleet implements Fleet {
 			host,
 			telemetry,
 			policies,
+			limits,
 			transport: registry && { ...transport, registry },
 			instance: transport?.instance ?? folder.instance,
 			serves: addressesServed(services),
@@ -107,6 +112,7 @@ export class RunningFleet implements Fleet {
 			databases,
 			peers: this.#peers,
 			folder: folder.path,
+			limits,
 		});
 		this.#serveCalls();
 		const units = new Map(services.flatMap((service) => this.#unitOf(service)));
@@ -120,7 +126,7 @@ export class RunningFleet implements Fleet {
 			...app.features,
 		].map(
 			(make): Feature =>
-				make({ ...given, lockStore, folder: folder.path, otherDirectories } as never),
+				make({ ...given, limits, lockStore, folder: folder.path, otherDirectories } as never),
 		);
 		for (const { handlers = {} } of this.#features) {
 			for (const [name, handler] of Object.entries(handlers)) this.#peers.handle(name, handler);
@@ -128,7 +134,16 @@ export class RunningFleet implements Fleet {
 		for (const service of services) {
 			const unit = units.get(service.contract.name);
 			const settings = parts.settings.get(service.contract.name);
-			startService({ service, settings, unit, features: this.#features, host, telemetry, calls });
+			startService({
+				service,
+				settings,
+				unit,
+				features: this.#features,
+				host,
+				telemetry,
+				calls,
+				limits,
+			});
 		}
 	}
 
@@ -229,17 +244,17 @@ export class RunningFleet implements Fleet {
 	#unitOf({ contract }: Service): readonly (readonly [string, UnitOfWork])[] {
 		const database = this.#databases.get(contract.name);
 		if (database === undefined) return [];
-		const { host, telemetry } = this;
-		return [[contract.name, new UnitOfWork({ contract, database, host, telemetry })]];
+		const { host, telemetry, limits } = this;
+		return [[contract.name, new UnitOfWork({ contract, database, host, telemetry, limits })]];
 	}
 
 	async #close(): Promise<void> {
 		const left = this.#registry?.leave();
 		for (const feature of this.#features) await feature.drain?.();
 		await this.#peers.drain();
-		await this.#calls.close(limits.drainMs);
+		await this.#calls.close(this.limits.drainMs);
 		// An instance that does not answer must not delay the end. It gets its events again.
-		const late = this.host.clock.setTimer(limits.drainMs, () => this.#peers.close());
+		const late = this.host.clock.setTimer(this.limits.drainMs, () => this.#peers.close());
 		for (const feature of this.#features.toReversed()) await feature.close?.();
 		late.cancel();
 		await this.#peers.empty();

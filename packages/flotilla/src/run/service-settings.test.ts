@@ -10,7 +10,8 @@ import type { FlotillaError } from '../errors/flotilla-error.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { app } from '../service/app.ts';
 import { service } from '../service/service.ts';
-import { type RunOptions, run } from './run.ts';
+import { run } from './run.ts';
+import type { RunOptions } from './run-options.ts';
 
 const Told = z.object({ smsKey: z.string(), perMail: z.int() });
 const Texts = contract('text-messages', { version: 1, queries: { tell: { output: Told } } });

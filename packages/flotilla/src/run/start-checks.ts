@@ -1,10 +1,10 @@
 import { Cancellation } from '../context/cancellation.ts';
 import type { Contract } from '../contract/contract.ts';
+import { databaseLimits } from '../database/limits.ts';
 import { sql } from '../database/sql.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { FollowedLog } from '../features/event-streaming/followed-log.ts';
 import { retryWhileAway } from '../features/event-streaming/insist.ts';
-import { limits } from '../limits.ts';
 import type { Feature, FeatureParts } from '../service/feature.ts';
 
 /** Tells of accidents that happened while no process ran. Each has a harmless cause too, so the process goes on. */
@@ -32,9 +32,9 @@ export function startChecks(parts: FeatureParts): Feature {
 }
 
 /** Warns if there are idempotency records, but none from the last days. */
-async function checkClock({ units, host, telemetry }: FeatureParts): Promise<void> {
-	const fromMs = host.clock.wallMs() - limits.clockJumpMs;
-	const untilMs = fromMs + limits.recordsKeptMs + 3 * limits.clockJumpMs;
+async function checkClock({ units, host, telemetry, limits }: FeatureParts): Promise<void> {
+	const fromMs = host.clock.wallMs() - databaseLimits.clockJumpMs;
+	const untilMs = fromMs + limits.idempotencyRetentionMs + 3 * databaseLimits.clockJumpMs;
 	let lastMs = 0;
 	for (const { database } of units.values()) {
 		const newest = sql`select max(expires_at_ms) from flotilla_once`;
@@ -45,7 +45,7 @@ async function checkClock({ units, host, telemetry }: FeatureParts): Promise<voi
 	}
 	if (lastMs === 0) return;
 	telemetry.log('warn', 'the clock is far from the time of the last work', {
-		last_work: new Date(lastMs - limits.recordsKeptMs).toISOString(),
+		last_work: new Date(lastMs - limits.idempotencyRetentionMs).toISOString(),
 		remedy:
 			'If the clock is wrong, stop this process now: it runs delayed jobs, and soon deletes idempotency records and events, by that clock.',
 	});

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ManualClock } from '../call/testing-manual-clock.ts';
-import { limits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
+import { runLimits } from './limits.ts';
 import { Suspects } from './suspects.ts';
 
 const endless = () => new Promise(() => {});
@@ -67,7 +67,7 @@ test('a process watches its first work and its suspects, and after a clean stop 
 	const { pauses, start, file } = world;
 	await pauses('poison');
 	const suspects = await start();
-	for (let count = 0; count < limits.crashWorkWatched; count++)
+	for (let count = 0; count < runLimits.crashWorkWatched; count++)
 		await suspects.run('early', () => {});
 	const before = readFileSync(file, 'utf8');
 	void suspects.run('late', endless);

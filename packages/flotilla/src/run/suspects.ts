@@ -1,7 +1,7 @@
 import type { Host } from '../host/host.ts';
 import { readWhole } from '../host/whole-file.ts';
-import { limits } from '../limits.ts';
 import { writeNote } from '../node/end-process.ts';
+import { runLimits } from './limits.ts';
 
 const fileName = 'running.txt';
 const pauseFirstMs = 2_000;
@@ -51,14 +51,18 @@ export class Suspects {
 		// The sort is stable: among equals it is the one that began last.
 		const [chief] = running.toSorted(([, a], [, b]) => a.crashes - b.crashes).at(-1) ?? [];
 		for (const [work, { crashes, pauseMs }] of running) {
-			const longerMs = Math.min(pauseMs * 4 || pauseFirstMs, limits.crashPauseMaxMs);
+			const longerMs = Math.min(pauseMs * 4 || pauseFirstMs, runLimits.crashPauseMaxMs);
 			const pause = work === chief && crashes > 0 ? { pauseMs: longerMs } : { pauseMs, sinceMs: 0 };
 			this.#take([work, { crashes: crashes + 1, ...pause }]);
 		}
 	}
 
 	start(): void {
-		writeNote(this.#path, [...this.#suspects].slice(-limits.crashesKept).map(lineOf).join(''), 'w');
+		writeNote(
+			this.#path,
+			[...this.#suspects].slice(-runLimits.crashesKept).map(lineOf).join(''),
+			'w',
+		);
 	}
 
 	/** Forgets all suspects, so that a mended handler gets its turn. */
@@ -69,7 +73,7 @@ export class Suspects {
 	/** Runs the handler of a job or an event. Throws during its pause. */
 	run(work: string, handler: () => unknown): unknown {
 		const known = this.#suspects.get(work);
-		if (known === undefined && this.#watched++ >= limits.crashWorkWatched) return handler();
+		if (known === undefined && this.#watched++ >= runLimits.crashWorkWatched) return handler();
 		const nowMs = this.#host.clock.wallMs();
 		const { crashes = 0, pauseMs = 0, sinceMs = nowMs } = known ?? {};
 		const isPaused = Math.abs(nowMs - sinceMs) < pauseMs;

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { contract } from '../contract/contract.ts';
+import { databaseLimits } from '../database/limits.ts';
 import type { Writer } from '../database/session.ts';
 import { versionedRows } from '../database/versioned-rows.ts';
-import { limits } from '../limits.ts';
 import { app } from '../service/app.ts';
 import { service } from '../service/service.ts';
 import { run } from './run.ts';
@@ -47,10 +47,10 @@ test('of two changes that expect one version, the second is stale and gets the p
 
 test('a change without an expected version decides again, a limited number of times', () =>
 	inTransaction(async (t) => {
-		const within = Array.from({ length: limits.rowChangeTries }, () => addOne(t));
+		const within = Array.from({ length: databaseLimits.rowUpdateAttempts }, () => addOne(t));
 		await assert.rejects(addOne(t), { code: 'FLOTILLA_DATABASE_CONTENTION' });
 		await Promise.all(within);
-		assert.equal((await stocks.find(t, 'tea'))?.onHand, limits.rowChangeTries);
+		assert.equal((await stocks.find(t, 'tea'))?.onHand, databaseLimits.rowUpdateAttempts);
 	}));
 
 test('the name of a property never becomes SQL', () =>

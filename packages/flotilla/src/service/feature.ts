@@ -4,6 +4,7 @@ import type { Migration } from '../database/migration.ts';
 import type { Broker } from '../host/broker.ts';
 import type { Host } from '../host/host.ts';
 import type { LockStore } from '../host/lock-store.ts';
+import type { Limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { Peers } from '../transport/discovery/peers.ts';
 import type { PeerHandler } from '../transport/handlers.ts';
@@ -105,6 +106,8 @@ export interface FeatureParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly peers: Peers;
+	/** The limits of this process, with the defaults filled in. */
+	readonly limits: Limits;
 	/** The broker of connectors, if one is configured. */
 	readonly broker?: Broker | undefined;
 	/** The server that keeps locks, if one is configured. */

@@ -3,7 +3,7 @@ import { runInContext } from '../context/current.ts';
 import { TraceContext } from '../context/trace-context.ts';
 import { stringOf } from '../errors/error-text.ts';
 import type { Host } from '../host/host.ts';
-import { limits } from '../limits.ts';
+import type { Limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { Feature } from './feature.ts';
 import type { AnyImplementation, Service } from './service.ts';
@@ -11,6 +11,7 @@ import type { AnyImplementation, Service } from './service.ts';
 export interface LifecycleParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
+	readonly limits: Limits;
 }
 
 interface Started {
@@ -78,9 +79,10 @@ export class Lifecycle implements Feature {
 
 	/** A service that does not stop must not keep its process for ever. */
 	async #inTime(stopping: Promise<void>): Promise<void> {
+		const { drainMs } = this.#parts.limits;
 		const late = Promise.withResolvers<never>();
-		const timer = this.#parts.host.clock.setTimer(limits.drainMs, () =>
-			late.reject(new Error(`it took more than ${limits.drainMs} ms`)),
+		const timer = this.#parts.host.clock.setTimer(drainMs, () =>
+			late.reject(new Error(`it took more than ${drainMs} ms (limit 'drainMs')`)),
 		);
 		try {
 			await Promise.race([stopping, late.promise]);

@@ -9,6 +9,7 @@ import { currentTenant } from '../context/current.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { LogLevel } from '../host/logs.ts';
+import type { Limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import { callingCommand, callingContext, requireDatabase } from '../work/calling-context.ts';
 import { CommandRunner } from '../work/command.ts';
@@ -31,6 +32,7 @@ export interface StartServiceParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly calls: CallPipeline;
+	readonly limits: Limits;
 }
 
 /**
@@ -71,7 +73,7 @@ export function startService(parts: StartServiceParts): void {
 }
 
 function environmentOf(
-	{ service, settings, unit, features, host, telemetry, calls }: StartServiceParts,
+	{ service, settings, unit, features, host, telemetry, calls, limits }: StartServiceParts,
 	commands: CommandRunner | undefined,
 	log: Logger,
 ): object {
@@ -102,7 +104,7 @@ function environmentOf(
 		sessions: (options: SessionOptions) => {
 			if (!hasSessionTables(service.migrations))
 				refuse(`'${name}' has sessions, but its migrations lack \`sessionTables\``);
-			return new StoredSessions(options, { host, log });
+			return new StoredSessions(options, { host, log, limits });
 		},
 		log,
 		tx: (work: never) => logLateFailure(host, transact(work)),

@@ -18,7 +18,7 @@ export interface Service {
 	/** The schema of its settings; `undefined` when it has none. */
 	readonly settings: Schema | undefined;
 	readonly projections?: readonly Projection[] | undefined;
-	readonly keepEventsMs?: number | undefined;
+	readonly eventRetentionMs?: number | undefined;
 	readonly aggregates?: readonly AnyAggregate[];
 	/** The older versions of the contract that this service serves too; `app()` adds them. */
 	readonly olderVersions?: readonly OlderVersion[];
@@ -74,7 +74,7 @@ export interface ServiceOptions<N extends Needs, S extends Schema = Schema> {
 	 * How long its log keeps events that every subscriber has seen, in whole milliseconds or `Infinity`; 7 days when
 	 * absent. A log from which a projection is derived keeps all events.
 	 */
-	readonly keepEventsMs?: number;
+	readonly eventRetentionMs?: number;
 }
 
 /**
@@ -110,10 +110,10 @@ export function service(
 	if (typeof implement !== 'function') {
 		throw new TypeError(`The service '${contract?.name}' has no implementation.`);
 	}
-	const { keepEventsMs: keptMs = 0 } = options;
+	const { eventRetentionMs: keptMs = 0 } = options;
 	if (keptMs !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(keptMs) && keptMs >= 0)) {
 		throw new TypeError(
-			`'keepEventsMs' of '${contract.name}' must be a whole number from 0, or Infinity.`,
+			`'eventRetentionMs' of '${contract.name}' must be a whole number from 0, or Infinity.`,
 		);
 	}
 	checkUpcasters(contract);
@@ -124,7 +124,7 @@ export function service(
 		migrations: options.migrations,
 		settings: options.settings,
 		projections: options.projections,
-		keepEventsMs: options.keepEventsMs,
+		eventRetentionMs: options.eventRetentionMs,
 		aggregates: options.aggregates ?? [],
 		implement: implement as Service['implement'],
 	};

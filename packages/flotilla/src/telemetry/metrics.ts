@@ -1,5 +1,5 @@
-import { limits } from '../limits.ts';
 import { Histogram } from './histogram.ts';
+import { telemetryLimits } from './limits.ts';
 import { prometheusText } from './prometheus.ts';
 import type { Gauge, Labels, Metric, Series } from './series.ts';
 
@@ -65,7 +65,7 @@ export class Metrics {
 		if (family.kind !== kind) throw new TypeError(`${name} is a ${family.kind}, not a ${kind}.`);
 		let labels = Object.entries(given);
 		let key = JSON.stringify(labels.toSorted(byName));
-		if (!family.series.has(key) && family.series.size >= limits.seriesPerMetric) {
+		if (!family.series.has(key) && family.series.size >= telemetryLimits.seriesPerMetric) {
 			labels = labels.map(([label]) => [label, 'other']);
 			key = JSON.stringify(labels.toSorted(byName));
 		}

@@ -2,8 +2,8 @@ import { currentContext } from '../context/current.ts';
 import type { TraceContext } from '../context/trace-context.ts';
 import type { Clock } from '../host/clock.ts';
 import type { LogLevel, LogRecord, LogSink } from '../host/logs.ts';
-import { limits } from '../limits.ts';
 import type { Histogram } from './histogram.ts';
+import { telemetryLimits } from './limits.ts';
 import { Metrics } from './metrics.ts';
 import { SpanRing, type SpanShape } from './spans.ts';
 
@@ -114,9 +114,9 @@ export class Activity {
 		const { name, kind, service, peer, labels } = definition;
 		const attributes = { ...labels, ...definition.attributes };
 		// A failure adds one.
-		if (Object.keys(attributes).length >= limits.spanAttributes) {
+		if (Object.keys(attributes).length >= telemetryLimits.spanAttributes) {
 			throw new TypeError(
-				`The spans of ${name} would have more than ${limits.spanAttributes} attributes.`,
+				`The spans of ${name} would have more than ${telemetryLimits.spanAttributes} attributes.`,
 			);
 		}
 		this.#shape = { name, kind, service, peer, outcome: 'ok', attributes };
@@ -149,7 +149,7 @@ export class Activity {
 
 	#shapeAfter(outcome: string, error: unknown): SpanShape {
 		const told = typeof error === 'string' && {
-			'error.message': error.slice(0, limits.spanErrorLength),
+			'error.message': error.slice(0, telemetryLimits.spanErrorLength),
 		};
 		return { ...this.#shape, outcome, attributes: { ...this.#shape.attributes, ...told } };
 	}

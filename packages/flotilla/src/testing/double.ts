@@ -2,10 +2,10 @@ import type { Operation } from '../contract/compile-operations.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { OutputOf, Schema } from '../contract/schema.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { limits } from '../limits.ts';
 import type { Environment, Handler, Implementation } from '../service/environment.ts';
 import type { AnyHandler, AnyImplementation, Service } from '../service/service.ts';
 import type { Needs } from '../service/transaction.ts';
+import { testingLimits } from './limits.ts';
 
 /** A stand-in for a service in tests, which records its calls. */
 export interface Double<C> extends Service {
@@ -107,7 +107,7 @@ function handlersOf(
 		const handler = given[name] ?? missing(contract, operation);
 		const seen = calls[name] as unknown[];
 		const kept: AnyHandler = (input, call) => {
-			if (seen.push(input) > limits.doubleCalls) seen.shift();
+			if (seen.push(input) > testingLimits.recordedCalls) seen.shift();
 			return handler(input, call);
 		};
 		(kind === 'query' ? queries : commands)[name] = kept;

@@ -14,7 +14,7 @@ import {
 	readEvent,
 	stateJson,
 } from '../features/event-sourcing/fold.ts';
-import { limits } from '../limits.ts';
+import { defaultLimits } from '../limits.ts';
 
 /** A stream with a past. */
 export interface Given<State, E extends AggregateEvents> {
@@ -60,7 +60,7 @@ export function given<State, E extends AggregateEvents>(
 function folded(model: Model, events: readonly object[]): string {
 	const stream = model.name;
 	const state = decidedEvents(model, events).reduce<unknown>((before, { type, data }, index) => {
-		const stored = storedJson(type.data, data, limits.eventLength);
+		const stored = storedJson(type.data, data, defaultLimits, 'eventLength');
 		if ('problem' in stored)
 			throw new TypeError(`The event ${type.address} is invalid: ${stored.problem}.`);
 		const event = {

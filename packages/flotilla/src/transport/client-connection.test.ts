@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../call/testing-manual-clock.ts';
 import type { FlotillaError } from '../errors/flotilla-error.ts';
-import { limits } from '../limits.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { ClientConnection, type ConnectParts } from './client-connection.ts';
 import { frameKind, parseBody, textOf } from './frame.ts';
 import { proofOf } from './handshake.ts';
+import { transportLimits } from './limits.ts';
 import {
 	listenRaw,
 	nonceIn,
@@ -94,7 +95,7 @@ test('the connection to a listener that never finishes the handshake is closed',
 	const peer = await listener.accept();
 	while (clock.timers === 0) await new Promise(setImmediate);
 	peer.socket.write(new Uint8Array([0]));
-	clock.advance(limits.connectMs);
+	clock.advance(transportLimits.connectTimeoutMs);
 	assert.equal(await connecting, 'FLOTILLA_CONNECTION_FAILED');
 	await peer.closed;
 });
@@ -210,9 +211,9 @@ test('a peer that does not reply to a ping is disconnected, and its requests are
 			isLost = true;
 		},
 	});
-	clock.advance(limits.pingEveryMs);
+	clock.advance(transportLimits.pingIntervalMs);
 	connection.keepAlive(clock.monotonicMs());
-	clock.advance(limits.pongWithinMs - 1);
+	clock.advance(transportLimits.pongTimeoutMs - 1);
 	connection.keepAlive(clock.monotonicMs());
 	assert.equal(isLost, false);
 	clock.advance(1);
@@ -227,7 +228,7 @@ test('a peer that does not read gets no further requests', async () => {
 	const peer = await listener.admit();
 	const connection = await connecting;
 	peer.socket.pause();
-	const body = `"${'x'.repeat(limits.frameBytes / 2)}"`;
+	const body = `"${'x'.repeat(formatLimits.frameBytes / 2)}"`;
 	const ask = () =>
 		connection.request('call', body, { frame: () => assert.fail(), lost: () => {} });
 	assert.throws(

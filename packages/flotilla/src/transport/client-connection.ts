@@ -1,8 +1,8 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Timer } from '../host/clock.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import type { Host } from '../host/host.ts';
 import type { ByteStream, ConnectOptions, TlsOptions } from '../host/network.ts';
-import { limits } from '../limits.ts';
 import { decodeError } from './error-body.ts';
 import { type Body, type FrameKind, FrameReader, frameKind, malformed } from './frame.ts';
 import {
@@ -13,6 +13,7 @@ import {
 	isProved,
 	proofOf,
 } from './handshake.ts';
+import { transportLimits } from './limits.ts';
 import { type CertifiedProcess, certifiedPeer, type Mesh } from './mesh.ts';
 import { Outgoing } from './outgoing.ts';
 import { checkTrust, type Trust } from './trust.ts';
@@ -80,7 +81,7 @@ export class ClientConnection {
 	readonly #parts: ConnectParts;
 	readonly #stream: ByteStream;
 	readonly #outgoing: Outgoing;
-	readonly #reader = new FrameReader(limits.handshakeBytes);
+	readonly #reader = new FrameReader(formatLimits.handshakeBytes);
 	readonly #exchanges = new Map<number, Exchange>();
 	#opening: Opening | undefined;
 	#certified: CertifiedProcess | undefined;
@@ -105,7 +106,7 @@ export class ClientConnection {
 		const connecting = host.network.connect({
 			host: to.host,
 			port: to.port,
-			timeoutMs: limits.connectMs,
+			timeoutMs: transportLimits.connectTimeoutMs,
 			...(used.tls !== undefined && { tls: used.tls }),
 		});
 		const stream = await (mesh === undefined ? connecting : connecting.catch(explainExpiry));
@@ -163,7 +164,7 @@ export class ClientConnection {
 			const message = `The connection to the instance ${this.peer} has ended.`;
 			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 		}
-		if (this.#outgoing.waitingBytes > limits.connectionBytesWaiting) {
+		if (this.#outgoing.waitingBytes > transportLimits.sendBufferBytes) {
 			const message = `The instance ${this.peer} does not read its requests.`;
 			throw new FlotillaError('FLOTILLA_OVERLOADED', message);
 		}
@@ -189,10 +190,13 @@ export class ClientConnection {
 		if (mesh !== undefined && (mesh.tls !== tls || this.#certified?.lapse())) this.retire();
 		if (this.#closed || this.#opening !== undefined) return;
 		if (this.#pingedMs !== undefined) {
-			if (nowMs - this.#pingedMs >= limits.pongWithinMs) this.#fail();
+			if (nowMs - this.#pingedMs >= transportLimits.pongTimeoutMs) this.#fail();
 			return;
 		}
-		const quietMs = this.#exchanges.size > 0 ? limits.pingEveryMs : limits.pingIdleEveryMs;
+		const quietMs =
+			this.#exchanges.size > 0
+				? transportLimits.pingIntervalMs
+				: transportLimits.idlePingIntervalMs;
 		if (nowMs - Math.min(this.#receivedMs, this.#outgoing.lastMs) < quietMs) return;
 		this.#pingedMs = nowMs;
 		this.#outgoing.send(frameKind.ping, 0, '');
@@ -214,7 +218,7 @@ export class ClientConnection {
 		resolve: (connection: ClientConnection) => void,
 		reject: (error: FlotillaError) => void,
 	): void {
-		const timer = this.#parts.host.clock.setTimer(limits.connectMs, () => {
+		const timer = this.#parts.host.clock.setTimer(transportLimits.connectTimeoutMs, () => {
 			const message = `${this.#where} did not complete the handshake in time.`;
 			this.#refuse(new FlotillaError('FLOTILLA_CONNECTION_FAILED', message));
 		});
@@ -325,7 +329,7 @@ export class ClientConnection {
 			mesh &&
 			certifiedPeer(mesh, this.#stream.peer, isToReplica ? mesh.self.services : welcome.serves);
 		this.serves = new Set(welcome.serves);
-		this.#reader.maxBytes = limits.frameBytes;
+		this.#reader.maxBytes = formatLimits.frameBytes;
 		this.#opening = undefined;
 		opening.timer.cancel();
 		this.isOpen = true;

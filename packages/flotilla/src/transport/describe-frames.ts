@@ -1,4 +1,4 @@
-import { limits } from '../limits.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import { type FrameKind, FrameReader, frameKind, splitName, textOf } from './frame.ts';
 
 /** The number of characters of a body in a description. */
@@ -15,7 +15,7 @@ const bodyLength = 400;
 export function describeFrames(bytes: Uint8Array): string | undefined {
 	const described: string[] = [];
 	try {
-		new FrameReader(limits.frameBytes).read(bytes, (kind, exchange, body) => {
+		new FrameReader(formatLimits.frameBytes).read(bytes, (kind, exchange, body) => {
 			described.push(describeFrame(kind, exchange, body));
 		});
 	} catch {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
-import { limits } from '../limits.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import {
 	type FrameKind,
 	FrameReader,
@@ -67,7 +67,7 @@ function read(chunks: Iterable<Uint8Array>, maxBytes: number): readonly [Frame[]
 test('a stream may split and join frames anywhere', () => {
 	fc.assert(
 		fc.property(fc.array(frame, { maxLength: 12 }), cuts, (frames, lengths) => {
-			const [same, code] = read(pieces(written(frames), lengths), limits.frameBytes);
+			const [same, code] = read(pieces(written(frames), lengths), formatLimits.frameBytes);
 			assert.equal(code, undefined);
 			assert.deepEqual(same, frames);
 		}),
@@ -107,8 +107,8 @@ test('a length out of range is refused by its four bytes alone', () => {
 		[0, 256],
 		[4, 256],
 		[257, 256],
-		[0x80000000, limits.frameBytes],
-		[0xffffffff, limits.frameBytes],
+		[0x80000000, formatLimits.frameBytes],
+		[0xffffffff, formatLimits.frameBytes],
 	] as const) {
 		const bytes = new Uint8Array(4);
 		new DataView(bytes.buffer).setUint32(0, length);
@@ -120,11 +120,11 @@ test('a length out of range is refused by its four bytes alone', () => {
 
 test('a frame that is announced costs no memory until it comes', () => {
 	const announced = new Uint8Array(64);
-	new DataView(announced.buffer).setUint32(0, limits.frameBytes);
+	new DataView(announced.buffer).setUint32(0, formatLimits.frameBytes);
 	announced[4] = frameKind.request;
 	const before = process.memoryUsage().arrayBuffers;
 	const readers = Array.from({ length: 1_000 }, () => {
-		const reader = new FrameReader(limits.frameBytes);
+		const reader = new FrameReader(formatLimits.frameBytes);
 		reader.read(announced, () => assert.fail('it is not whole'));
 		return reader;
 	});
@@ -145,14 +145,17 @@ test('a frame that would be too long is not written, and those before it are', (
 	const writer = new FrameWriter();
 	writer.add(frameKind.reply, 1, 'first');
 	// The second body fits in characters, but not in bytes.
-	for (const body of ['x'.repeat(limits.frameBytes + 1), 'ä'.repeat(limits.frameBytes / 2)]) {
+	for (const body of [
+		'x'.repeat(formatLimits.frameBytes + 1),
+		'ä'.repeat(formatLimits.frameBytes / 2),
+	]) {
 		assert.throws(
 			() => writer.add(frameKind.reply, 2, body),
 			(error) => isFlotillaError(error, 'FLOTILLA_BODY_TOO_LARGE'),
 		);
 	}
 	writer.add(frameKind.reply, 3, 'last');
-	const [frames] = read([writer.take()], limits.frameBytes);
+	const [frames] = read([writer.take()], formatLimits.frameBytes);
 	assert.deepEqual(
 		frames.map(({ exchange, body }) => `${exchange} ${body}`),
 		['1 first', '3 last'],
@@ -160,9 +163,9 @@ test('a frame that would be too long is not written, and those before it are', (
 });
 
 test('the longest frame that may be written may be read', () => {
-	const body = 'x'.repeat(limits.frameBytes - 5);
+	const body = 'x'.repeat(formatLimits.frameBytes - 5);
 	const bytes = written([{ kind: frameKind.reply, exchange: 7, body }]);
-	const [[only]] = read([bytes], limits.frameBytes);
+	const [[only]] = read([bytes], formatLimits.frameBytes);
 	assert.equal(only?.body.length, body.length);
 });
 
@@ -171,7 +174,7 @@ test('bytes travel as they are, behind the name of their handler', () => {
 		fc.property(fc.uint8Array(), fc.stringMatching(/^[a-z.]{1,20}$/), (bytes, name) => {
 			const writer = new FrameWriter();
 			writer.add(frameKind.message, 0, bytes, name);
-			new FrameReader(limits.frameBytes).read(writer.take(), (_kind, _exchange, body) => {
+			new FrameReader(formatLimits.frameBytes).read(writer.take(), (_kind, _exchange, body) => {
 				const [handler, rest] = splitName(body);
 				assert.equal(handler, name);
 				assert.deepEqual([...rest], [...bytes]);
@@ -183,17 +186,17 @@ test('bytes travel as they are, behind the name of their handler', () => {
 test('a body that is nested too deeply is refused before it is parsed', () => {
 	const nested = (depth: number): Uint8Array =>
 		new TextEncoder().encode(`${'['.repeat(depth)}"]]{{"${']'.repeat(depth)}`);
-	assert.ok(Array.isArray(parseBody(nested(limits.frameDepth))));
-	for (const depth of [limits.frameDepth + 1, 1_000_000]) {
+	assert.ok(Array.isArray(parseBody(nested(formatLimits.frameDepth))));
+	for (const depth of [formatLimits.frameDepth + 1, 1_000_000]) {
 		assert.throws(() => parseBody(nested(depth)), /FLOTILLA_FRAME_MALFORMED.*nested deeper than/);
 	}
-	const text = `"${'[{'.repeat(limits.frameDepth)}\\"[["`;
+	const text = `"${'[{'.repeat(formatLimits.frameDepth)}\\"[["`;
 	assert.equal(parseBody(new TextEncoder().encode(text)), JSON.parse(text));
 });
 
 test('brackets in a text do not count, wherever its quotation marks and backslashes are', () => {
-	const brackets = '['.repeat(limits.frameDepth + 1);
-	const tooDeep = `${brackets}${']'.repeat(limits.frameDepth + 1)}`;
+	const brackets = '['.repeat(formatLimits.frameDepth + 1);
+	const tooDeep = `${brackets}${']'.repeat(formatLimits.frameDepth + 1)}`;
 	for (const special of ['"', '\\', '\\"', '"\\', 'é']) {
 		for (let length = 0; length < 140; length++) {
 			const text = JSON.stringify(`${'x'.repeat(length)}${special}${brackets}${special}`);
@@ -216,8 +219,8 @@ test('the depth of any JSON is counted as its parser counts it', () => {
 				const around = depth - depthOf(value);
 				parseBody(Buffer.from('['.repeat(around) + JSON.stringify(value) + ']'.repeat(around)));
 			};
-			assert.doesNotThrow(parse(limits.frameDepth));
-			assert.throws(parse(limits.frameDepth + 1), /nested deeper than/);
+			assert.doesNotThrow(parse(formatLimits.frameDepth));
+			assert.throws(parse(formatLimits.frameDepth + 1), /nested deeper than/);
 		}),
 	);
 });
@@ -229,7 +232,7 @@ test('frames that were taken stay as they are while further ones are written', (
 		writer.add(frameKind.reply, index + 1, body);
 		return writer.take();
 	});
-	const [frames] = read(taken, limits.frameBytes);
+	const [frames] = read(taken, formatLimits.frameBytes);
 	assert.deepEqual(
 		frames.map(({ body }) => body),
 		bodies,

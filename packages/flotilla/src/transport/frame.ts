@@ -1,5 +1,5 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { limits } from '../limits.ts';
+import { formatLimits } from '../host/format-limits.ts';
 
 /** The kinds of frames, by their number on the wire. See docs/reference/wire.md. */
 export const frameKind = {
@@ -51,7 +51,7 @@ export class FrameWriter {
 	add(kind: FrameKind, exchange: number, body: Body, name = ''): void {
 		const head = name === '' ? '' : `${name}\n`;
 		const sizeBytes = headBytes - lengthBytes + Buffer.byteLength(head) + Buffer.byteLength(body);
-		if (sizeBytes > limits.frameBytes) throw tooLarge(sizeBytes);
+		if (sizeBytes > formatLimits.frameBytes) throw tooLarge(sizeBytes);
 		const kept = typeof body === 'string' ? body : Buffer.from(body);
 		this.#frames.push({ kind, exchange, head, body: kept });
 		this.sizeBytes += lengthBytes + sizeBytes;
@@ -176,7 +176,7 @@ export function textOf(body: Uint8Array): string {
 export function splitName(body: Uint8Array): readonly [name: string, rest: Uint8Array] {
 	// Names are short and ASCII, so this is cheaper than a native search and a decoder.
 	let name = '';
-	for (let at = 0; at < body.length && at <= limits.handlerNameLength; at++) {
+	for (let at = 0; at < body.length && at <= formatLimits.handlerNameLength; at++) {
 		const byte = body[at] as number;
 		if (byte === lineFeed && at > 0) return [name, body.subarray(at + 1)];
 		if (byte === lineFeed || byte > 0x7f) break;
@@ -204,15 +204,15 @@ export function parseBody(body: Uint8Array): unknown {
 
 function checkDepth(json: string): void {
 	// Each level has two brackets.
-	if (json.length <= limits.frameDepth * 2) return;
+	if (json.length <= formatLimits.frameDepth * 2) return;
 	let depth = 0;
 	for (let at = 0; at < json.length; at++) {
 		const code = json.charCodeAt(at);
 		if (code === quotationMark) at = endOfText(json, at + 1);
 		// Brackets and braces differ in one bit.
 		else if ((code | 0x20) === openingBrace) {
-			if (++depth > limits.frameDepth) {
-				throw malformed(`it is nested deeper than ${limits.frameDepth} levels`);
+			if (++depth > formatLimits.frameDepth) {
+				throw malformed(`it is nested deeper than ${formatLimits.frameDepth} levels`);
 			}
 		} else if ((code | 0x20) === closingBrace) depth--;
 	}
@@ -243,7 +243,7 @@ export function malformed(reason: string): FlotillaError {
 }
 
 function tooLarge(sizeBytes: number): FlotillaError {
-	const message = `A frame of ${sizeBytes} bytes exceeds the limit of ${limits.frameBytes}.`;
+	const message = `A frame of ${sizeBytes} bytes exceeds the limit of ${formatLimits.frameBytes}.`;
 	return new FlotillaError('FLOTILLA_BODY_TOO_LARGE', message);
 }
 

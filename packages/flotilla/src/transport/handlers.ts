@@ -1,5 +1,5 @@
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
-import { limits } from '../limits.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import type { Body } from './frame.ts';
 import type { IncomingRequest, Peer } from './incoming-request.ts';
 import type { Mesh } from './mesh.ts';
@@ -85,8 +85,8 @@ export interface HandlersOfInstance {
 
 /** @throws {TypeError} A frame cannot carry the name. */
 export function checkHandlerName(name: string): void {
-	if (/^[!-~]+$/.test(name) && name.length <= limits.handlerNameLength) return;
+	if (/^[!-~]+$/.test(name) && name.length <= formatLimits.handlerNameLength) return;
 	throw new TypeError(
-		`The handler name ${JSON.stringify(name)} must have 1 to ${limits.handlerNameLength} printable ASCII characters, and no space.`,
+		`The handler name ${JSON.stringify(name)} must have 1 to ${formatLimits.handlerNameLength} printable ASCII characters, and no space.`,
 	);
 }

@@ -1,8 +1,9 @@
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Timer } from '../host/clock.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import type { Host } from '../host/host.ts';
+import { hostLimits } from '../host/limits.ts';
 import type { ByteStream } from '../host/network.ts';
-import { limits } from '../limits.ts';
 import { encodeError } from './error-body.ts';
 import {
 	type Body,
@@ -16,6 +17,7 @@ import {
 import { type HandlersOfInstance, handleRequest } from './handlers.ts';
 import { decodeHello, freshNonce, isProved, proofOf, wireVersions } from './handshake.ts';
 import { type AnswerSink, IncomingRequest, type Peer } from './incoming-request.ts';
+import { transportLimits } from './limits.ts';
 import { certifiedPeer } from './mesh.ts';
 import { Outgoing } from './outgoing.ts';
 
@@ -37,7 +39,7 @@ export class ServerConnection implements AnswerSink {
 	readonly #parts: ServerParts;
 	readonly #stream: ByteStream;
 	readonly #outgoing: Outgoing;
-	readonly #reader = new FrameReader(limits.handshakeBytes);
+	readonly #reader = new FrameReader(formatLimits.handshakeBytes);
 	readonly #requests = new Map<number, IncomingRequest>();
 	readonly #nonce: string;
 	#peer: Peer = { instance: '', serves: [] };
@@ -55,7 +57,7 @@ export class ServerConnection implements AnswerSink {
 		this.#outgoing = new Outgoing(stream, clock);
 		this.#receivedMs = clock.monotonicMs();
 		this.#nonce = freshNonce(crypto);
-		this.#entering = clock.setTimer(limits.connectMs, () => this.#fail());
+		this.#entering = clock.setTimer(transportLimits.connectTimeoutMs, () => this.#fail());
 		stream.start({
 			data: (bytes) => this.#data(bytes),
 			drain: () => this.#drained(),
@@ -80,7 +82,9 @@ export class ServerConnection implements AnswerSink {
 		this.#outgoing.end();
 		this.#forget();
 		// Do not wait for ever for a peer that does not read.
-		const timer = this.#parts.host.clock.setTimer(limits.connectMs, () => this.#stream.destroy());
+		const timer = this.#parts.host.clock.setTimer(transportLimits.connectTimeoutMs, () =>
+			this.#stream.destroy(),
+		);
 		timer.keepAlive(false);
 		this.#lingering = timer;
 	}
@@ -93,7 +97,7 @@ export class ServerConnection implements AnswerSink {
 	/** Call it regularly: ends the connection after `silenceMs` without a frame, or with its certificate. */
 	keepAlive(nowMs: number): void {
 		const lapse = this.#peer.certified?.lapse();
-		if (nowMs - this.#receivedMs >= limits.silenceMs) this.#fail();
+		if (nowMs - this.#receivedMs >= transportLimits.idleTimeoutMs) this.#fail();
 		else if (lapse !== undefined) this.#breakOff(lapse);
 	}
 
@@ -135,10 +139,10 @@ export class ServerConnection implements AnswerSink {
 	#send(kind: FrameKind, number: number, body: Body): void {
 		this.#outgoing.send(kind, number, body);
 		const { waitingBytes } = this.#outgoing;
-		if (waitingBytes > limits.connectionBytesWaiting) {
+		if (waitingBytes > transportLimits.sendBufferBytes) {
 			this.#refused(new FlotillaError('FLOTILLA_OVERLOADED', 'It does not read its answers.'));
 			this.#fail();
-		} else if (!this.#paused && waitingBytes > limits.streamBytesWaiting) {
+		} else if (!this.#paused && waitingBytes > hostLimits.writeBufferBytes) {
 			this.#paused = true;
 			this.#stream.pause();
 		}
@@ -146,7 +150,7 @@ export class ServerConnection implements AnswerSink {
 
 	#drained(): void {
 		this.#outgoing.drained();
-		if (!this.#paused || this.#outgoing.waitingBytes > limits.streamBytesWaiting) return;
+		if (!this.#paused || this.#outgoing.waitingBytes > hostLimits.writeBufferBytes) return;
 		this.#paused = false;
 		this.#receivedMs = this.#parts.host.clock.monotonicMs();
 		this.#stream.resume();
@@ -236,7 +240,7 @@ export class ServerConnection implements AnswerSink {
 		this.#entering?.cancel();
 		this.#entering = undefined;
 		this.#parts.entered(this);
-		this.#reader.maxBytes = limits.frameBytes;
+		this.#reader.maxBytes = formatLimits.frameBytes;
 		this.#outgoing.send(frameKind.welcome, 0, JSON.stringify({ serves, proof }));
 		if (this.#draining) this.drain();
 	}

@@ -4,11 +4,13 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { ManualClock } from '../call/testing-manual-clock.ts';
 import { meanwhile } from '../call/testing-meanwhile.ts';
-import { limits } from '../limits.ts';
+import { formatLimits } from '../host/format-limits.ts';
+import { hostLimits } from '../host/limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { frameKind, parseBody } from './frame.ts';
 import { proofOf } from './handshake.ts';
 import type { IncomingRequest } from './incoming-request.ts';
+import { transportLimits } from './limits.ts';
 import { TransportServer, type TransportServerParts } from './server.ts';
 import {
 	connectRaw,
@@ -146,7 +148,7 @@ test('a peer that does not finish the handshake in time is disconnected, even if
 	clock.advance(0);
 	await peer.next();
 	peer.socket.write(new Uint8Array([0, 0]));
-	clock.advance(limits.connectMs - 1);
+	clock.advance(transportLimits.connectTimeoutMs - 1);
 	peer.socket.write(new Uint8Array([0]));
 	assert.equal(peer.socket.destroyed, false);
 	clock.advance(1);
@@ -160,7 +162,7 @@ test('strangers that hold many connections make room, and no instance does', asy
 	const enter = async () => opened.use(await meanwhile(clock, enterRaw(server.address)));
 	const instance = await enter();
 	const strangers: RawPeer[] = [];
-	for (let count = 0; count <= limits.handshakesAtOnce; count++) {
+	for (let count = 0; count <= hostLimits.pendingHandshakes; count++) {
 		strangers.push(opened.use(await connectRaw(server.address)));
 	}
 	await strangers[0]?.closed;
@@ -284,10 +286,10 @@ test('a peer that does not read its answers is disconnected before they fill the
 	peer.socket.pause();
 	let cancelled = 0;
 	for (const { request } of taken) request.onCancel = () => cancelled++;
-	const answer = `"${'x'.repeat(limits.frameBytes - 100)}"`;
+	const answer = `"${'x'.repeat(formatLimits.frameBytes - 100)}"`;
 	for (const { request } of taken) request.reply(answer);
 	assert.deepEqual(refusals, ['FLOTILLA_OVERLOADED']);
-	assert.equal(cancelled, 8 - Math.ceil(limits.connectionBytesWaiting / answer.length) + 1);
+	assert.equal(cancelled, 8 - Math.ceil(transportLimits.sendBufferBytes / answer.length) + 1);
 	peer.socket.resume();
 	await peer.closed;
 });

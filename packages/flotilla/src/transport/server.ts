@@ -1,6 +1,7 @@
 import { BackgroundTask } from '../host/background-task.ts';
+import { hostLimits } from '../host/limits.ts';
 import type { Address, ByteStream, Listener, TlsOptions } from '../host/network.ts';
-import { limits } from '../limits.ts';
+import { transportLimits } from './limits.ts';
 import { ServerConnection, type ServerParts } from './server-connection.ts';
 import { checkTrust } from './trust.ts';
 
@@ -65,7 +66,7 @@ export class TransportServer {
 	empty(): Promise<void> {
 		if (this.#connections.size === 0) return Promise.resolve();
 		return new Promise((resolve) => {
-			const timer = this.#parts.host.clock.setTimer(limits.callersLeaveMs, resolve);
+			const timer = this.#parts.host.clock.setTimer(transportLimits.disconnectTimeoutMs, resolve);
 			this.#emptied = () => {
 				timer.cancel();
 				resolve();
@@ -82,7 +83,7 @@ export class TransportServer {
 	#accept(stream: ByteStream): void {
 		const entered = this.#connections.size - this.#entering.size;
 		// The host destroys a stream that was not started.
-		if (this.#closed || entered >= limits.connectionsAccepted) return;
+		if (this.#closed || entered >= transportLimits.inboundConnections) return;
 		const parts = {
 			...this.#parts,
 			entered: (connection: ServerConnection) => this.#entered(connection),
@@ -97,8 +98,8 @@ export class TransportServer {
 		this.#entering.add(connection);
 		// Strangers that hold many connections must not keep out instances, which need only a moment.
 		const [oldest] = this.#entering;
-		if (this.#entering.size > limits.handshakesAtOnce) oldest?.abort();
-		this.#heartbeat.wakeIn(limits.pingIdleEveryMs);
+		if (this.#entering.size > hostLimits.pendingHandshakes) oldest?.abort();
+		this.#heartbeat.wakeIn(transportLimits.idlePingIntervalMs);
 	}
 
 	#entered(connection: ServerConnection): void {
@@ -116,6 +117,6 @@ export class TransportServer {
 	#keepAlive(): void {
 		const nowMs = this.#parts.host.clock.monotonicMs();
 		for (const connection of [...this.#connections]) connection.keepAlive(nowMs);
-		if (this.#connections.size > 0) this.#heartbeat.wakeIn(limits.pingIdleEveryMs);
+		if (this.#connections.size > 0) this.#heartbeat.wakeIn(transportLimits.idlePingIntervalMs);
 	}
 }

@@ -6,7 +6,7 @@ import {
 	type Socket,
 	type TcpNetConnectOpts,
 } from 'node:net';
-import { limits } from '../limits.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { type FrameKind, FrameReader, FrameWriter, frameKind, textOf } from './frame.ts';
 import { freshNonce, proofOf } from './handshake.ts';
@@ -28,7 +28,7 @@ export class RawPeer implements Disposable {
 	readonly socket: Socket;
 	/** Resolves when the connection has closed. */
 	readonly closed: Promise<unknown>;
-	readonly #reader = new FrameReader(limits.frameBytes);
+	readonly #reader = new FrameReader(formatLimits.frameBytes);
 	readonly #frames: RawFrame[] = [];
 	#waiting: ((frame: RawFrame | undefined) => void) | undefined;
 	#isClosed = false;

@@ -7,8 +7,8 @@ import { DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
 import { wireForm } from '../contract/wire-form.ts';
 import type { Writer } from '../database/session.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import type { Host } from '../host/host.ts';
-import { limits } from '../limits.ts';
 import { commandKey, keptUntilMs } from './idempotency-key.ts';
 import {
 	type IdempotencyRecord,
@@ -178,7 +178,7 @@ export class CommandRunner {
 	async #runOnce(handler: Handler, input: never, call: CallContext): Promise<unknown> {
 		const { clock, crypto } = this.#host;
 		const key = call.idempotencyKey;
-		const expiresAtMs = keptUntilMs(key, clock.wallMs(), call.operation);
+		const expiresAtMs = keptUntilMs(key, clock.wallMs(), call.operation, this.#unit.limits);
 		const inputDigest = digestOf(call.sent.input, key, crypto);
 		const recordKey = commandKey(call, inputDigest, crypto);
 		// Parts of two transactions are two runs: one may commit and the other not.
@@ -453,10 +453,10 @@ function noAnswer({ address }: Operation): FlotillaError {
 
 function checkedLength(call: CallContext, result: unknown): unknown {
 	const length = JSON.stringify(result)?.length ?? 0;
-	if (length <= limits.answerLength) return result;
+	if (length <= formatLimits.responseLength) return result;
 	throw new FlotillaError(
 		'FLOTILLA_OUTPUT_INVALID',
-		`The answer of ${call.operation.address} has ${length} characters; the limit is ${limits.answerLength}.`,
+		`The answer of ${call.operation.address} has ${length} characters; the limit is ${formatLimits.responseLength}.`,
 		{ effect: 'none', details: { operation: call.operation.address } },
 	);
 }

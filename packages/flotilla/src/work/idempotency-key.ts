@@ -5,7 +5,8 @@ import { identityOf } from '../context/principal.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
-import { limits } from '../limits.ts';
+import { formatLimits } from '../host/format-limits.ts';
+import type { Limits } from '../limits.ts';
 import { ofSaga, type RecordKey } from './idempotency-store.ts';
 
 /**
@@ -15,34 +16,40 @@ import { ofSaga, type RecordKey } from './idempotency-store.ts';
  * may have been used before. A caller's own key has no age, even if it is a UUIDv7: it may be the id of an
  * order from last year.
  */
-export function keptUntilMs(key: string, nowMs: number, { address }: Operation): number {
+export function keptUntilMs(
+	key: string,
+	nowMs: number,
+	{ address }: Operation,
+	limits: Limits,
+): number {
 	const details = { operation: address };
 	if (
 		!/^[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?$/.test(key) ||
-		key.length > limits.idempotencyKeyLength
+		key.length > formatLimits.idempotencyKeyLength
 	) {
 		throw new FlotillaError(
 			'FLOTILLA_IDEMPOTENCY_KEY_INVALID',
-			`The idempotency key must be 1 to ${limits.idempotencyKeyLength} printable ASCII characters.`,
+			`The idempotency key must be 1 to ${formatLimits.idempotencyKeyLength} printable ASCII characters.`,
 			{ details },
 		);
 	}
 	const madeMs = madeAtMs(key);
-	if (madeMs !== undefined && madeMs < nowMs - limits.recordsKeptMs) {
+	// Not the configured retention: it may have been shorter when the record was written.
+	if (madeMs !== undefined && madeMs < nowMs - formatLimits.idempotencyWindowMs) {
 		throw new FlotillaError(
 			'FLOTILLA_IDEMPOTENCY_KEY_EXPIRED',
 			`The idempotency key ${key} was generated more than 7 days ago.`,
 			{ details },
 		);
 	}
-	if (madeMs !== undefined && madeMs > nowMs + limits.idempotencyKeyAheadMs) {
+	if (madeMs !== undefined && madeMs > nowMs + formatLimits.idempotencyKeyAheadMs) {
 		throw new FlotillaError(
 			'FLOTILLA_IDEMPOTENCY_KEY_INVALID',
 			`The idempotency key ${key} has a timestamp more than a day in the future.`,
 			{ details },
 		);
 	}
-	return Math.max(nowMs, madeMs ?? nowMs) + limits.recordsKeptMs;
+	return Math.max(nowMs, madeMs ?? nowMs) + limits.idempotencyRetentionMs;
 }
 
 /**

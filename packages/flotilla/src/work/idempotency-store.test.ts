@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { migrate } from '../database/migrate.ts';
 import type { Database } from '../host/database.ts';
-import { limits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import {
 	findRecord,
@@ -14,6 +13,7 @@ import {
 	insertRecord,
 	sweepRecords,
 } from './idempotency-store.ts';
+import { workLimits } from './limits.ts';
 
 const key = { scope: 's', key: 'k' };
 const record = { inputDigest: 'd', outcome: 'answer', value: { a: [1, null, 'ü'] } };
@@ -90,7 +90,7 @@ test('a record that must be the only one fails its transaction beside a valid on
 test('a sweep deletes what has expired and nothing else, some at a time', async () => {
 	await using world = await openOnce();
 	const { database } = world;
-	const expired = limits.recordsSweptAtOnce + 20;
+	const expired = workLimits.sweepBatchSize + 20;
 	await database.transaction(async (session) => {
 		for (let index = 0; index < expired + 5; index++) {
 			const times = { nowMs: 0, expiresAtMs: index < expired ? 99 : 100 };
@@ -100,7 +100,7 @@ test('a sweep deletes what has expired and nothing else, some at a time', async 
 	const sweep = () => database.transaction((session) => sweepRecords(session, 100));
 	assert.deepEqual(
 		[await sweep(), await sweep(), await sweep()],
-		[limits.recordsSweptAtOnce, 20, 0],
+		[workLimits.sweepBatchSize, 20, 0],
 	);
 	const { rows } = await database.snapshot((session) =>
 		session.query({ strings: ['select count(*) as count from flotilla_once'], values: [] }),

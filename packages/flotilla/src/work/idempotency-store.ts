@@ -2,7 +2,7 @@ import { issue } from '../database/issue.ts';
 import type { Migration } from '../database/migration.ts';
 import { type Sql, sql } from '../database/sql.ts';
 import type { SqlRow, SqlSession } from '../host/database.ts';
-import { limits } from '../limits.ts';
+import { workLimits } from './limits.ts';
 
 /**
  * The idempotency table. A record commits together with the effect of its work, so work with the same
@@ -216,7 +216,7 @@ export async function sweepRecords(session: SqlSession, nowMs: number): Promise<
 		delete from flotilla_once where (scope, key) in (
 			select scope, key from flotilla_once
 			where expires_at_ms < ${nowMs} and key not like ${`%${ofSaga}%`}
-			limit ${limits.recordsSweptAtOnce})`);
+			limit ${workLimits.sweepBatchSize})`);
 	return changes;
 }
 

@@ -1,8 +1,9 @@
 import type { CallContext } from '../call/call-context.ts';
+import { databaseLimits } from '../database/limits.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
-import { limits } from '../limits.ts';
 import type { IdempotencyRecord, RecordKey } from './idempotency-store.ts';
+import { workLimits } from './limits.ts';
 
 /** The outcome of a command that a saga answers: its record gets another one when the saga has ended. */
 export const answeredLater = 'answered-later';
@@ -25,7 +26,7 @@ export class LaterAnswers {
 		find: (key: RecordKey) => Promise<IdempotencyRecord | undefined>,
 	) {
 		this.#clock = clock;
-		this.#everyMs = isShared ? limits.pollEveryMs : limits.sagasCountedEveryMs;
+		this.#everyMs = isShared ? databaseLimits.pollIntervalMs : workLimits.resultPollIntervalMs;
 		this.#find = find;
 	}
 

@@ -1,10 +1,11 @@
+import { databaseLimits } from '../database/limits.ts';
 import type { Migration } from '../database/migration.ts';
 import { BackgroundTask } from '../host/background-task.ts';
 import type { Host } from '../host/host.ts';
-import { limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { Peers } from '../transport/discovery/peers.ts';
 import { idempotencyMigrations, sweepRecords } from './idempotency-store.ts';
+import { workLimits } from './limits.ts';
 import { sweepSagaRecords } from './saga-records.ts';
 import type { UnitOfWork } from './unit-of-work.ts';
 
@@ -26,13 +27,13 @@ export class RecordSweeper {
 		this.#parts = parts;
 		this.#task = new BackgroundTask({
 			clock: parts.host.clock,
-			intervalMs: limits.recordsSweepEveryMs,
+			intervalMs: workLimits.sweepIntervalMs,
 			run: () => this.#sweep(),
 		});
 	}
 
 	async start(): Promise<void> {
-		this.#task.start(limits.recordsSweepEveryMs);
+		this.#task.start(workLimits.sweepIntervalMs);
 	}
 
 	async close(): Promise<void> {
@@ -44,17 +45,17 @@ export class RecordSweeper {
 		const { units, host, telemetry, peers } = this.#parts;
 		for (const [service, { database, expiry }] of units) {
 			const nowMs = expiry.nowMs();
-			if (host.clock.wallMs() - nowMs > limits.clockJumpMs) {
+			if (host.clock.wallMs() - nowMs > databaseLimits.clockJumpMs) {
 				telemetry.log('warn', 'the clock has jumped forward by more than a day', { service });
 			}
 			try {
 				let swept: number;
 				do {
 					swept = await database.transaction((session) => sweepRecords(session, nowMs));
-				} while (swept === limits.recordsSweptAtOnce && this.#task.isActive);
+				} while (swept === workLimits.sweepBatchSize && this.#task.isActive);
 				do {
 					swept = await sweepSagaRecords(database, nowMs, peers);
-				} while (swept === limits.recordsSweptAtOnce && this.#task.isActive);
+				} while (swept === workLimits.sweepBatchSize && this.#task.isActive);
 			} catch (error) {
 				const fields = { service, error: String(error) };
 				telemetry.log('warn', 'expired idempotency records could not be deleted', fields);

@@ -1,8 +1,8 @@
 import { list, type Sql, sql } from '../database/sql.ts';
 import type { Database } from '../host/database.ts';
-import { limits } from '../limits.ts';
 import type { Peers } from '../transport/discovery/peers.ts';
 import { ofSaga } from './idempotency-store.ts';
+import { workLimits } from './limits.ts';
 
 /** The handler that says which sagas of a service have not ended. */
 export const livingSagasHandler = 'living-sagas';
@@ -20,7 +20,7 @@ export async function sweepSagaRecords(
 	const { rows } = await database.snapshot((session) =>
 		session.query(sql`
 			select key from flotilla_once where expires_at_ms < ${nowMs} and key like ${`%${ofSaga}%`}
-			limit ${limits.recordsSweptAtOnce}`),
+			limit ${workLimits.sweepBatchSize}`),
 	);
 	if (rows.length === 0) return 0;
 	const keys = rows.map(({ key }) => String(key));
@@ -31,7 +31,7 @@ export async function sweepSagaRecords(
 		await session.query(sql`
 			delete from flotilla_once where expires_at_ms < ${nowMs} and key in (${keysOf(false)})`);
 		await session.query(sql`
-			update flotilla_once set expires_at_ms = ${nowMs + limits.recordsRenewedMs}
+			update flotilla_once set expires_at_ms = ${nowMs + workLimits.recordExtensionMs}
 			where expires_at_ms < ${nowMs} and key in (${keysOf(true)})`);
 	});
 	return rows.length;

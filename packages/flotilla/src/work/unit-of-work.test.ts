@@ -11,6 +11,7 @@ import { contract } from '../contract/contract.ts';
 import { migrate } from '../database/migrate.ts';
 import { sql } from '../database/sql.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import { defaultLimits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
 import { idempotencyMigrations } from './idempotency-store.ts';
@@ -32,6 +33,7 @@ async function openUnit(opened: AsyncDisposableStack, rerunShare = 0) {
 		database,
 		host,
 		telemetry,
+		limits: defaultLimits,
 	});
 	const cancellation = new Cancellation();
 	const context: Context = {

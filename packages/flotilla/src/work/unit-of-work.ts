@@ -11,7 +11,7 @@ import { stringOf } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Database, Isolation, SqlSession } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
-import { limits } from '../limits.ts';
+import type { Limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import {
 	claimFromGuests,
@@ -29,6 +29,7 @@ export interface UnitOfWorkParts {
 	readonly database: Database;
 	readonly host: Host;
 	readonly telemetry: Telemetry;
+	readonly limits: Limits;
 }
 
 /** The key of a transaction that must take effect once, and the record of its result. */
@@ -97,6 +98,10 @@ export class UnitOfWork {
 		return this.#parts.database;
 	}
 
+	get limits(): Limits {
+		return this.#parts.limits;
+	}
+
 	/** Adds the part of a feature to all future transactions. */
 	join(part: TransactionPart): void {
 		this.#features.push(part);
@@ -157,7 +162,7 @@ export class UnitOfWork {
 			this.snapshot(
 				async (session) => {
 					refuseCancelled(context);
-					const t = reader(session);
+					const t = reader(session, this.limits);
 					for (const feature of this.#features) Object.assign(t, feature.read?.(context, session));
 					return runInContext(within, work, t, undefined);
 				},
@@ -189,7 +194,10 @@ export class UnitOfWork {
 			if (!isFirst) return { outcome: { recorded: once.record }, parts: [] };
 		}
 		const parts = this.#features.map((feature) => feature.begin(context, session));
-		const t: Writer = Object.assign(writer(session), ...parts.map(({ members }) => members));
+		const t: Writer = Object.assign(
+			writer(session, this.limits),
+			...parts.map(({ members }) => members),
+		);
 		const result = await runInContext(transactionContext(context), work, t, undefined);
 		for (const part of parts) await part.write(session);
 		if (typeof once?.record === 'function') {
@@ -272,8 +280,8 @@ function mayBeRecorded(error: unknown): boolean {
 }
 
 /** The expiry time of a record that is created now. */
-export function recordExpiry(nowMs: number): number {
-	return nowMs + limits.recordsKeptMs;
+export function recordExpiry(nowMs: number, limits: Limits): number {
+	return nowMs + limits.idempotencyRetentionMs;
 }
 
 /** Marks the context: code in a transaction may await only its statements. */

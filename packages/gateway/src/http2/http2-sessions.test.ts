@@ -6,7 +6,7 @@ import { type AddressInfo, createConnection, createServer } from 'node:net';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { nodeHost } from 'flotilla/engine';
-import { completeLimits, fixedLimits } from '../limits.ts';
+import { fixedLimits, resolveGatewayLimits } from '../limits.ts';
 import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 import { Http2Sessions } from './http2-sessions.ts';
 
@@ -148,7 +148,7 @@ test('a ping after data is no flood: clients of gRPC measure the bandwidth so', 
 	const target = new Server();
 	// The clock stands still, so that the allowance does not grow on a slow machine.
 	const clock = Object.assign(nodeHost().clock, { monotonicMs: () => 0 });
-	const sessions = new Http2Sessions(target, clock, completeLimits());
+	const sessions = new Http2Sessions(target, clock, resolveGatewayLimits());
 	const server = createServer({ noDelay: true }, (socket) => sessions.accept(socket));
 	await once(server.listen(0, '127.0.0.1'), 'listening');
 	const session = open(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);

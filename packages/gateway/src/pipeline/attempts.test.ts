@@ -8,7 +8,7 @@ import { nodeHost } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { gateway } from '../gateway.ts';
-import { completeLimits } from '../limits.ts';
+import { resolveGatewayLimits } from '../limits.ts';
 import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 import { Attempts, accountDigest } from './attempts.ts';
 
@@ -107,7 +107,10 @@ test('strangers at one address are refused, and others are not', async () => {
 });
 
 test('strangers take turns, and those who have signed in before need not wait', async () => {
-	const attempts = new Attempts(nodeHost().clock, completeLimits({ attemptsPerAddress: 1_000 }));
+	const attempts = new Attempts(
+		nodeHost().clock,
+		resolveGatewayLimits({ attemptsPerAddress: 1_000 }),
+	);
 	const ran: string[] = [];
 	const held: (() => void)[] = [];
 	const run = (address: string, account: string, holds = false): Promise<void> =>
@@ -132,7 +135,10 @@ test('strangers take turns, and those who have signed in before need not wait', 
 });
 
 test('an address with many accounts of its own does not keep others from signing in', async () => {
-	const attempts = new Attempts(nodeHost().clock, completeLimits({ attemptsPerAddress: 1_000 }));
+	const attempts = new Attempts(
+		nodeHost().clock,
+		resolveGatewayLimits({ attemptsPerAddress: 1_000 }),
+	);
 	const ran: string[] = [];
 	const held: (() => void)[] = [];
 	const run = (address: string, account: string, holds = false): Promise<void> =>

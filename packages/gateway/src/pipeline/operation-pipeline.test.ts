@@ -5,7 +5,7 @@ import type { Operation } from 'flotilla/gateway';
 import { TraceContext } from 'flotilla/gateway';
 import { apiKeys } from '../credentials/api-keys.ts';
 import { Credentials } from '../credentials/credentials.ts';
-import { completeLimits } from '../limits.ts';
+import { resolveGatewayLimits } from '../limits.ts';
 import { LocalRateCounter } from '../rates/rate-counter.ts';
 import { Rates } from '../rates/rates.ts';
 import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
@@ -22,7 +22,7 @@ before(async () => {
 	const { fleet } = gateway;
 	pipeline = new OperationPipeline({
 		fleet,
-		limits: completeLimits(),
+		limits: resolveGatewayLimits(),
 		verify: undefined,
 		rates: new Rates([], new LocalRateCounter(fleet.host.clock)),
 	});
@@ -88,7 +88,7 @@ for (const [change, find, ends] of [
 		const rates = new Rates([], new LocalRateCounter(clock));
 		const own = new OperationPipeline({
 			fleet: { ...gateway.fleet, contracts, host: { ...host, clock } },
-			limits: completeLimits(),
+			limits: resolveGatewayLimits(),
 			verify: apiKeys({ find: async () => till }),
 			rates,
 		});

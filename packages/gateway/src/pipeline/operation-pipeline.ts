@@ -125,7 +125,7 @@ export class OperationPipeline {
 	 *   `FLOTILLA_OVERLOADED`: there were too many attempts to sign in.
 	 */
 	async invoke(operation: Operation, input: unknown, admission: Admission): Promise<unknown> {
-		const caller = callerOf(operation, admission);
+		const caller = callerOf(operation, admission, this.#fleet.limits);
 		const call = (): Promise<unknown> => this.#fleet.invoke(operation, input, caller);
 		const accountField = operation.http?.limitAttemptsBy;
 		const answer = await (accountField === undefined
@@ -160,7 +160,11 @@ export class OperationPipeline {
 	 * @throws {FlotillaError} What `Fleet.stream` throws; `FLOTILLA_OVERLOADED`: too many streams are open.
 	 */
 	stream(operation: Operation, input: unknown, admission: Admission): Promise<OpenStream> {
-		const values = this.#fleet.stream(operation, input, callerOf(operation, admission));
+		const values = this.#fleet.stream(
+			operation,
+			input,
+			callerOf(operation, admission, this.#fleet.limits),
+		);
 		return this.#streams.open(values, this.#readerOf(admission));
 	}
 
@@ -224,13 +228,17 @@ function checkScope(wanted: string, sender: Sender | undefined): void {
 	throw new FlotillaError('FLOTILLA_FORBIDDEN', `The principal lacks the scope '${wanted}'.`);
 }
 
-function callerOf(operation: Operation, { principal, hasExpired, request }: Admission): CallOrigin {
+function callerOf(
+	operation: Operation,
+	{ principal, hasExpired, request }: Admission,
+	{ callTimeoutMs }: Fleet['limits'],
+): CallOrigin {
 	const { trace, signal, timeoutMs, idempotencyKey, record } = request;
 	return {
 		principal,
 		trace,
 		signal,
-		timeoutMs: timeoutMs && Math.min(timeoutMs, operation.timeoutMs),
+		timeoutMs: timeoutMs && Math.min(timeoutMs, operation.timeoutMs ?? callTimeoutMs),
 		idempotencyKey: recordsAnswers(operation) ? idempotencyKey : undefined,
 		onlyRecorded: hasExpired,
 		consistency: operation.kind === 'query' ? request.consistency : undefined,

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { limits } from 'flotilla/engine';
+import { transportLimits } from 'flotilla/engine';
 import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 import { type ProxyOptions, proxy } from './proxy.ts';
 import { Upstream } from './testing-upstream.ts';
@@ -64,7 +64,7 @@ test('an unreachable target is ejected, and gets its share again once it has rec
 	await flaky.restart();
 	await postTen();
 	assert.deepEqual([flaky.requests.length, live.requests.length], [0, 20]);
-	nowMs += limits.ejectionMs;
+	nowMs += transportLimits.ejectionMs;
 	await postTen();
 	const probes = flaky.requests.length;
 	await postTen();

@@ -54,7 +54,7 @@ async function openChat(options: GatewayOptions = {}) {
 }
 
 test('a WebSocket client reaches the service, and a closing gateway does not wait for it', async () => {
-	await using chat = await openChat({ limits: { drainTimeoutMs: 600_000 } });
+	await using chat = await openChat({ limits: { drainMs: 600_000 } });
 	const socket = new WebSocket(`${chat.gateway.url}/chat/a`);
 	const [{ data }] = await once(socket, 'message');
 	assert.equal(data, 'hi you');

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { httpClient } from 'flotilla/client';
-import { connectingTls, limits } from 'flotilla/engine';
+import { connectingTls, transportLimits } from 'flotilla/engine';
 import type { TlsOptions } from 'flotilla/run';
 import { Agent, fetch } from 'undici';
 import { Control } from './contract.ts';
@@ -13,7 +13,7 @@ export function controlClient(url: string, tls: TlsOptions): ControlClient {
 	const secure = connectingTls({ ...tls, serverName: `${root}/${controlPlaneName}` }, '');
 	const dispatcher = new Agent({
 		allowH2: false,
-		connect: { ...secure, timeout: limits.connectMs } as never,
+		connect: { ...secure, timeout: transportLimits.connectTimeoutMs } as never,
 	});
 	let failure: NodeJS.ErrnoException | undefined;
 	const client = httpClient(Control, {

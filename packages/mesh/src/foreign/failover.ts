@@ -1,7 +1,7 @@
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { FlotillaError } from 'flotilla';
-import { limits } from 'flotilla/engine';
+import { transportLimits } from 'flotilla/engine';
 import { Ejections } from 'flotilla/gateway';
 import type { Endpoint } from 'flotilla/run';
 import { meshLimits } from '../limits.ts';
@@ -37,7 +37,7 @@ export class Failover {
 			untried.delete(target);
 			this.#ejections.begin(target, performance.now());
 			try {
-				await connected(outgoing, limits.connectMs);
+				await connected(outgoing, transportLimits.connectTimeoutMs);
 			} catch (error) {
 				this.#ejections.eject(target, performance.now());
 				failure = error;

@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { forwardableHeaders } from '@flotilla/gateway';
 import { FlotillaError } from 'flotilla';
-import { bindError, limits, listeningTls } from 'flotilla/engine';
+import { bindError, defaultLimits, listeningTls, transportLimits } from 'flotilla/engine';
 import type { Address, TlsOptions } from 'flotilla/run';
 import { clientsOf } from '../identity/certified-clients.ts';
 import { meshLimits } from '../limits.ts';
@@ -62,7 +62,7 @@ export async function meshProxy(service: string, options: MeshProxyOptions): Pro
 function inbound(plane: DataPlane, service: string, to: Address): http.Server {
 	const clientOf = clientsOf(plane);
 	const server = https.createServer(
-		{ ...listeningTls(plane.tls), handshakeTimeout: limits.connectMs },
+		{ ...listeningTls(plane.tls), handshakeTimeout: transportLimits.connectTimeoutMs },
 		relay(async (exchange) => {
 			const { request, response } = exchange;
 			const from = plane.callerAmong(
@@ -88,7 +88,7 @@ function inbound(plane: DataPlane, service: string, to: Address): http.Server {
 				headers,
 				agent: false,
 			});
-			await connected(outgoing, limits.connectMs).catch((error) => {
+			await connected(outgoing, transportLimits.connectTimeoutMs).catch((error) => {
 				response.setHeader(unreachableHeader, 'true');
 				throw error;
 			});
@@ -183,7 +183,7 @@ async function bind(
 	// Too many open files cost one connection, not the process.
 	server.on('error', () => {});
 	opened.defer(async () => {
-		const late = setTimeout(() => server.closeAllConnections(), limits.drainMs);
+		const late = setTimeout(() => server.closeAllConnections(), defaultLimits.drainMs);
 		await server[Symbol.asyncDispose]();
 		clearTimeout(late);
 	});

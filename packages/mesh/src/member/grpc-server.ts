@@ -1,4 +1,4 @@
-import { type Gateway, type GatewayOptions, gateway, limitRanges } from '@flotilla/gateway';
+import { type Gateway, type GatewayOptions, gateway, gatewayLimitTable } from '@flotilla/gateway';
 import type { Contract } from 'flotilla';
 import type { Operation } from 'flotilla/gateway';
 import type { Address, CallOrigin, Fleet } from 'flotilla/run';
@@ -52,8 +52,8 @@ export function serveGrpc(
 		auth: certifiedClients(plane),
 		// A caller is a whole process here, which may have half of the streams.
 		limits: {
-			streamsPerPrincipal: limitRanges.streams.standard,
-			streamsPerAddress: limitRanges.streams.standard,
+			streamsPerPrincipal: gatewayLimitTable.streams.default,
+			streamsPerAddress: gatewayLimitTable.streams.default,
 		},
 		tls: { current: () => plane.tls, connectionMs, isMutual: true },
 	});

@@ -44,7 +44,7 @@ export interface StartOptions {
 	/** Whether other gateways may listen on the same port. */
 	readonly sharesPort?: boolean;
 	/** How long closing waits for running calls; the default of the gateway when absent. */
-	readonly drainTimeoutMs?: number;
+	readonly drainMs?: number;
 	/**
 	 * Makes another verifier beside the configured one, after this process has locked the data
 	 * folder.
@@ -88,13 +88,13 @@ export async function startApp(
 		return { fleet, gateway: undefined, data, [Symbol.asyncDispose]: () => close.disposeAsync() };
 	}
 	const extra = await options.verifier?.(fleet, data, listener.address.host);
-	const { project, typed, drainTimeoutMs } = options;
+	const { project, typed, drainMs } = options;
 	const server = opened.use(
 		await gateway(fleet, {
 			listener,
 			...defined({ tls: settings.tls, rateStore: settings.rateStore }),
 			...(extra && { description: developerHint(data) }),
-			...(drainTimeoutMs !== undefined && { limits: { drainTimeoutMs } }),
+			...(drainMs !== undefined && { limits: { drainMs } }),
 			...(await rulesOf(fleet, settings, extra)),
 			...(settings.grpc && { grpc: grpcOptions(project) }),
 		}),

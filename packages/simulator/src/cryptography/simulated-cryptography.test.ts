@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Cryptography, isFlotillaError } from 'flotilla';
-import { limits, NodeCryptography } from 'flotilla/engine';
+import { NodeCryptography } from 'flotilla/engine';
 import type { Kernel } from '../kernel/kernel.ts';
 import {
 	pass,
@@ -89,7 +89,8 @@ test('a password is verified by its hash, which real hosts understand too', asyn
 test('two are hashed at once, some wait, and more are refused', async () => {
 	const { crypto, kernel } = seeded();
 	const doneAtMs: number[] = [];
-	const all = Array.from({ length: limits.passwordsWaiting + 3 }, () =>
+	const queuedPasswords = 64;
+	const all = Array.from({ length: queuedPasswords + 3 }, () =>
 		crypto.hashPassword('secret').then(
 			() => void doneAtMs.push(kernel.nowMs),
 			(error: unknown) => error,
@@ -100,7 +101,7 @@ test('two are hashed at once, some wait, and more are refused', async () => {
 	const refused = results.filter((result) => result !== undefined);
 	assert.equal(refused.length, 1);
 	assert.ok(isFlotillaError(refused[0], 'FLOTILLA_OVERLOADED'));
-	assert.equal(doneAtMs.length, limits.passwordsWaiting + 2);
+	assert.equal(doneAtMs.length, queuedPasswords + 2);
 	assert.deepEqual(doneAtMs.slice(0, 4), [50, 50, 100, 100]);
 });
 

@@ -1,6 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import {
-	limits,
+	hostLimits,
 	makeDurable,
 	type PreparedTransaction,
 	type RandomSource,
@@ -47,7 +47,7 @@ const TURN_LIMIT_MS = 5_000;
 const SILENCE_LIMIT_MS = 10_000;
 
 /** How long a transaction waits for a lock. */
-const LOCK_LIMIT_MS = limits.preparedAwaitedMs;
+const LOCK_LIMIT_MS = hostLimits.preparedWaitMs;
 
 const CONNECTION_LOST = 0.002;
 const COMMIT_UNKNOWN = 0.01;

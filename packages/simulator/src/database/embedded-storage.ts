@@ -10,6 +10,7 @@ import type {
 	SqliteValue,
 	SqlRow,
 } from 'flotilla/engine';
+import { defaultLimits } from 'flotilla/engine';
 import { clockOf } from '../kernel/clock.ts';
 import { getOrAdd } from '../kernel/collections.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
@@ -43,12 +44,21 @@ export class EmbeddedStorage {
 	databasesOf(process: SimulatedProcess, engine: OwnEngine): EmbeddedDatabases {
 		this.#wallMs = () => process.wallMs();
 		const clock = clockOf(this.#kernel, process);
-		const connect = (name: string, { rerunShare = 0 }: OpenDatabaseOptions): SqliteFile => {
+		const connect = (
+			name: string,
+			{ rerunShare = 0, limits = defaultLimits }: OpenDatabaseOptions,
+		): SqliteFile => {
 			this.#user = process;
 			const writer = traced(this.#kernel, process, this.#file(name).connect());
 			engine.makeDurable(writer);
 			const rerun = (): boolean => process.random.next() < rerunShare;
-			return { name, clock, writer, ...(rerunShare > 0 && { rerun }) };
+			return {
+				name,
+				clock,
+				writer,
+				queuedMax: limits.queuedTransactions,
+				...(rerunShare > 0 && { rerun }),
+			};
 		};
 		return {
 			open: async (name, options) => new engine.SqliteDatabase(connect(name, options)),

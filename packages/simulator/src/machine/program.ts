@@ -11,6 +11,7 @@ export interface Program {
 	readonly appUrl: string;
 	readonly serve: readonly string[] | undefined;
 	readonly settings: RunOptions['settings'];
+	readonly limits: RunOptions['limits'];
 	/** Makes the host. It gets the embedded database engine of the process. */
 	readonly hostWith: (engine: OwnEngine) => Host;
 	readonly brokerWith: (host: Host) => Broker;
@@ -35,7 +36,8 @@ let lastIncarnation = 0;
 
 /** Starts a process: loads its own copies of the modules, and runs the app with them. */
 export async function start(program: Program): Promise<Fleet> {
-	const { appUrl, serve, settings, hostWith, isStateless, transport, load, watched } = program;
+	const { appUrl, serve, settings, limits, hostWith, isStateless, transport, load, watched } =
+		program;
 	const incarnation = ++lastIncarnation;
 	const own = (url: string) => loadIncarnation(url, incarnation, load);
 	const { run, replicated } = (await own(runUrl)) as typeof import('flotilla/run');
@@ -51,6 +53,7 @@ export async function start(program: Program): Promise<Fleet> {
 		...(program.group && { databases: replicated(program.group) }),
 		...(serve !== undefined && { serve }),
 		...(settings !== undefined && { settings }),
+		...(limits !== undefined && { limits }),
 	});
 }
 

@@ -1,4 +1,9 @@
-import { type Address, type ByteStream, type ByteStreamHandlers, limits } from 'flotilla/engine';
+import {
+	type Address,
+	type ByteStream,
+	type ByteStreamHandlers,
+	hostLimits,
+} from 'flotilla/engine';
 import { hashOf } from '../kernel/chance.ts';
 import { type ConnectionEnd, type EndUser, joined, type Segment } from './connection-end.ts';
 import { Lifecycle } from './lifecycle.ts';
@@ -66,7 +71,7 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 			this.#outgoingBytes += bytes.length;
 			this.#send();
 		}
-		if (this.#outgoingBytes <= limits.streamBytesWaiting) return true;
+		if (this.#outgoingBytes <= hostLimits.writeBufferBytes) return true;
 		this.#full = true;
 		return false;
 	}

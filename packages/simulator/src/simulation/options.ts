@@ -1,6 +1,6 @@
 import { types } from 'node:util';
 import type { App } from 'flotilla';
-import type { RunOptions } from 'flotilla/run';
+import { type RunOptions, resolveLimits } from 'flotilla/run';
 import type { FaultSelection } from '../scenario/swarm.ts';
 
 /** The URL of a module whose default export is the app; or two versions that run in one fleet. */
@@ -27,6 +27,8 @@ export interface SimulateOptions {
 	readonly registry?: 'database';
 	/** The settings of services, as for `run()`. The simulated processes have no environment variables for them. */
 	readonly settings?: RunOptions['settings'];
+	/** The limits of every process, as for `run()`. Simulated database servers have small pools and no statement timeout. */
+	readonly limits?: RunOptions['limits'];
 	/** The number of machines with clients; 2 when absent. */
 	readonly clients?: number;
 	/** The faults that a run may enable; `all` when absent. Each run enables some of them. */
@@ -84,6 +86,7 @@ const NAMES: Readonly<Record<keyof SimulateOptions, true>> = {
 	replicated: true,
 	registry: true,
 	settings: true,
+	limits: true,
 	clients: true,
 	faults: true,
 	forMs: true,
@@ -98,7 +101,10 @@ const NAMES: Readonly<Record<keyof SimulateOptions, true>> = {
 	drain: true,
 };
 
-/** @throws {TypeError} An option is invalid. The message names it. */
+/**
+ * @throws {TypeError} An option is invalid. The message names it.
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a limit is unknown or out of range.
+ */
 export function checkOptions(options: SimulateOptions): void {
 	const unknown = Object.keys(options).find((name) => !Object.hasOwn(NAMES, name));
 	if (unknown !== undefined) {
@@ -107,6 +113,7 @@ export function checkOptions(options: SimulateOptions): void {
 		);
 	}
 	checkReplicated(options);
+	resolveLimits(options.limits);
 	const { only, drain = 'tick', registry } = options;
 	if (registry !== undefined && registry !== 'database') {
 		throw new TypeError(`'registry' is '${registry}', but only 'database' is possible.`);

@@ -1,5 +1,6 @@
 import { isFlotillaError } from 'flotilla';
 import type { Databases, Host, SqliteValue, SqlRow } from 'flotilla/engine';
+import { defaultLimits } from 'flotilla/engine';
 import { cryptographyOf } from '../cryptography/simulated-cryptography.ts';
 import { Copies } from '../database/copies.ts';
 import { DatabaseMachine } from '../database/database-machine.ts';
@@ -68,12 +69,13 @@ export class SimulatedHardware {
 	#serverDatabases(process: SimulatedProcess, engine: OwnEngine): Databases {
 		const { kernel, network } = this.#options;
 		return {
-			open: (name, { rerunShare = 0 }) =>
+			open: (name, { rerunShare = 0, limits = defaultLimits }) =>
 				engine.ServerDatabase.open({
 					name,
 					dialect: 'sqlite',
 					connect: () => SimulatedConnection.open(name, network, process),
-					connectionsMax: CONNECTIONS_MAX,
+					connectionsMax: Math.min(CONNECTIONS_MAX, limits.databaseConnections),
+					queuedMax: limits.queuedTransactions,
 					clock: clockOf(kernel, process),
 					random: process.random,
 					endOfTurn: (look) => kernel.atEndOfEvent(process, look),

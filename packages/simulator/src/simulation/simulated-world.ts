@@ -225,6 +225,7 @@ export class SimulatedWorld implements World {
 			load,
 			serve,
 			settings: options.settings,
+			limits: options.limits,
 			isStateless: role === 'client' || options.instances !== 'one process',
 			group: options.replicated && role === 'instance' ? this.#groupOf(machine, serve) : undefined,
 			hostWith: (engine) => this.#hardware.hostOf(process, role, engine),

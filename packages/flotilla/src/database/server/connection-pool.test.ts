@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import type { ServerConnection } from './server-connection.ts';
 
@@ -18,12 +18,16 @@ class World {
 	readonly open = new Map<ServerConnection, () => void>();
 	readonly inUse: ServerConnection[] = [];
 	waiting = 0;
-	readonly pool = new ConnectionPool('sender', CONNECTIONS_MAX, () => {
-		assert.ok(this.opening.length + this.open.size < CONNECTIONS_MAX);
-		const opening = Promise.withResolvers<ServerConnection>();
-		this.opening.push(opening);
-		return opening.promise;
-	});
+	readonly pool = new ConnectionPool(
+		'sender',
+		{ connectionsMax: CONNECTIONS_MAX, queuedMax: defaultLimits.queuedTransactions },
+		() => {
+			assert.ok(this.opening.length + this.open.size < CONNECTIONS_MAX);
+			const opening = Promise.withResolvers<ServerConnection>();
+			this.opening.push(opening);
+			return opening.promise;
+		},
+	);
 
 	acquire(): void {
 		this.waiting++;
@@ -139,8 +143,8 @@ test('while the server has no room, transactions take turns on the open connecti
 
 test('a transaction is refused when too many wait', async () => {
 	const world = new World();
-	for (let count = 0; count < limits.transactionsWaiting; count++) world.acquire();
+	for (let count = 0; count < defaultLimits.queuedTransactions; count++) world.acquire();
 	await turn();
-	assert.equal(world.waiting, limits.transactionsWaiting);
+	assert.equal(world.waiting, defaultLimits.queuedTransactions);
 	await assert.rejects(world.pool.acquire(), { code: 'FLOTILLA_OVERLOADED', effect: 'none' });
 });

@@ -1,12 +1,19 @@
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
 import type { ServerConnection } from './server-connection.ts';
+
+export interface PoolSize {
+	/** The maximum number of connections for transactions. Notifications use one more. */
+	readonly connectionsMax: number;
+	/** The limit `queuedTransactions`. */
+	readonly queuedMax: number;
+}
 
 /** A pool of up to `connectionsMax` connections, opened on demand, each with one user at a time. */
 export class ConnectionPool {
 	readonly #database: string;
 	readonly #open: () => Promise<ServerConnection>;
 	readonly #connectionsMax: number;
+	readonly #queuedMax: number;
 	/** A stack, because the connection that was released last has the most prepared statements. */
 	#idle: ServerConnection[] = [];
 	readonly #waiting: PromiseWithResolvers<ServerConnection>[] = [];
@@ -15,18 +22,23 @@ export class ConnectionPool {
 	#count = 0;
 
 	/** @param database The name for error messages. */
-	constructor(database: string, connectionsMax: number, open: () => Promise<ServerConnection>) {
+	constructor(
+		database: string,
+		{ connectionsMax, queuedMax }: PoolSize,
+		open: () => Promise<ServerConnection>,
+	) {
 		this.#database = database;
 		this.#connectionsMax = connectionsMax;
 		this.#open = open;
+		this.#queuedMax = queuedMax;
 	}
 
 	/** Rejects with `FLOTILLA_OVERLOADED`, or with the error of opening a connection. */
 	acquire(): Promise<ServerConnection> {
 		const idle = this.#idle.pop();
 		if (idle !== undefined) return Promise.resolve(idle);
-		if (this.#waiting.length >= limits.transactionsWaiting) {
-			return Promise.reject(overloaded(this.#database));
+		if (this.#waiting.length >= this.#queuedMax) {
+			return Promise.reject(overloaded(this.#database, this.#queuedMax));
 		}
 		const waiting = Promise.withResolvers<ServerConnection>();
 		this.#waiting.push(waiting);
@@ -91,7 +103,7 @@ export class ConnectionPool {
 }
 
 /** The error when too many transactions wait. */
-export function overloaded(database: string): FlotillaError {
-	const message = `${limits.transactionsWaiting} transactions already wait for database ${database}.`;
+export function overloaded(database: string, queued: number): FlotillaError {
+	const message = `${queued} transactions already wait for database ${database} (limit 'queuedTransactions').`;
 	return new FlotillaError('FLOTILLA_OVERLOADED', message);
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { defaultLimits } from '../../limits.ts';
 import type { RunOutcome } from '../session-run.ts';
 import { Contention, pauseMs } from './contention.ts';
 
@@ -82,7 +83,12 @@ test('more transactions than the limit wait for one to end', async () => {
 });
 
 const contentionOf = (clock: ManualClock) =>
-	new Contention({ database: 'tested', runningMax: 3, clock });
+	new Contention({
+		database: 'tested',
+		runningMax: 3,
+		clock,
+		queuedMax: defaultLimits.queuedTransactions,
+	});
 
 function conflict(): RunOutcome<never> {
 	const refusal = new FlotillaError('FLOTILLA_DATABASE_CONTENTION', 'It lost.');

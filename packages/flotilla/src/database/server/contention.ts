@@ -1,6 +1,5 @@
 import { backoffMs } from '../../host/backoff.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
-import { limits } from '../../limits.ts';
 import { isConflict } from '../retry-on-conflict.ts';
 import type { RunOutcome } from '../session-run.ts';
 import { overloaded } from './connection-pool.ts';
@@ -20,6 +19,8 @@ export interface ContentionParts {
 	/** The number of transactions that run at once. The others wait without a connection. */
 	readonly runningMax: number;
 	readonly clock: Pick<Clock, 'setTimer'>;
+	/** The limit `queuedTransactions`. */
+	readonly queuedMax: number;
 }
 
 /**
@@ -56,7 +57,8 @@ export class Contention {
 			this.#count(alone);
 			return;
 		}
-		if (this.#waiting.length >= limits.transactionsWaiting) throw overloaded(this.#parts.database);
+		const { database, queuedMax } = this.#parts;
+		if (this.#waiting.length >= queuedMax) throw overloaded(database, queuedMax);
 		await new Promise<void>((resolve) => this.#waiting.push({ alone, enter: resolve }));
 	}
 

@@ -1,6 +1,6 @@
 import { backoffMs } from '../../host/backoff.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
-import { limits } from '../../limits.ts';
+import { formatLimits } from '../../host/format-limits.ts';
 import type { ServerConnection } from './server-connection.ts';
 
 /**
@@ -43,8 +43,8 @@ export class Notifications {
 
 	/** @throws {TypeError} The message is too long. */
 	notify(message: string): void {
-		if (new TextEncoder().encode(message).length > limits.notificationBytes) {
-			throw new TypeError(`a notification has at most ${limits.notificationBytes} bytes`);
+		if (new TextEncoder().encode(message).length > formatLimits.notificationBytes) {
+			throw new TypeError(`a notification has at most ${formatLimits.notificationBytes} bytes`);
 		}
 		this.#outgoing.add(message);
 		if (this.#isSending) return;

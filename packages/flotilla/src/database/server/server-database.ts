@@ -11,6 +11,7 @@ import type {
 	SqlStatement,
 } from '../../host/database.ts';
 import type { RandomSource } from '../../host/random.ts';
+import { defaultLimits } from '../../limits.ts';
 import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
 import { retryOnConflict } from '../retry-on-conflict.ts';
 import { type RunOutcome, ScriptRun } from '../session-run.ts';
@@ -32,6 +33,8 @@ export interface ServerDatabaseOptions {
 	readonly connect: () => Promise<ServerConnection>;
 	/** The maximum number of connections for transactions. Notifications use one more. */
 	readonly connectionsMax: number;
+	/** The limit `queuedTransactions`. */
+	readonly queuedMax?: number;
 	readonly clock: Pick<Clock, 'setTimer' | 'defer' | 'monotonicMs'>;
 	readonly random: Pick<RandomSource, 'next'>;
 	readonly endOfTurn: EndOfTurn;
@@ -73,12 +76,13 @@ export class ServerDatabase implements Database {
 		this.dialect = dialect;
 		this.#options = options;
 		this.#notifications = notifications;
-		this.#pool = new ConnectionPool(name, connectionsMax, connect);
+		const { queuedMax = defaultLimits.queuedTransactions } = options;
+		this.#pool = new ConnectionPool(name, { connectionsMax, queuedMax }, connect);
 		// Those that write may wait for a prepared transaction, so they leave a connection for its decision.
 		const runningMax = Math.max(1, connectionsMax - 1);
-		this.#contention = new Contention({ database: name, runningMax, clock });
+		this.#contention = new Contention({ database: name, runningMax, queuedMax, clock });
 		this.#detector = new ExternalAwaitDetector(name, endOfTurn);
-		const parts = { primary: this, connectionsMax, clock, detector: this.#detector };
+		const parts = { primary: this, connectionsMax, queuedMax, clock, detector: this.#detector };
 		this.#replica = options.replica && new ServerReplica({ ...options.replica, ...parts });
 	}
 

@@ -7,8 +7,8 @@ import type {
 	SqlSession,
 	SqlStatement,
 } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
+import { databaseLimits } from '../limits.ts';
 import type { RunOutcome } from '../session-run.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import type { ServerConnection } from './server-connection.ts';
@@ -27,6 +27,7 @@ export interface ReplicaServer {
 interface ServerReplicaParts extends ReplicaServer {
 	readonly primary: Pick<Database, 'name' | 'snapshot'>;
 	readonly connectionsMax: number;
+	readonly queuedMax: number;
 	readonly clock: Pick<Clock, 'setTimer' | 'monotonicMs'>;
 	readonly detector: ExternalAwaitDetector;
 }
@@ -42,7 +43,7 @@ export class ServerReplica implements ReadReplica {
 
 	constructor(parts: ServerReplicaParts) {
 		this.#parts = parts;
-		this.#pool = new ConnectionPool(parts.primary.name, parts.connectionsMax, parts.connect);
+		this.#pool = new ConnectionPool(parts.primary.name, parts, parts.connect);
 	}
 
 	async position(): Promise<number> {
@@ -77,7 +78,7 @@ export class ServerReplica implements ReadReplica {
 		try {
 			return await this.#readOn(await this.#inTime(acquired), work, read);
 		} catch {
-			this.#restsUntilMs = clock.monotonicMs() + limits.replicaRestMs;
+			this.#restsUntilMs = clock.monotonicMs() + databaseLimits.replicaCooldownMs;
 			return undefined;
 		} finally {
 			acquired.then(
@@ -126,7 +127,7 @@ export class ServerReplica implements ReadReplica {
 
 	#inTime<T>(answer: Promise<T>): Promise<T> {
 		return new Promise((resolve, reject) => {
-			const timer = this.#parts.clock.setTimer(limits.replicaAnswerMs, () =>
+			const timer = this.#parts.clock.setTimer(databaseLimits.replicaTimeoutMs, () =>
 				reject(this.#unavailable('does not answer')),
 			);
 			void answer.then(resolve, reject).finally(() => timer.cancel());

@@ -1,8 +1,8 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { ScriptSession, SqlSession, SqlStatement } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
+import { databaseLimits } from '../limits.ts';
 import { type ExecuteStatement, type RunOutcome, ScriptRun } from '../session-run.ts';
 import type { Agreement, WriteTurn } from './agreement.ts';
 import { BatchQueue, type ConnectionQueue } from './connection-queue.ts';
@@ -86,7 +86,7 @@ export class GroupCommit {
 		this.#guard = options.guard;
 		this.#turns = options.turns;
 		this.#rerun = options.rerun;
-		this.#jobs = new BatchQueue(options.turns, limits.transactionsPerCommit, (jobs) =>
+		this.#jobs = new BatchQueue(options.turns, databaseLimits.transactionsPerCommit, (jobs) =>
 			this.#runBatch(jobs),
 		);
 		this.#control = controlOf(options.connection);

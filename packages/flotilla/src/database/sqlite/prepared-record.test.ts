@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { meanwhile } from '../../call/testing-meanwhile.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import { hostLimits } from '../../host/limits.ts';
 import { NodeDatabases } from '../../node/databases.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { sql } from '../sql.ts';
@@ -64,7 +64,7 @@ test('writers do not wait for ever for a prepared transaction', async () => {
 			assert.rejects(writing, refused),
 			assert.rejects(preparing, refused),
 		]);
-		await meanwhile(clock, both, limits.preparedAwaitedMs / 10);
+		await meanwhile(clock, both, hostLimits.preparedWaitMs / 10);
 		await meanwhile(clock, database.decide('wallets/1', 'abort'));
 		await meanwhile(clock, database.transaction(write));
 	} finally {

@@ -1,6 +1,6 @@
 import type { SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
+import { databaseLimits } from '../limits.ts';
 import type { ExecuteStatement } from '../session-run.ts';
 import { BatchQueue, type ConnectionQueue } from './connection-queue.ts';
 import type { SqliteConnection, SqliteStatement } from './sqlite-connection.ts';
@@ -32,7 +32,7 @@ export class Snapshots {
 		this.#database = options.database;
 		this.#connection = connection;
 		this.#guard = options.guard;
-		this.#reads = new BatchQueue(options.turns, limits.snapshotsPerTurn, async (reads) => {
+		this.#reads = new BatchQueue(options.turns, databaseLimits.snapshotsPerTurn, async (reads) => {
 			for (const read of reads) await read();
 		});
 		const cache = new StatementCache(connection, { refusesWrites: writable });

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
-import { limits } from '../../limits.ts';
 import { openSqliteWriter } from '../../node/sqlite-connection.ts';
+import { databaseLimits } from '../limits.ts';
 import { SqliteDatabase } from './sqlite-database.ts';
 
 test('a purge that a reader of the file has hindered is repeated', async () => {
@@ -27,6 +27,6 @@ test('a purge that a reader of the file has hindered is repeated', async () => {
 	database.purge();
 	assert.equal(await hasName(), true);
 	backup.exec('commit');
-	clock.advance(limits.purgeRetryMs);
+	clock.advance(databaseLimits.purgeRetryDelayMs);
 	assert.equal(await hasName(), false);
 });

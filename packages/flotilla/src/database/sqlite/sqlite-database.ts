@@ -11,8 +11,9 @@ import type {
 	ScriptSession,
 	SqlSession,
 } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
+import { databaseLimits } from '../limits.ts';
 import { overloaded } from '../server/connection-pool.ts';
 import type { Agreement } from './agreement.ts';
 import { ConnectionQueue } from './connection-queue.ts';
@@ -46,6 +47,8 @@ export interface SqliteDatabaseOptions {
 	readonly beforeWriterTurn?: () => void;
 	/** Takes the place of COMMIT in a replicated database. */
 	readonly agreement?: Agreement;
+	/** The limit `queuedTransactions`. */
+	readonly queuedMax?: number;
 }
 
 /** The open connections to a file. A `SqliteDatabase` that is made of them closes them. */
@@ -163,7 +166,9 @@ export class SqliteDatabase implements Database {
 		this.#writerTurns.take(async () => {
 			this.#isPurgePlanned = false;
 			if (this.#commits.checkpoint()) return;
-			this.#purgeRetry = this.#options.clock.setTimer(limits.purgeRetryMs, () => this.purge());
+			this.#purgeRetry = this.#options.clock.setTimer(databaseLimits.purgeRetryDelayMs, () =>
+				this.purge(),
+			);
 		});
 	}
 
@@ -190,7 +195,8 @@ export class SqliteDatabase implements Database {
 				`Database ${this.name} has been closed.`,
 			);
 		}
-		if (waiting >= limits.transactionsWaiting) return overloaded(this.name);
+		const { queuedMax = defaultLimits.queuedTransactions } = this.#options;
+		if (waiting >= queuedMax) return overloaded(this.name, queuedMax);
 		return this.#commits.failure;
 	}
 }

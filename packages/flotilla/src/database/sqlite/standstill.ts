@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../host/clock.ts';
-import { limits } from '../../limits.ts';
+import { hostLimits } from '../../host/limits.ts';
 
 interface Waiting {
 	readonly begin: () => void;
@@ -36,7 +36,7 @@ export class Standstill {
 		if (!this.#holds) return false;
 		const waiting: Waiting = {
 			begin,
-			timer: this.#clock.setTimer(limits.preparedAwaitedMs, () => {
+			timer: this.#clock.setTimer(hostLimits.preparedWaitMs, () => {
 				this.#waiting.delete(waiting);
 				refuse();
 			}),

@@ -1,6 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlResult, SqlRow, SqlStatement, SqlValue } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import { hostLimits } from '../../host/limits.ts';
 import { refuseReservedVerb, refuseUnportableValues } from '../portable-statement.ts';
 import type { SqliteConnection, SqliteStatement, SqliteValue } from './sqlite-connection.ts';
 
@@ -82,7 +82,7 @@ export class StatementCache {
 		const compiled = this.#byText.get(sql) ?? this.#compile(sql, template.length - 1);
 		this.#byText.delete(sql);
 		this.#byText.set(sql, compiled);
-		if (this.#byText.size > limits.statementsKept) {
+		if (this.#byText.size > hostLimits.cachedStatements) {
 			const [oldest] = this.#byText.keys();
 			if (oldest !== undefined) this.#byText.delete(oldest);
 		}

@@ -6,12 +6,12 @@ import { isDeclaredError } from '../../contract/declared-error.ts';
 import { copyJson, NotJson } from '../../contract/json-value.ts';
 import type { WireSchema } from '../../contract/schema.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
-import { limits } from '../../limits.ts';
 import { fieldsOf, isObject, text } from '../../transport/fields.ts';
 import { textOf } from '../../transport/frame.ts';
 import { utf8 } from '../consensus/bytes.ts';
 import type { MachineDefinition } from './definition.ts';
 import { memberOf } from './keyring.ts';
+import { byzantineLimits } from './limits.ts';
 
 /** One call in a request, which is the JSON `{ nonce, calls }`. Its result is `{ nonce, outcomes }`. */
 export interface MachineCall {
@@ -77,7 +77,7 @@ export class Executor implements DeterministicMachine {
 		if (outcome.startsWith('{"failure"')) return outcome;
 		records.push([id, digest, outcome, utf8(id + digest + outcome).length]);
 		let sizeBytes = records.reduce((sum, record) => sum + record[3], 0);
-		while (sizeBytes > limits.machineRecordsBytes) sizeBytes -= (records.shift() as Recorded)[3];
+		while (sizeBytes > byzantineLimits.recordsBytes) sizeBytes -= (records.shift() as Recorded)[3];
 		this.#records.set(member, records);
 		return outcome;
 	}
@@ -89,13 +89,13 @@ export class Executor implements DeterministicMachine {
 			const state = JSON.parse(this.#state, withoutPrototype);
 			const outcome = this.#handle(operation, { state, input: checked.value, member });
 			const answer = JSON.stringify(outcome);
-			if (utf8(answer).length > limits.machineAnswerBytes) return failure('answer-too-large');
+			if (utf8(answer).length > byzantineLimits.responseBytes) return failure('answer-too-large');
 			if (operation.kind === 'query' || 'error' in outcome) return answer;
 			const copy = copyJson(state);
 			if (copy instanceof NotJson)
 				throw new TypeError(`The state at ${copy.path}: ${copy.reason}.`);
 			const next = JSON.stringify(state);
-			if (utf8(next).length > limits.machineStateBytes) return failure('state-too-large');
+			if (utf8(next).length > byzantineLimits.stateBytes) return failure('state-too-large');
 			this.#state = next;
 			return answer;
 		} catch (error) {
@@ -126,7 +126,7 @@ function parseRequest(request: Uint8Array): { nonce: string; calls: readonly Mac
 	try {
 		const fields = fieldsOf(request);
 		const calls = (fields.calls as MachineCall[]).filter((call) => isObject(call));
-		return { nonce: text(fields, 'nonce'), calls: calls.slice(0, limits.machineCallsInRequest) };
+		return { nonce: text(fields, 'nonce'), calls: calls.slice(0, byzantineLimits.callsPerRequest) };
 	} catch {
 		return { nonce: '', calls: [] };
 	}

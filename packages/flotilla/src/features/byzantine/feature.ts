@@ -3,11 +3,11 @@ import { DeclaredError } from '../../contract/declared-error.ts';
 import type { ErrorCode } from '../../errors/error-table.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { DiskLock } from '../../host/disk.ts';
-import { limits } from '../../limits.ts';
 import type { FeatureFactory, FeatureParts } from '../../service/feature.ts';
 import { utf8 } from '../consensus/bytes.ts';
 import type { MachineDefinition, StateMachineSettings } from './definition.ts';
 import type { Failure, MachineCall, Outcome } from './executor.ts';
+import { byzantineLimits } from './limits.ts';
 import type { MachineEnvironment } from './machine.ts';
 import { MachineMember } from './machine-member.ts';
 import type { Requests } from './requests.ts';
@@ -18,11 +18,11 @@ const failures: Readonly<Record<Failure, readonly [ErrorCode, string]>> = {
 	'key-reused': ['FLOTILLA_IDEMPOTENCY_KEY_REUSED', 'had this idempotency key with another input'],
 	'state-too-large': [
 		'FLOTILLA_HANDLER_FAILED',
-		`would make the state exceed ${limits.machineStateBytes} bytes`,
+		`would make the state exceed ${byzantineLimits.stateBytes} bytes`,
 	],
 	'answer-too-large': [
 		'FLOTILLA_OUTPUT_INVALID',
-		`has an answer of more than ${limits.machineAnswerBytes} bytes`,
+		`has an answer of more than ${byzantineLimits.responseBytes} bytes`,
 	],
 };
 
@@ -88,10 +88,10 @@ async function answer(call: CallContext, requests: Requests): Promise<unknown> {
 	if (call.onlyRecorded) refuse('FLOTILLA_UNAUTHENTICATED', 'needs a token that has not expired');
 	const id = command && call.commandId;
 	const text = JSON.stringify({ name: operation.name, input, id } satisfies MachineCall);
-	if (utf8(text).length > limits.machineCallBytes) {
-		refuse('FLOTILLA_BODY_TOO_LARGE', `takes calls of at most ${limits.machineCallBytes} bytes`);
+	if (utf8(text).length > byzantineLimits.callBytes) {
+		refuse('FLOTILLA_BODY_TOO_LARGE', `takes calls of at most ${byzantineLimits.callBytes} bytes`);
 	}
-	if (requests.queue.size >= limits.machineCallsWaiting) {
+	if (requests.queue.size >= byzantineLimits.queuedCalls) {
 		refuse('FLOTILLA_OVERLOADED', 'has too many calls that wait for the other members');
 	}
 	const outcome = await order(text, { call, requests });

@@ -1,8 +1,8 @@
 import type { PbftCall } from '@flotilla/protocols';
-import { limits } from '../../limits.ts';
 import { textOf } from '../../transport/frame.ts';
 import { utf8 } from '../consensus/bytes.ts';
 import type { Outcome } from './executor.ts';
+import { byzantineLimits } from './limits.ts';
 
 /** A call that waits for the group. */
 export interface Waiting {
@@ -63,9 +63,9 @@ export class Requests {
 
 	#sendNext(): void {
 		let sizeBytes = 0;
-		for (const waiting of this.queue.values().take(limits.machineCallsInRequest)) {
+		for (const waiting of this.queue.values().take(byzantineLimits.callsPerRequest)) {
 			sizeBytes += utf8(waiting.call).length;
-			if (sizeBytes > limits.machineCallBytes) break;
+			if (sizeBytes > byzantineLimits.callBytes) break;
 			this.queue.delete(waiting);
 			this.#underWay.push(waiting);
 		}

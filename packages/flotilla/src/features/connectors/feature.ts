@@ -1,6 +1,5 @@
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerClient } from '../../host/broker.ts';
-import { limits } from '../../limits.ts';
 import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
 import type { Service } from '../../service/service.ts';
 import { requireDatabase } from '../../work/calling-context.ts';
@@ -8,6 +7,7 @@ import type { LogEvent } from '../events/log.ts';
 import { toCloudEvent } from './cloud-event.ts';
 import type { InboundService } from './inbound.ts';
 import { InboundReader } from './inbound-reader.ts';
+import { connectorLimits } from './limits.ts';
 import { Outage } from './outage.ts';
 
 /** The feature that runs connectors. They share one client of the broker. */
@@ -94,7 +94,7 @@ export class Brokers implements Feature {
 		const kept = (await inbox.rejected()).map(({ cursor }) => cursor);
 		const wanted = kept.filter((cursor) => [cursor, 'all'].includes(query.get('cursor') ?? ''));
 		while (wanted.length > 0) {
-			const cursors = wanted.splice(0, limits.feedMessagesAtOnce);
+			const cursors = wanted.splice(0, connectorLimits.batchSize);
 			const outcomes = await inbox[action](cursors);
 			decided.push(
 				...outcomes.map((outcome, at) => ({ service: connector, cursor: cursors[at], outcome })),

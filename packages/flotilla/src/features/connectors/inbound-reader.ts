@@ -1,8 +1,9 @@
 import { taskLease } from '../../database/lease.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { BrokerClient } from '../../host/broker.ts';
-import { limits } from '../../limits.ts';
 import { Inbox, type InboxParts } from './inbox.ts';
+import { connectorLimits } from './limits.ts';
 import { Outage } from './outage.ts';
 
 export interface InboundReaderParts extends InboxParts {
@@ -30,10 +31,10 @@ export class InboundReader {
 		this.#task = new BackgroundTask({
 			clock: host.clock,
 			// The stored name of the lease must not change.
-			lease: taskLease('feed', { database, host, instance }),
+			lease: taskLease('feed', { database, host, instance, limits: parts.unit.limits }),
 			run: () =>
 				this.#follow().finally(() => {
-					this.#task.wakeIn(limits.pollEveryMs * (0.5 + host.random.next()));
+					this.#task.wakeIn(databaseLimits.pollIntervalMs * (0.5 + host.random.next()));
 				}),
 			onError: (error) => {
 				if (this.#task.isActive) this.#outage.failed(error);
@@ -53,7 +54,7 @@ export class InboundReader {
 
 	async #follow(): Promise<void> {
 		const { client, inbound } = this.#parts;
-		const count = limits.feedMessagesAtOnce;
+		const count = connectorLimits.batchSize;
 		let after = await this.inbox.cursor();
 		if (!this.#task.isActive) return;
 		for await (const messages of client().follow(inbound.topic, { after, count })) {

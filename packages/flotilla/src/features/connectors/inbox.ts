@@ -6,12 +6,13 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerMessage } from '../../host/broker.ts';
 import type { SqlRow } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
-import { limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { workLimits } from '../../work/limits.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Emission } from '../events/emission.ts';
 import type { Inbound } from './inbound.ts';
 import { judge, type Verdict } from './judge.ts';
+import { connectorLimits } from './limits.ts';
 
 export interface InboxParts {
 	readonly inbound: Inbound;
@@ -58,7 +59,7 @@ export class Inbox {
 	}
 
 	async #advance(after: string | undefined, judged: readonly Judged[]): Promise<boolean> {
-		const { inbound, host } = this.#parts;
+		const { inbound, host, unit } = this.#parts;
 		const { cursor } = (judged.at(-1) as Judged).message;
 		const outcomes = await this.#enter(judged, async (t) => {
 			const { changes } = await t.run`
@@ -67,8 +68,8 @@ export class Inbox {
 			if (changes === 0) return false;
 			await t.run`
 				delete from feed_seen where digest in (
-					select digest from feed_seen where at_ms < ${host.clock.wallMs() - limits.recordsKeptMs}
-					limit ${limits.recordsSweptAtOnce})`;
+					select digest from feed_seen where at_ms < ${host.clock.wallMs() - unit.limits.idempotencyRetentionMs}
+					limit ${workLimits.sweepBatchSize})`;
 			return true;
 		});
 		return outcomes.length > 0;
@@ -100,7 +101,8 @@ export class Inbox {
 	}
 
 	#judge(messages: readonly BrokerMessage[]): readonly Judged[] {
-		return messages.map((message) => ({ message, verdict: judge(this.#parts.inbound, message) }));
+		const { inbound, unit } = this.#parts;
+		return messages.map((message) => ({ message, verdict: judge(inbound, message, unit.limits) }));
 	}
 
 	/** Enters messages in one transaction, if `claim` agrees in it. */
@@ -141,9 +143,9 @@ export class Inbox {
 			insert into feed_rejected (place, entry, head, body, error, at_ms)
 			select ${cursor}, coalesce(max(entry), 0) + 1, ${JSON.stringify(head)}, ${body}, ${error},
 				cast(${host.clock.wallMs()} as bigint)
-			from feed_rejected having count(*) < ${limits.feedMessagesRejected}`;
+			from feed_rejected having count(*) < ${connectorLimits.failedMessages}`;
 		if (changes > 0) return;
-		const message = `The inbound connector '${unit.database.name}' would keep more than ${limits.feedMessagesRejected} rejected messages, and waits. Retry or drop them with \`flotilla connectors\`.`;
+		const message = `The inbound connector '${unit.database.name}' would keep more than ${connectorLimits.failedMessages} rejected messages, and waits. Retry or drop them with \`flotilla connectors\`.`;
 		throw new FlotillaError('FLOTILLA_OVERLOADED', message);
 	}
 

@@ -3,7 +3,8 @@ import { storedJson } from '../../contract/stored-json.ts';
 import { isSchemaVersion, schemaVersionOf, type Upcast, upcast } from '../../contract/upcast.ts';
 import { errorText } from '../../errors/error-text.ts';
 import type { BrokerMessage } from '../../host/broker.ts';
-import { limits } from '../../limits.ts';
+import { formatLimits } from '../../host/format-limits.ts';
+import type { Limits } from '../../limits.ts';
 import { upcastUnversioned } from '../events/unversioned.ts';
 import { fromCloudEvent } from './cloud-event.ts';
 import type { ExternalEvent, Inbound } from './inbound.ts';
@@ -31,6 +32,7 @@ export type Verdict =
 export function judge(
 	{ types, decode = fromCloudEvent }: Inbound,
 	message: BrokerMessage,
+	limits: Limits,
 ): Verdict {
 	try {
 		const foreign = decode(message);
@@ -44,7 +46,7 @@ export function judge(
 			return { kind: 'rejected', error, isNewer: current.cause === 'newer' };
 		}
 		const data = current.value;
-		const stored = storedJson(type.data, data, limits.eventLength);
+		const stored = storedJson(type.data, data, limits, 'eventLength');
 		if ('problem' in stored) throw new Error(`It is no ${type.address}: ${stored.problem}.`);
 		checkKey(data, type.key);
 		if (type.personal !== undefined) checkKey(data, type.personal.of);
@@ -70,8 +72,9 @@ function printable(text: string): string {
 /** Checks a field that the log stores in a column of its own. */
 function checkKey(data: unknown, field: string): void {
 	const key = (data as Record<string, string>)[field] as string;
-	if (key.length <= limits.orderingKeyLength && !key.includes('\0') && key.isWellFormed()) return;
+	if (key.length <= formatLimits.orderingKeyLength && !key.includes('\0') && key.isWellFormed())
+		return;
 	throw new Error(
-		`Its '${field}' must have at most ${limits.orderingKeyLength} characters of Unicode, without NUL.`,
+		`Its '${field}' must have at most ${formatLimits.orderingKeyLength} characters of Unicode, without NUL.`,
 	);
 }

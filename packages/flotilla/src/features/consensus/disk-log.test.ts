@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { type TestContext, test } from 'node:test';
-import { limits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { DiskLog, type Place } from './disk-log.ts';
+import { consensusLimits } from './limits.ts';
 
 /** Returns the sizes of the records that the log had before `use`, or its damage. */
 async function reopen(place: Place, use?: (log: DiskLog) => Promise<void>) {
@@ -15,7 +15,7 @@ async function reopen(place: Place, use?: (log: DiskLog) => Promise<void>) {
 	return opened.records.map(({ length }) => length);
 }
 
-const large = limits.logSegmentBytes;
+const large = consensusLimits.logSegmentBytes;
 const shorten = (path: string): void => truncateSync(path, statSync(path).size - 1);
 
 async function twoSegments(t: TestContext): Promise<Place> {

@@ -1,7 +1,7 @@
 import type { DiskFile } from '../../host/disk.ts';
 import type { Host } from '../../host/host.ts';
 import { readBytes, writeWhole } from '../../host/whole-file.ts';
-import { limits } from '../../limits.ts';
+import { consensusLimits } from './limits.ts';
 import { decodeSegment, encodeBatch, type SegmentEnd } from './segment.ts';
 
 /** A folder on the disk of a host. */
@@ -66,7 +66,7 @@ export class DiskLog {
 
 	/** Resolves when the records are durable. A crash keeps all of them or none. */
 	async append(records: readonly Uint8Array[]): Promise<void> {
-		if (this.#end.offset >= limits.logSegmentBytes) {
+		if (this.#end.offset >= consensusLimits.logSegmentBytes) {
 			this.#segment++;
 			return this.#writeSegment(this.#encode(records, { ...this.#end, offset: 0 }));
 		}

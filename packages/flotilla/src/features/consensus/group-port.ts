@@ -1,12 +1,12 @@
 import type { LogInput, Status } from '@flotilla/protocols';
 import { hex } from '../../context/hex.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
 import { fieldsOf, optional, text } from '../../transport/fields.ts';
 import { textOf } from '../../transport/frame.ts';
 import type { Replacement, Report } from './admission.ts';
 import { joined, utf8 } from './bytes.ts';
 import { type Identity, nameOf } from './identity.ts';
+import { consensusLimits } from './limits.ts';
 import type { MemberNetwork } from './member-network.ts';
 import type { ReplicaStatus } from './replica.ts';
 
@@ -88,7 +88,7 @@ export class GroupPort {
 
 	#checkMajorityWithout(removed: string): void {
 		const { network, identity, inspect } = this.#parts;
-		const sinceMs = network.host.clock.monotonicMs() - limits.memberAnswerMs;
+		const sinceMs = network.host.clock.monotonicMs() - consensusLimits.responseTimeoutMs;
 		const rest = inspect().decided.membership.voters.filter((id) => id !== removed);
 		const live = rest.filter(
 			(id) => id === identity.id || (this.#heardAtMs.get(id) ?? sinceMs) > sinceMs,

@@ -2,11 +2,12 @@ import { pause } from '../../call/pause.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Host } from '../../host/host.ts';
-import { limits } from '../../limits.ts';
 import { ask } from '../../transport/ask.ts';
 import { ClientConnection } from '../../transport/client-connection.ts';
 import type { Body } from '../../transport/frame.ts';
+import { transportLimits } from '../../transport/limits.ts';
 import type { Trust } from '../../transport/trust.ts';
+import { consensusLimits } from './limits.ts';
 import { parseAddress } from './member-list.ts';
 
 const reconnectMs = 100;
@@ -30,7 +31,7 @@ export class MemberLinks {
 		this.#parts = parts;
 		this.#heartbeat = new BackgroundTask({
 			clock: parts.host.clock,
-			intervalMs: limits.pingEveryMs,
+			intervalMs: transportLimits.pingIntervalMs,
 			run: () => this.#keepAlive(),
 		});
 		this.#heartbeat.start();
@@ -41,7 +42,7 @@ export class MemberLinks {
 		try {
 			const { connection, waiting } = this.#linkTo(address);
 			if (connection !== undefined) connection.tell(handler, body);
-			else if (waiting.push([handler, body]) > limits.memberMessagesWaiting) waiting.shift();
+			else if (waiting.push([handler, body]) > consensusLimits.queuedMessages) waiting.shift();
 		} catch {
 			// The member does not read, or this one stops. The protocols repeat their messages.
 		}
@@ -50,7 +51,13 @@ export class MemberLinks {
 	/** @throws {FlotillaError} The error of the connection or the handler. */
 	async request(address: string, name: string, body: Body): Promise<Uint8Array> {
 		const { clock } = this.#parts.host;
-		const request = { name, body, of: 'the members', clock, timeoutMs: limits.memberAnswerMs };
+		const request = {
+			name,
+			body,
+			of: 'the members',
+			clock,
+			timeoutMs: consensusLimits.responseTimeoutMs,
+		};
 		return ask(await this.#linkTo(address).opened, request);
 	}
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { limits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { frameKind } from '../../transport/frame.ts';
 import { connectRaw, enterRaw, type RawPeer, rawToken } from '../../transport/testing-raw-peer.ts';
+import { consensusLimits } from './limits.ts';
 import { parseAddress } from './member-list.ts';
 import { MemberNetwork } from './member-network.ts';
 import { freeAddresses } from './testing-group.ts';
@@ -42,7 +42,7 @@ test('a party with the token holds only a few connections, and loses its own fir
 	const address = await open(opened);
 	const correct = opened.use(await enterRaw(address));
 	const liars: RawPeer[] = [];
-	while (liars.length < limits.memberConnections) {
+	while (liars.length < consensusLimits.connections) {
 		liars.push(opened.use(await enterRaw({ ...address, localAddress: '127.0.0.2' })));
 	}
 	const [oldest, ...rest] = await Promise.all([...liars, correct].map(report));

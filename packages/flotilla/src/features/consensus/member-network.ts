@@ -1,7 +1,7 @@
 import { errorText } from '../../errors/error-text.ts';
+import { formatLimits } from '../../host/format-limits.ts';
 import type { Host } from '../../host/host.ts';
 import type { LogLevel } from '../../host/logs.ts';
-import { limits } from '../../limits.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
 import type { Body } from '../../transport/frame.ts';
 import {
@@ -12,6 +12,7 @@ import {
 } from '../../transport/handlers.ts';
 import { TransportServer } from '../../transport/server.ts';
 import { firstAddressOf, nameOf } from './identity.ts';
+import { consensusLimits } from './limits.ts';
 import { MemberLinks } from './member-links.ts';
 import { checkMembers, parseAddress } from './member-list.ts';
 import type { MemberOptions } from './replica.ts';
@@ -49,7 +50,7 @@ export class MemberNetwork {
 				handlers: network.#handlers,
 				listen: { host: listenHost ?? own.host, port: own.port },
 				// A party of a machine has the token and may lie. Each of its connections can hold a frame.
-				connectionsKept: limits.memberConnections,
+				connectionsKept: consensusLimits.connections,
 				refused: ({ message: error }, remote) =>
 					network.log('warn', 'a connection was refused', { remote, error }),
 			});
@@ -85,7 +86,7 @@ export class MemberNetwork {
 
 	/** Sends a message, which may get lost. */
 	tell(member: string, handler: string, body: Body): void {
-		if (body.length > limits.frameBytes) {
+		if (body.length > formatLimits.frameBytes) {
 			this.log('error', 'a message exceeds a frame, and was dropped', { handler, to: member });
 		} else this.#links.tell(this.addressOf(member), handler, body);
 	}

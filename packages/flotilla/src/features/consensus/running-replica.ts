@@ -1,12 +1,12 @@
 import type { Formats, LogCore, LogEffects, LogInput, Status } from '@flotilla/protocols';
 import { pause } from '../../call/pause.ts';
 import { hex } from '../../context/hex.ts';
-import { limits } from '../../limits.ts';
 import { Applier } from './applier.ts';
 import { CoreDriver } from './core-driver.ts';
 import type { DiskLog } from './disk-log.ts';
 import { GroupPort } from './group-port.ts';
 import { type Identity, nameOf } from './identity.ts';
+import { consensusLimits } from './limits.ts';
 import type { MemberNetwork } from './member-network.ts';
 import type { Proposed, Replica, ReplicaOptions, ReplicaStatus } from './replica.ts';
 import { Snapshots } from './snapshots.ts';
@@ -142,7 +142,7 @@ export class RunningReplica implements Replica {
 	}
 
 	get #isBehind(): boolean {
-		return this.#driver.backlogBytes + this.#applier.backlogBytes > limits.memberBacklogBytes;
+		return this.#driver.backlogBytes + this.#applier.backlogBytes > consensusLimits.backlogBytes;
 	}
 
 	#nextId(): string {

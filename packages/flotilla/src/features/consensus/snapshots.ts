@@ -1,7 +1,7 @@
 import type { LogInput, Piece, PieceRequest, Snapshot, Status } from '@flotilla/protocols';
 import { errorText } from '../../errors/error-text.ts';
-import { limits } from '../../limits.ts';
 import type { Applier } from './applier.ts';
+import { consensusLimits } from './limits.ts';
 import type { MemberNetwork } from './member-network.ts';
 import type { ReplicaOptions } from './replica.ts';
 import { SnapshotFiles } from './snapshot-files.ts';
@@ -42,8 +42,9 @@ export class Snapshots {
 		// This is not positive before the end of a restore.
 		const entries = position.index - lastIndex;
 		const fill = Math.max(
-			entries / (snapshotAfter?.entries ?? limits.snapshotAfterEntries),
-			(passedBytes - this.#passedBytes) / (snapshotAfter?.bytes ?? limits.snapshotAfterBytes),
+			entries / (snapshotAfter?.entries ?? consensusLimits.snapshotAfterEntries),
+			(passedBytes - this.#passedBytes) /
+				(snapshotAfter?.bytes ?? consensusLimits.snapshotAfterBytes),
 		);
 		const isDue = fill >= (isSendingSnapshot ? patience : 1) || isWanted;
 		const { clock } = network.host;

@@ -1,10 +1,10 @@
 import { type LogProtocol, paxos, raft } from '@flotilla/protocols';
 import { hex } from '../../context/hex.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
 import { type Damage, DiskLog } from './disk-log.ts';
 import { enterGroup } from './enter-group.ts';
 import { type Identity, readIdentity } from './identity.ts';
+import { consensusLimits } from './limits.ts';
 import type { MemberNetwork } from './member-network.ts';
 import type { Replica, ReplicaOptions } from './replica.ts';
 import { type ReplicaParts, RunningReplica } from './running-replica.ts';
@@ -82,7 +82,7 @@ async function recover(
 		records: opened.records.map((record) => formats.records.decode(record)),
 		nowMs: host.clock.monotonicMs(),
 		random: () => host.random.next(),
-		tuning: { undecidedBytes: limits.undecidedBytes, ...tuning },
+		tuning: { undecidedBytes: consensusLimits.undecidedBytes, ...tuning },
 	});
 	const { snapshot } = core.inspect();
 	const isNeeded = snapshot !== undefined && snapshot.position.index > stateIndex;

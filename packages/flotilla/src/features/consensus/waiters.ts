@@ -1,6 +1,6 @@
 import type { Decided, Refusal } from '@flotilla/protocols';
 import { type Effect, FlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
+import { consensusLimits } from './limits.ts';
 
 const reasons: Readonly<Record<Refusal['reason'], string>> = {
 	'not-leader': 'is not the writer',
@@ -58,7 +58,7 @@ export class Waiters {
 	answerReads(appliedIndex: number, nowMs: number): void {
 		for (const [id, { index, sinceMs }] of this.#reads) {
 			if (index <= appliedIndex) take(this.#reads, id)?.resolve();
-			else if (nowMs - sinceMs >= limits.memberAnswerMs) {
+			else if (nowMs - sinceMs >= consensusLimits.responseTimeoutMs) {
 				take(this.#reads, id)?.reject(this.error('lags behind the others'));
 			}
 		}

@@ -9,9 +9,9 @@ import { CallContext } from '../../call/call-context.ts';
 import { currentContext } from '../../context/current.ts';
 import { hex } from '../../context/hex.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { Journal, type JournalParts } from './journal.ts';
+import { crdtLimits } from './limits.ts';
 import { SHARDS, type ShardState, shardOf } from './shard.ts';
 
 interface CrdtStoreParts extends Omit<JournalParts, 'states'> {
@@ -104,7 +104,7 @@ export class CrdtStore implements CrdtReplica {
 		this.#checkOpen();
 		const states: ShardState[] = [];
 		let next = from;
-		for (let sizeBytes = 0; next < SHARDS && sizeBytes < limits.sharedBatchBytes; next++) {
+		for (let sizeBytes = 0; next < SHARDS && sizeBytes < crdtLimits.syncBatchBytes; next++) {
 			const state = this.#shards.get(next);
 			if (state === undefined || this.#digestOf(state) === digests[next]) continue;
 			states.push([next, state]);
@@ -141,11 +141,11 @@ export class CrdtStore implements CrdtReplica {
 		const sizeIn = (state: CrdtState): number => bytesOf(dotStore.under(state, path.slice(0, 2)));
 		const sizeBytes = sizeIn(after);
 		if (sizeBytes <= sizeIn(before)) return;
-		const isTooLarge = sizeBytes > limits.sharedValueBytes;
-		if (!isTooLarge && bytesOf(after) <= limits.sharedServiceBytes / SHARDS) return;
+		const isTooLarge = sizeBytes > crdtLimits.valueBytes;
+		if (!isTooLarge && bytesOf(after) <= crdtLimits.serviceBytes / SHARDS) return;
 		const reason = isTooLarge
-			? `it would have ${sizeBytes} bytes, more than ${limits.sharedValueBytes}`
-			: `its part of the ${limits.sharedServiceBytes} bytes for all values of the service is full`;
+			? `it would have ${sizeBytes} bytes, more than ${crdtLimits.valueBytes}`
+			: `its part of the ${crdtLimits.serviceBytes} bytes for all values of the service is full`;
 		throw new FlotillaError(
 			'FLOTILLA_CRDT_FULL',
 			`${this.#subjectOf(path)} was not changed: ${reason}.`,

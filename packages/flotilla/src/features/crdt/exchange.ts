@@ -1,10 +1,10 @@
 import { within } from '../../call/pause.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
-import { limits } from '../../limits.ts';
 import type { FeatureParts } from '../../service/feature.ts';
 import { type Fields, fieldsOf, isObject, whole } from '../../transport/fields.ts';
 import { malformed } from '../../transport/frame.ts';
 import { CrdtStore } from './crdt-store.ts';
+import { crdtLimits } from './limits.ts';
 import { isShardState, SHARDS, type ShardState } from './shard.ts';
 
 export const differenceHandler = 'shared-difference';
@@ -32,7 +32,7 @@ export class Exchange {
 		this.store = new CrdtStore({ ...parts, service, written });
 		this.#task = new BackgroundTask({
 			clock: parts.host.clock,
-			intervalMs: limits.sharedDigestsEveryMs,
+			intervalMs: crdtLimits.syncIntervalMs,
 			// Does not wait, so that a slow instance does not delay the repairs from others.
 			run: () => void this.#repair(),
 		});
@@ -42,8 +42,8 @@ export class Exchange {
 	async start(): Promise<void> {
 		await this.store.open();
 		if (this.#parts.peers.instances === undefined) return;
-		this.#task.start(limits.sharedDigestsEveryMs);
-		await within(this.#parts.host.clock, limits.sharedStartMs, this.#repair());
+		this.#task.start(crdtLimits.syncIntervalMs);
+		await within(this.#parts.host.clock, crdtLimits.initialSyncTimeoutMs, this.#repair());
 	}
 
 	/** Merges the states of a message or an answer. */

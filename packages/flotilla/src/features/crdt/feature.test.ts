@@ -9,12 +9,12 @@ import { counter, mapOf, register } from '@flotilla/protocols/crdt';
 import { contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Endpoint } from '../../host/registry.ts';
-import { limits } from '../../limits.ts';
 import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
 import type { Environment } from '../../service/environment.ts';
 import { service } from '../../service/service.ts';
 import { rawToken } from '../../transport/testing-raw-peer.ts';
+import { crdtLimits } from './limits.ts';
 import { shardOf } from './shard.ts';
 
 const Board = contract('board', { version: 1, commands: { countInTx: {}, countAndFail: {} } });
@@ -91,7 +91,7 @@ test('values outlast a restart, in a file that does not grow with the writes', a
 	await notes.remove('a');
 	await fleet.close();
 	await assert.rejects(clicks.add(1), { code: 'FLOTILLA_UNAVAILABLE' });
-	assert.ok((await stat(file)).size < limits.sharedJournalLength + limits.sharedValueBytes);
+	assert.ok((await stat(file)).size < crdtLimits.compactionLength + crdtLimits.valueBytes);
 	const again = await all.start('a');
 	assert.deepEqual([again.clicks.get(), again.notes.keys()], [40, []]);
 });
@@ -121,7 +121,7 @@ test('a file of a newer format is refused', async () => {
 test('a write beyond the limit of its value, or of its service, changes nothing', async () => {
 	await using all = await boards();
 	const { notes } = await all.start('a');
-	const long = 'x'.repeat(limits.sharedValueBytes - 200);
+	const long = 'x'.repeat(crdtLimits.valueBytes - 200);
 	await assert.rejects(notes.at('a').set(`${long}${'é'.repeat(100)}`), full);
 	assert.deepEqual(notes.keys(), []);
 	const keys = Array.from({ length: 5_000 }, (_, key) => `${key}`);

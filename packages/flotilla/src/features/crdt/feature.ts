@@ -1,12 +1,12 @@
 import type { Crdt } from '@flotilla/protocols/crdt';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
 import type { Feature, FeatureParts } from '../../service/feature.ts';
 import { checkServes } from '../../transport/discovery/check-serves.ts';
 import { type Fields, fieldsOf, text } from '../../transport/fields.ts';
 import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
 import type { Peer } from '../../transport/incoming-request.ts';
 import { differenceHandler, digestsHandler, Exchange } from './exchange.ts';
+import { crdtLimits } from './limits.ts';
 
 /** Gives each service `crdt`. A service that declares no value has no file, no timer and no messages. */
 export function crdtFeature(parts: FeatureParts): Feature {
@@ -64,8 +64,8 @@ export function crdtFeature(parts: FeatureParts): Feature {
 }
 
 function problemOf(name: string, type: Crdt<unknown>): string | undefined {
-	if (typeof name !== 'string' || name === '' || name.length > limits.sharedNameLength) {
-		return `needs a name of 1 to ${limits.sharedNameLength} characters`;
+	if (typeof name !== 'string' || name === '' || name.length > crdtLimits.nameLength) {
+		return `needs a name of 1 to ${crdtLimits.nameLength} characters`;
 	}
 	return typeof type?.open === 'function'
 		? undefined

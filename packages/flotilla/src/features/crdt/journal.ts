@@ -3,7 +3,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { DiskFile } from '../../host/disk.ts';
 import type { Host } from '../../host/host.ts';
 import { readWhole, writeWhole } from '../../host/whole-file.ts';
-import { limits } from '../../limits.ts';
+import { crdtLimits } from './limits.ts';
 import { isShardState, type ShardState } from './shard.ts';
 
 const FORMAT = 1;
@@ -113,7 +113,7 @@ export class Journal {
 		await old?.close();
 		await writeWhole(host.disk, folder, this.#name, text, 0o600);
 		this.#file = await host.disk.open(`${folder}/${this.#name}`);
-		this.#room = Math.max(text.length, limits.sharedJournalLength);
+		this.#room = Math.max(text.length, crdtLimits.compactionLength);
 	}
 
 	#encode(value: unknown): string {

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import { aggregate } from './aggregate.ts';
+import { aggregateLimits } from './limits.ts';
 import { openBank } from './testing-bank.ts';
 
 const state = z.object({ balance: z.number().min(0), name: z.string().optional() });
@@ -97,9 +98,9 @@ test('a refused change appends nothing, even if its transaction commits', async 
 			() => [ofLength(20), ofLength(5_000_000)],
 			/account\/moved was not emitted: its data is longer than 1048576/,
 		],
-		[() => [ofLength(limits.eventLength + 1)], /longer than/],
+		[() => [ofLength(defaultLimits.eventLength + 1)], /longer than/],
 		[move(-1), /state of account\/a is invalid: \/balance/],
-		[move(1, limits.eventsPerTransaction + 1), /1000 events already/],
+		[move(1, defaultLimits.eventsPerTransaction + 1), /1000 events already/],
 		[() => [{ moved: { by: '1' } }], /\/by/],
 		[() => [{ moved: { by: 1 }, closed: { id: 'a' } }], /exactly one of: moved, named/],
 		[async () => [], /without awaiting/],
@@ -116,7 +117,7 @@ test('a refused change appends nothing, even if its transaction commits', async 
 		[],
 	);
 	assert.deepEqual(
-		await tx((t) => Account.change(t, 'a', () => [ofLength(limits.eventLength)])),
+		await tx((t) => Account.change(t, 'a', () => [ofLength(defaultLimits.eventLength)])),
 		at(1, 1),
 	);
 });
@@ -130,7 +131,7 @@ test('a state may be as long as its limit', async () => {
 		evolve: { moved: (text, { by }) => text + 'x'.repeat(by) },
 	});
 	const { tx } = await openBank(opened, Text);
-	await tx((t) => Text.change(t, 'a', move(limits.stateLength - 2)));
+	await tx((t) => Text.change(t, 'a', move(aggregateLimits.stateLength - 2)));
 	await assert.rejects(
 		tx((t) => Text.change(t, 'a', move(1))),
 		/state of text\/a .* longer than/,

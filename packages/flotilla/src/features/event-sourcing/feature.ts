@@ -48,7 +48,13 @@ export class EventSourcing implements Feature {
 			const codeHash = codeHashOf(host.crypto, model);
 			repositories.set(
 				made,
-				new Repository({ model, codeHash, cache, isShared: unit.database.shared }),
+				new Repository({
+					model,
+					codeHash,
+					cache,
+					isShared: unit.database.shared,
+					limits: unit.limits,
+				}),
 			);
 		}
 		const sealer = new Sealer(unit.database, this.#parts);

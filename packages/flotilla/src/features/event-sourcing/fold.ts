@@ -3,9 +3,9 @@ import type { WireSchema } from '../../contract/schema.ts';
 import { checkNow } from '../../contract/schema.ts';
 import type { ErrorCode } from '../../errors/error-table.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
 import { eventName, type StreamEvent } from '../events/log.ts';
 import { upcastEvent } from '../events/stored-data.ts';
+import { aggregateLimits } from './limits.ts';
 
 /** The checked definition of an aggregate, without its types. */
 export interface Model {
@@ -76,10 +76,10 @@ export function evolved({ evolve }: Model, state: unknown, { name, data }: ReadE
 export function stateJson(schema: WireSchema, state: unknown, stream: string): string {
 	const [issue] = checkNow(schema, state).issues ?? [];
 	const json = issue === undefined ? JSON.stringify(state) : '';
-	if (issue === undefined && json.length <= limits.stateLength) return json;
+	if (issue === undefined && json.length <= aggregateLimits.stateLength) return json;
 	const reason =
 		issue === undefined
-			? `it is longer than ${limits.stateLength} characters`
+			? `it is longer than ${aggregateLimits.stateLength} characters`
 			: `${issue.path || '(the whole value)'}: ${issue.message}`;
 	const message = `The state of ${stream} is invalid: ${reason}.`;
 	throw new FlotillaError('FLOTILLA_OUTPUT_INVALID', message, { effect: 'none' });

@@ -1,5 +1,4 @@
 import { base64url } from '../../context/base64url.ts';
-import { limits } from '../../limits.ts';
 import type { StreamEvent } from '../events/log.ts';
 import type { LogAccess } from '../events/log-writer.ts';
 import {
@@ -11,6 +10,7 @@ import {
 	revealed,
 } from '../events/personal-fields.ts';
 import { evolved, type Model, type ReadEvent, readEvent, stateJson, unreadable } from './fold.ts';
+import { aggregateLimits } from './limits.ts';
 import type { Snapshot } from './snapshots.ts';
 import { readStream } from './streams.ts';
 
@@ -74,7 +74,10 @@ export class Replay {
 	async advance(until: Until, observe?: Observer): Promise<void> {
 		while (this.version < until.version) {
 			const after = this.version;
-			const range = { after, until: Math.min(until.version, after + limits.streamEventsAtOnce) };
+			const range = {
+				after,
+				until: Math.min(until.version, after + aggregateLimits.readBatchSize),
+			};
 			const events = await readStream(this.#access.session, this.#stream, range);
 			if (events.length === 0) throw this.#missing();
 			const due = events.filter(({ emittedAtMs }) => emittedAtMs <= until.atMs);

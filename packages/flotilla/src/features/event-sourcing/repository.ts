@@ -4,7 +4,8 @@ import type { Context } from '../../context/context.ts';
 import { originOf, readOrigin } from '../../context/origin.ts';
 import { DeclaredError } from '../../contract/declared-error.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
+import { formatLimits } from '../../host/format-limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { AnyAggregate } from '../../service/service.ts';
 import type { EmittedEvent } from '../events/emission.ts';
 import type { StreamEvent } from '../events/log.ts';
@@ -19,6 +20,7 @@ import type {
 } from './definition.ts';
 import { decidedEvents, type Model } from './fold.ts';
 import { eventHash } from './hash-chain.ts';
+import { aggregateLimits } from './limits.ts';
 import { Replay, type Until } from './replay.ts';
 import { readSnapshot, type SnapshotCache, writeSnapshot } from './snapshots.ts';
 import { stateChanges } from './state-changes.ts';
@@ -31,6 +33,7 @@ export interface RepositoryParts {
 	readonly cache: SnapshotCache;
 	/** Whether other transactions write at the same time. */
 	readonly isShared: boolean;
+	readonly limits: Limits;
 }
 
 /** The streams of one aggregate in one service. See `Aggregate` for the methods. */
@@ -91,10 +94,10 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 	history(
 		t: object,
 		id: string,
-		{ after = 0, count = limits.streamEventsAtOnce }: HistoryPage = {},
+		{ after = 0, count = aggregateLimits.readBatchSize }: HistoryPage = {},
 	): Promise<readonly HistoryEntry[]> {
 		checkWhole('after', after);
-		checkWhole('count', count, limits.streamEventsAtOnce);
+		checkWhole('count', count, aggregateLimits.readBatchSize);
 		return this.#reading(t, id, async (access, head) => {
 			const replay = await this.#load(access, head, untilOf(head, { version: after }));
 			const entries: HistoryEntry[] = [];
@@ -165,7 +168,7 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 			replay.savedVersion = cached.savedVersion;
 			return replay;
 		}
-		if (until.version >= limits.eventsPerSnapshot) {
+		if (until.version >= this.#parts.limits.eventsPerSnapshot) {
 			const saved = await readSnapshot(access.session, { stream, codeHash });
 			if (saved !== undefined && (await replay.restore(saved, until)))
 				replay.savedVersion = saved.version;
@@ -179,7 +182,8 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 		if (version === 0) return;
 		const { cache, codeHash } = this.#parts;
 		const snapshot = replay.snapshot();
-		const isDue = log !== undefined && version - replay.savedVersion >= limits.eventsPerSnapshot;
+		const isDue =
+			log !== undefined && version - replay.savedVersion >= this.#parts.limits.eventsPerSnapshot;
 		if (isDue) writeSnapshot(log.access.session, { stream, codeHash }, snapshot);
 		cache.set(
 			stream,
@@ -189,10 +193,10 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 
 	#streamOf(id: string): string {
 		const { name } = this.#parts.model;
-		if (typeof id === 'string' && id !== '' && id.length <= limits.orderingKeyLength)
+		if (typeof id === 'string' && id !== '' && id.length <= formatLimits.orderingKeyLength)
 			return `${name}/${id}`;
 		throw new TypeError(
-			`An id of the aggregate '${name}' must be a text of 1 to ${limits.orderingKeyLength} characters.`,
+			`An id of the aggregate '${name}' must be a text of 1 to ${formatLimits.orderingKeyLength} characters.`,
 		);
 	}
 }

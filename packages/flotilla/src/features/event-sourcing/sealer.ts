@@ -2,10 +2,11 @@ import { sql } from '../../database/sql.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { FeatureParts } from '../../service/feature.ts';
+import { eventLimits } from '../events/limits.ts';
 import { hasUnnumbered } from '../events/log.ts';
 import { extended, toChainHead } from './hash-chain.ts';
+import { aggregateLimits } from './limits.ts';
 
 /**
  * Stores the hash of the chain soon after each change. Writers cannot do that: they would all conflict on its end. The
@@ -27,7 +28,7 @@ export class Sealer {
 					hasMore = await database.transaction(seal, 'read-committed');
 				}
 			},
-			retryDelayMs: limits.sealAfterMs,
+			retryDelayMs: aggregateLimits.sealDelayMs,
 			onError: (error) => {
 				const fields = { service: database.name, error: String(error) };
 				telemetry.log('warn', 'events could not be sealed', fields);
@@ -38,7 +39,7 @@ export class Sealer {
 
 	/** Called when events may have been committed. */
 	wake(): void {
-		this.#task.wakeIn(limits.sealAfterMs);
+		this.#task.wakeIn(aggregateLimits.sealDelayMs);
 	}
 
 	close(): Promise<void> {
@@ -54,10 +55,10 @@ async function sealNext(session: SqlSession, crypto: Cryptography): Promise<bool
 	let chain = toChainHead(last.rows[0]);
 	const { rows } = await session.query(sql`
 		select position, hash from flotilla_log where position > ${chain.position} and hash is not null
-		order by position limit ${limits.eventsReadAtOnce}`);
+		order by position limit ${eventLimits.readBatchSize}`);
 	if (rows.length === 0) return false;
 	for (const row of rows) chain = extended(crypto, chain, toChainHead(row));
 	await session.query(sql`
 		insert into flotilla_seals (position, hash) values (${chain.position}, ${chain.hash}) on conflict do nothing`);
-	return rows.length === limits.eventsReadAtOnce;
+	return rows.length === eventLimits.readBatchSize;
 }

@@ -3,8 +3,8 @@ import { issue } from '../../database/issue.ts';
 import { sql } from '../../database/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { Model } from './fold.ts';
+import { aggregateLimits } from './limits.ts';
 
 /** The state of a stream after some events. It only saves time: any snapshot may be deleted. */
 export interface Snapshot {
@@ -89,7 +89,7 @@ export class SnapshotCache {
 
 	set(stream: string, snapshot: CachedSnapshot): void {
 		this.#recentLength += lengthOf(snapshot) - lengthOf(this.#recent.get(stream));
-		if (this.#recentLength > limits.statesCachedLength / 2) {
+		if (this.#recentLength > aggregateLimits.cacheLength / 2) {
 			[this.#old, this.#recent] = [this.#recent, new Map()];
 			this.#recentLength = lengthOf(snapshot);
 		}

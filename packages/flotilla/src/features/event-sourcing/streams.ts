@@ -1,8 +1,8 @@
 import { issue } from '../../database/issue.ts';
 import { sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import { columns, type StoredEvent, type StreamEvent, toEvent } from '../events/log.ts';
+import { aggregateLimits } from './limits.ts';
 
 /** The last event of a stream. */
 export type Head = Pick<StreamEvent, 'stream' | 'version' | 'hash' | 'emittedAtMs'>;
@@ -83,7 +83,7 @@ export async function readAllStreams(
 			where earlier.stream = flotilla_log.stream and earlier.version = flotilla_log.version - 1) end as previous,
 			(select 1 from flotilla_streams where stream = flotilla_log.stream) as head
 		from flotilla_log where position > ${afterPosition} and stream is not null
-		order by position limit ${limits.streamEventsAtOnce}`);
+		order by position limit ${aggregateLimits.readBatchSize}`);
 	return rows.map((row) => ({
 		event: toStreamEvent(row),
 		previous: row.previous === null ? undefined : String(row.previous),

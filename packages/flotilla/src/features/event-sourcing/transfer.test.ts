@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { limits } from '../../limits.ts';
+import { formatLimits } from '../../host/format-limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { type LogWriter, logOf } from '../events/log-writer.ts';
 import { aggregate, modelOf } from './aggregate.ts';
@@ -42,7 +42,7 @@ test('an import refuses an event that would stay unusable for ever, even with a 
 	await sign(source, 'Ada');
 	const [event] = await exported(source);
 	assert.ok(event);
-	const deep = '['.repeat(limits.frameDepth) + ']'.repeat(limits.frameDepth);
+	const deep = '['.repeat(formatLimits.frameDepth) + ']'.repeat(formatLimits.frameDepth);
 	for (const change of [
 		{ secret: 'k'.repeat(43) },
 		{ personal: '' },

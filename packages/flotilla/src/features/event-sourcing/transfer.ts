@@ -2,7 +2,8 @@ import { readOrigin } from '../../context/origin.ts';
 import { isExactJson } from '../../contract/json-value.ts';
 import { isSchemaVersion } from '../../contract/upcast.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
+import { formatLimits } from '../../host/format-limits.ts';
+import { limitTable } from '../../limits.ts';
 import { isObject } from '../../transport/fields.ts';
 import type { StreamEvent } from '../events/log.ts';
 import type { LogAccess, LogWriter } from '../events/log-writer.ts';
@@ -101,9 +102,9 @@ function isUsable({ id, stream, orderingKey, emittedAtMs, data, context }: Strea
 	return (
 		id !== '' &&
 		streamId !== '' &&
-		[id, streamId, orderingKey].every(({ length }) => length <= limits.orderingKeyLength) &&
+		[id, streamId, orderingKey].every(({ length }) => length <= formatLimits.orderingKeyLength) &&
 		new Date(emittedAtMs).getTime() >= 0 &&
-		data.length <= limits.eventLength &&
+		data.length <= limitTable.eventLength.max &&
 		isObject(JSON.parse(data)) &&
 		// Only its depth matters: a frame that is too deep ends its connection at each delivery.
 		isExactJson(JSON.parse(context, (_, value) => (typeof value === 'string' ? '' : value))) &&

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
 import type { Upcaster } from '../../contract/definition.ts';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import { given } from '../../testing/given.ts';
 import { type LogWriter, logOf } from '../events/log-writer.ts';
 import { aggregate, modelOf } from './aggregate.ts';
@@ -60,10 +60,10 @@ test('each event passes the upcasters from its own version on, also after an exp
 test('a new upcaster discards snapshots', async () => {
 	await using opened = new AsyncDisposableStack();
 	const bank = await openBank(opened, V1);
-	await move(bank, V1, 1, limits.eventsPerSnapshot);
+	await move(bank, V1, 1, defaultLimits.eventsPerSnapshot);
 	assert.equal(bank.rows('select 1 from flotilla_snapshots').length, 1);
 	await bank.restart(V2);
-	assert.equal(await balance(bank, V2), 10 * limits.eventsPerSnapshot);
+	assert.equal(await balance(bank, V2), 10 * defaultLimits.eventsPerSnapshot);
 });
 
 test('a rollback starts until a stream has an event of the newer version', async () => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { limits } from '../../limits.ts';
 import { deleteOldEvents } from '../events/log.ts';
 import { logOf } from '../events/log-writer.ts';
 import { aggregate, repositoriesMember } from './aggregate.ts';
+import { aggregateLimits } from './limits.ts';
 import { openBank, type RunningBank } from './testing-bank.ts';
 import { type Verification, verifyNext } from './verification.ts';
 
@@ -23,7 +23,7 @@ async function sealedBank(opened: AsyncDisposableStack): Promise<RunningBank> {
 		await bank.tx((t) =>
 			Tally.change(t, id, () => Array.from({ length }, () => ({ counted: {} }))),
 		);
-		bank.clock.advance(limits.sealAfterMs);
+		bank.clock.advance(aggregateLimits.sealDelayMs);
 		// Each takes its turn after a transaction of the sealer.
 		for (const _ of [1, 2, 3]) await bank.tx(() => {});
 	}
@@ -134,7 +134,7 @@ test('a forged head or snapshot, which changes a state without touching an event
 test('a verification reaches the snapshots after a stream that fills its step', async () => {
 	await using opened = new AsyncDisposableStack();
 	const bank = await sealedBank(opened);
-	for (let count = 0; count < limits.eventsVerifiedAtOnce; count += 500)
+	for (let count = 0; count < aggregateLimits.verificationBatchSize; count += 500)
 		await bank.tx((t) => Tally.change(t, 'b', () => Array(500).fill({ counted: {} })));
 	bank.rows(`update flotilla_snapshots set state = '1'`);
 	assert.deepEqual((await verify(bank)).findings.join().match(/tally\/./g), [

@@ -1,8 +1,9 @@
 import { sql } from '../../database/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
-import { limits } from '../../limits.ts';
+import { eventLimits } from '../events/limits.ts';
 import type { LogAccess } from '../events/log-writer.ts';
 import { type ChainHead, eventHash, extended, toChainHead } from './hash-chain.ts';
+import { aggregateLimits } from './limits.ts';
 import type { Repository } from './repository.ts';
 import { type LinkedEvent, readAllStreams, toHead } from './streams.ts';
 
@@ -43,10 +44,10 @@ async function verifyEvents(
 ): Promise<Verification> {
 	let { chain, sealed, anchor } = from;
 	const page = await readAllStreams(session, chain.position);
-	const isLast = page.length < limits.streamEventsAtOnce;
+	const isLast = page.length < aggregateLimits.readBatchSize;
 	const { rows } = await session.query(sql`
 		select position, hash from flotilla_seals
-		where position > ${sealed} order by position limit ${limits.eventsReadAtOnce}`);
+		where position > ${sealed} order by position limit ${eventLimits.readBatchSize}`);
 	const seals = rows.map(toChainHead);
 	const findings: string[] = [];
 	const passSeals = (until: number): void => {
@@ -104,11 +105,11 @@ async function verifyStreams(
 			(select hash || ' ' || version || ' ' || emitted_at_ms from flotilla_log
 				where stream = head.stream order by version desc limit 1) as found,
 			(select 1 from flotilla_snapshots where stream = head.stream) as saved
-		from flotilla_streams as head where stream > ${from.stream} order by stream limit ${limits.eventsReadAtOnce}`);
+		from flotilla_streams as head where stream > ${from.stream} order by stream limit ${eventLimits.readBatchSize}`);
 	const findings: string[] = [];
 	let [stream, replayed] = ['', 0];
 	for (const row of rows) {
-		if (replayed >= limits.eventsVerifiedAtOnce) return { ...from, findings, stream };
+		if (replayed >= aggregateLimits.verificationBatchSize) return { ...from, findings, stream };
 		stream = String(row.stream);
 		const head = toHead(stream, row);
 		if (`${head.hash} ${head.version} ${head.emittedAtMs}` !== (row.found ?? ' 0 0')) {
@@ -123,5 +124,5 @@ async function verifyStreams(
 			);
 		}
 	}
-	return { ...from, findings, stream, isDone: rows.length < limits.eventsReadAtOnce };
+	return { ...from, findings, stream, isDone: rows.length < eventLimits.readBatchSize };
 }

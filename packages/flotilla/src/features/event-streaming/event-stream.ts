@@ -3,12 +3,13 @@ import type { EventType } from '../../contract/compile-events.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
-import { limits } from '../../limits.ts';
 import type { EventStreamOptions, StreamedEvent, StreamStart } from '../../service/event-stream.ts';
+import { eventLimits } from '../events/limits.ts';
 import { readData } from '../events/stored-data.ts';
 import { latest, parseToken, tokenText } from '../events/token.ts';
 import type { FollowedLog } from './followed-log.ts';
 import { retryWhileAway } from './insist.ts';
+import { streamingLimits } from './limits.ts';
 import type { Page, PageEvent, PageRequest } from './log-pages.ts';
 
 export interface EventStreamParts {
@@ -28,7 +29,7 @@ export async function* streamEvents(
 ): AsyncGenerator<StreamedEvent, never, undefined> {
 	const { emitter, log } = parts;
 	const types = typesOf(emitter, only);
-	const wanted = { events: [...types.keys()], count: limits.eventsReadAtOnce };
+	const wanted = { events: [...types.keys()], count: eventLimits.readBatchSize };
 	let after = await retryWhileAway(parts, () => positionBefore(from, parts));
 	for (let isLive = false; ; ) {
 		// Live streams of different keys share their pages.
@@ -55,7 +56,7 @@ async function* eventsOf(
 	}: EventStreamParts &
 		Pick<PageRequest, 'key'> & { readonly types: ReadonlyMap<string, EventType> },
 ): AsyncGenerator<StreamedEvent, number, undefined> {
-	const staleAtMs = clock.monotonicMs() + limits.revealedPageKeptMs;
+	const staleAtMs = clock.monotonicMs() + streamingLimits.personalPageTtlMs;
 	for (const event of page.events) {
 		if (cancellation.reason !== undefined) throw cancellation.reason;
 		if (key !== undefined && event.orderingKey !== key) continue;

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { meanwhile } from '../../call/testing-meanwhile.ts';
-import { limits } from '../../limits.ts';
 import type { EventStreamOptions } from '../../service/event-stream.ts';
+import { eventLimits } from '../events/limits.ts';
+import { streamingLimits } from './limits.ts';
 import { TestedNotes } from './testing-notes.ts';
 
 /** The texts of the first events of a stream. */
@@ -25,7 +26,7 @@ test('a stream begins at the start, a position, a time or a token, and goes on l
 	for (const text of 'abcde') {
 		times.push(new Date(notes.clock.wallMs()));
 		await notes.write([text]);
-		notes.clock.advance(limits.eventTimesDifferMs * 0.7);
+		notes.clock.advance(streamingLimits.eventTimeSkewMs * 0.7);
 	}
 	for (const [place, time] of times.entries())
 		assert.equal(await first(notes, 1, { from: { time } }), 'abcde'[place]);
@@ -76,12 +77,12 @@ test('a waiting stream fails when its log is restored from an older backup', asy
 
 test('a stream fails where retention has overtaken it, having read no more than a page ahead', async () => {
 	await using notes = new TestedNotes();
-	await notes.start({ keepEventsMs: 1_000 });
-	const half = 'x'.repeat(limits.logPageBytes / 2);
+	await notes.start({ eventRetentionMs: 1_000 });
+	const half = 'x'.repeat(streamingLimits.pageBytes / 2);
 	await notes.write([half, half, 'c', 'd']);
 	const slow = notes.environment.events({ from: 'start' })[Symbol.asyncIterator]();
 	await slow.next();
-	notes.clock.advance(limits.logSweepEveryMs);
+	notes.clock.advance(eventLimits.sweepIntervalMs);
 	await notes.until(
 		0,
 		async () => (await notes.operate('GET', '/events/log?count=2')).length === 1,

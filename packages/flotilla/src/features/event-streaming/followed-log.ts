@@ -2,7 +2,6 @@ import type { Contract } from '../../contract/contract.ts';
 import { errorTable } from '../../errors/error-table.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
-import { limits } from '../../limits.ts';
 import type { Peers } from '../../transport/discovery/peers.ts';
 import {
 	type Fields,
@@ -15,6 +14,7 @@ import {
 	whole,
 } from '../../transport/fields.ts';
 import { malformed } from '../../transport/frame.ts';
+import { streamingLimits } from './limits.ts';
 import type { Page, PageEvent, PageRequest } from './log-pages.ts';
 
 export interface FollowedLogParts {
@@ -78,7 +78,7 @@ export class FollowedLog {
 		return optional(await this.#ask('log-delivered', { event }), 'id', text);
 	}
 
-	/** Makes the log keep all its events for a projection, for `limits.readerKeptMs`. */
+	/** Makes the log keep all its events for a projection, for `limits.inactiveReaderRetentionMs`. */
 	async hold(projection: string): Promise<void> {
 		// The wire names a projection `view`.
 		await this.#ask('log-hold', { view: projection });
@@ -94,7 +94,7 @@ export class FollowedLog {
 	#pause(): Promise<void> {
 		this.#head = undefined;
 		return new Promise((resolve) => {
-			this.#parts.clock.setTimer(limits.callRetryMaxMs, resolve).keepAlive(false);
+			this.#parts.clock.setTimer(streamingLimits.backoffMaxMs, resolve).keepAlive(false);
 		});
 	}
 

@@ -1,8 +1,8 @@
 import { pause } from '../../call/pause.ts';
 import { type Cancellation, unlessCancelled } from '../../context/cancellation.ts';
 import type { Clock } from '../../host/clock.ts';
-import { limits } from '../../limits.ts';
 import { isTransient } from './followed-log.ts';
+import { streamingLimits } from './limits.ts';
 
 /** Repeats a request while its service is away, until the caller cancels. */
 export async function retryWhileAway<T>(
@@ -15,7 +15,7 @@ export async function retryWhileAway<T>(
 		} catch (error) {
 			if (!isTransient(error)) throw error;
 		}
-		await pause(clock, limits.callRetryMaxMs, cancellation);
+		await pause(clock, streamingLimits.backoffMaxMs, cancellation);
 	}
 	throw cancellation.reason;
 }

@@ -2,10 +2,11 @@ import { tenantOf } from '../../context/origin.ts';
 import { sql } from '../../database/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { Service } from '../../service/service.ts';
+import { eventLimits } from '../events/limits.ts';
 import { columns, type StoredEvent, toEvent } from '../events/log.ts';
 import { revealPersonal } from '../events/personal-fields.ts';
+import { streamingLimits } from './limits.ts';
 import { asPublished, rowsOfEvents } from './published-events.ts';
 
 export interface PageRequest {
@@ -14,7 +15,7 @@ export interface PageRequest {
 	readonly events: readonly string[];
 	/** The wanted ordering key; all when absent. */
 	readonly key?: string | undefined;
-	/** The most events, 1 to `limits.eventsReadAtOnce`. */
+	/** The most events, 1 to `eventLimits.readBatchSize`. */
 	readonly count: number;
 }
 
@@ -44,7 +45,9 @@ export async function readPage(
 	const { after, events, key, count } = request;
 	const ofKey = key === undefined ? sql`` : sql`and ordering_key = ${key}`;
 	const wanted = sql`position > ${after} and ${rowsOfEvents(service, events)} ${ofKey}`;
-	const end = after + (key === undefined ? limits.eventsReadAtOnce : limits.positionsReadForKey);
+	const end =
+		after +
+		(key === undefined ? eventLimits.readBatchSize : streamingLimits.positionsScannedPerKey);
 	const bounds = await session.query(sql`
 		select (select min(position) from flotilla_log) as oldest,
 			(select max(position) from flotilla_log) as head,
@@ -53,7 +56,7 @@ export async function readPage(
 					sum(octet_length(data) + coalesce(octet_length(personal), 0)) over so_far as bytes
 				from flotilla_log where ${wanted} and position <= ${end}
 				window so_far as (order by position rows unbounded preceding)
-			) as sums where events >= ${count} or bytes >= ${limits.logPageBytes}) as full_at`);
+			) as sums where events >= ${count} or bytes >= ${streamingLimits.pageBytes}) as full_at`);
 	const { oldest, full_at: fullAt } = bounds.rows[0] ?? {};
 	const [first, head] = [Number(oldest ?? 1), Number(bounds.rows[0]?.head ?? 0)];
 	const last = Math.min(end, head);

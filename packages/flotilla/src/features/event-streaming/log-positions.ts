@@ -1,6 +1,7 @@
 import { sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import { eventLimits } from '../events/limits.ts';
+import { streamingLimits } from './limits.ts';
 
 /** The end of a log. */
 export interface Head {
@@ -31,7 +32,7 @@ export async function positionOfEvent(
 	session: SqlSession,
 	id: string,
 ): Promise<number | undefined> {
-	const older = sql`${head} - ${limits.eventsReadAtOnce}`;
+	const older = sql`${head} - ${eventLimits.readBatchSize}`;
 	const { rows } = await session.query(sql`
 		select (select count(*) from flotilla_log where position is null and id = ${id}) as waits,
 			coalesce((
@@ -51,7 +52,7 @@ export async function positionBeforeTime(session: SqlSession, atMs: number): Pro
 		const middle = Math.ceil((low + high) / 2);
 		const { rows } = await session.query(sql`
 			select emitted_at_ms from flotilla_log where position >= ${middle} order by position limit 1`);
-		if (Number(rows[0]?.emitted_at_ms) < atMs - limits.eventTimesDifferMs) low = middle;
+		if (Number(rows[0]?.emitted_at_ms) < atMs - streamingLimits.eventTimeSkewMs) low = middle;
 		else high = middle - 1;
 	}
 	const { rows } = await session.query(sql`

@@ -1,14 +1,17 @@
+import { databaseLimits } from '../../database/limits.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { backoffMs } from '../../host/backoff.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
+import { formatLimits } from '../../host/format-limits.ts';
 import type { Host } from '../../host/host.ts';
-import { limits } from '../../limits.ts';
 import type { Service } from '../../service/service.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { ChangeSignal } from '../events/change-signal.ts';
+import { eventLimits } from '../events/limits.ts';
 import { holdLog, lastDelivered } from '../events/readers.ts';
 import { latest } from '../events/token.ts';
+import { streamingLimits } from './limits.ts';
 import { type Page, type PageRequest, readPage } from './log-pages.ts';
 import { type Head, positionBeforeTime, positionOfEvent, readHead } from './log-positions.ts';
 
@@ -33,7 +36,7 @@ export class ServedLog {
 
 	page(request: PageRequest): Promise<Page> {
 		const isSmall = this.#host.faults?.strikes('point.small-batch') === true;
-		const count = isSmall ? 1 : Math.min(request.count, limits.eventsReadAtOnce);
+		const count = isSmall ? 1 : Math.min(request.count, eventLimits.readBatchSize);
 		return this.#database.snapshot((session) =>
 			readPage(
 				session,
@@ -43,7 +46,7 @@ export class ServedLog {
 		);
 	}
 
-	/** Resolves with the newest position when it is not the known one, or after `limits.logAwaitedMs`. */
+	/** Resolves with the newest position when it is not the known one, or after `streamingLimits.longPollMs`. */
 	async head(known: number | undefined): Promise<number> {
 		return (await this.#until(({ head }) => head !== known)).head;
 	}
@@ -71,7 +74,8 @@ export class ServedLog {
 
 	/** Leaves out events so old that their records may have expired. */
 	lastDelivered(reader: string, event: string): Promise<string | undefined> {
-		const sinceMs = this.#host.clock.wallMs() - limits.recordsKeptMs + limits.clockJumpMs;
+		const sinceMs =
+			this.#host.clock.wallMs() - formatLimits.idempotencyWindowMs + databaseLimits.clockJumpMs;
 		return this.#look((session) => lastDelivered(session, { reader, event, sinceMs }));
 	}
 
@@ -94,9 +98,11 @@ export class ServedLog {
 
 	async #until(isDone: (head: Head) => boolean | Promise<boolean>): Promise<Head> {
 		const { clock } = this.#host;
-		const endMs = clock.monotonicMs() + limits.logAwaitedMs;
+		const endMs = clock.monotonicMs() + streamingLimits.longPollMs;
 		// Only the commits of other processes can go unnoticed.
-		const pollMs = this.#database.shared ? limits.pollEveryMs : limits.logAwaitedMs;
+		const pollMs = this.#database.shared
+			? databaseLimits.pollIntervalMs
+			: streamingLimits.longPollMs;
 		// It watches before it looks, so no commit falls between the two.
 		using commits = this.#commits.watch('');
 		for (let tries = 0; !this.#isClosed; ) {

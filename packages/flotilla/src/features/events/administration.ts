@@ -1,7 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { OperationsHandler } from '../../service/feature.ts';
+import { eventLimits } from './limits.ts';
 import { countWaiting, readTail } from './log.ts';
 import { countParked, dropParked, listParked, retryParked } from './parked.ts';
 import { listReaders, type Reader } from './readers.ts';
@@ -45,13 +45,13 @@ export function eventOperations(
 		'GET /events/log': read((session, query) =>
 			readTail(session, {
 				key: query.get('key') ?? undefined,
-				count: Math.min(wholeNumber(query, 'count'), limits.eventsReadAtOnce),
+				count: Math.min(wholeNumber(query, 'count'), eventLimits.readBatchSize),
 			}),
 		),
 		'GET /events/parked': read(async (session) => {
 			const parked: object[] = [];
 			for (const { reader } of await listReaders(session)) {
-				const keys = await listParked(session, reader, limits.parkedKeysListed);
+				const keys = await listParked(session, reader, eventLimits.parkedKeysListed);
 				parked.push(...keys.map((key) => ({ reader, ...key })));
 			}
 			return parked;

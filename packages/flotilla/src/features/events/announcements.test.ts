@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
 import { Announcements } from './announcements.ts';
+import { eventLimits } from './limits.ts';
 
 function open(tell: (emitter: string) => Promise<void>) {
 	const clock = new ManualClock();
@@ -28,7 +28,7 @@ test('an emitter hears of its subscriber again in time, although another one is 
 	});
 	for (const emitter of ['orders@1', 'stock@1'])
 		void announcements.announce(to(emitter)).catch(() => {});
-	for (let passedMs = 0; passedMs < 2 * limits.subscriptionRenewEveryMs; passedMs += 500) {
+	for (let passedMs = 0; passedMs < 2 * eventLimits.subscriptionRenewIntervalMs; passedMs += 500) {
 		clock.advance(500);
 		await new Promise(setImmediate);
 	}
@@ -43,9 +43,9 @@ test('a renewal that fails is repeated soon', async () => {
 	});
 	announcements.renewLater(to('orders@1'));
 	for (const [passedMs, expected] of [
-		[limits.subscriptionRenewEveryMs, 1],
+		[eventLimits.subscriptionRenewIntervalMs, 1],
 		[1_000, 2],
-		[limits.subscriptionRenewEveryMs, 3],
+		[eventLimits.subscriptionRenewIntervalMs, 3],
 	] as const) {
 		clock.advance(passedMs);
 		await new Promise(setImmediate);

@@ -1,9 +1,9 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Host } from '../../host/host.ts';
-import { limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { SubscribeMessage } from './event-messages.ts';
+import { eventLimits } from './limits.ts';
 
 export interface AnnouncementsParts {
 	readonly host: Host;
@@ -47,7 +47,8 @@ export class Announcements {
 
 	/** Renews a subscription that its emitter has just recorded. */
 	renewLater(subscription: SubscribeMessage): void {
-		if (!this.#closed) this.#taskOf(subscription, {}).start(limits.subscriptionRenewEveryMs);
+		if (!this.#closed)
+			this.#taskOf(subscription, {}).start(eventLimits.subscriptionRenewIntervalMs);
 	}
 
 	close(): void {
@@ -63,7 +64,7 @@ export class Announcements {
 		const { subscriber, emitter } = subscription;
 		const task = new BackgroundTask({
 			clock: host.clock,
-			intervalMs: limits.subscriptionRenewEveryMs,
+			intervalMs: eventLimits.subscriptionRenewIntervalMs,
 			run: () => tell(subscription).then(recorded),
 			onError: (error) => {
 				const fields = { service: subscriber, emitter, error: (error as Error).message };

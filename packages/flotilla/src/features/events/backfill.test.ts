@@ -6,10 +6,10 @@ import { type TestContext, test } from 'node:test';
 import { contract } from '../../contract/contract.ts';
 import { migrate } from '../../database/migrate.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { alignCursor } from './backfill.ts';
 import { expectSubscriptions } from './expected-subscriptions.ts';
+import { eventLimits } from './limits.ts';
 import { appendEvents, deleteOldEvents } from './log.ts';
 import { messagingMigrations } from './migrations.ts';
 import { dropParked, parkKey, readParked } from './parked.ts';
@@ -19,7 +19,7 @@ import { findUnreadable } from './stored-data.ts';
 
 const [placed, refunded] = ['orders@1/placed', 'orders@1/refunded'];
 const both = [placed, refunded];
-const hourMs = limits.subscriptionKeptMs + 1;
+const hourMs = eventLimits.subscriptionTtlMs + 1;
 
 /** The log of an emitter whose events all have one key, and which `mail` has read with a subscription to `placed`. */
 async function openLog(context: TestContext, known = [placed]) {
@@ -75,7 +75,7 @@ test('retention keeps a new event until the subscriber has it', async (context) 
 	await log.pass(placed);
 	await log.start(both, 'separate');
 	await log.pass(refunded, placed, refunded);
-	log.nowMs += limits.backfillKeptMs;
+	log.nowMs += eventLimits.backfillRetentionMs;
 	assert.equal(await log.sweep(), 1);
 	const backfill = { event: refunded, missed: 2, overtaken: 1, hasExpired: false };
 	assert.deepEqual((await log.subscribe(both))?.backfills, [backfill]);
@@ -89,7 +89,7 @@ test('a subscription that comes too late is reported, and the log is not kept fo
 	const log = await openLog(context);
 	await log.start(both, 'separate');
 	await log.pass(refunded, placed);
-	log.nowMs += limits.backfillKeptMs + 1;
+	log.nowMs += eventLimits.backfillRetentionMs + 1;
 	assert.equal(await log.sweep(), 1);
 	await log.start(both, 'separate');
 	const backfill = { event: refunded, missed: 0, overtaken: 0, hasExpired: true };
@@ -113,7 +113,7 @@ test('a new subscription to an old event begins at a recent start of the emitter
 
 for (const [start, afterMs, position] of [
 	['a start with an empty log', 2 * hourMs, 0],
-	['a recent start of the emitter', limits.backfillKeptMs, 1],
+	['a recent start of the emitter', eventLimits.backfillRetentionMs, 1],
 ] as const) {
 	test(`a subscriber that the emitter does not know begins at ${start}`, async (context) => {
 		const log = await openLog(context);

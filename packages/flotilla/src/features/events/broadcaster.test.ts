@@ -7,12 +7,12 @@ import { z } from 'zod';
 import { compareLocks } from '../../contract/compatibility/changes.ts';
 import { lockContracts } from '../../contract/compatibility/lock.ts';
 import { contract } from '../../contract/contract.ts';
-import { limits } from '../../limits.ts';
 import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
 import { service } from '../../service/service.ts';
 import { aggregate } from '../event-sourcing/aggregate.ts';
 import { projection } from '../projections/projection.ts';
+import { eventLimits } from './limits.ts';
 
 const changed = { data: z.object({ sku: z.string() }), key: 'sku' };
 const commands = { change: { input: z.object({ count: z.int() }) } };
@@ -82,14 +82,14 @@ test('a subscriber that hangs loses the events beyond its limit, and a metric co
 		await fleet.client(Prices).change({ count });
 		await new Promise(setImmediate);
 	};
-	for (let sent = 0; sent < limits.broadcastsUnderWay; sent += 1_000) await change(1_000);
+	for (let sent = 0; sent < eventLimits.broadcastsInFlight; sent += 1_000) await change(1_000);
 	await change(1);
-	assert.equal(begun, limits.broadcastsUnderWay);
+	assert.equal(begun, eventLimits.broadcastsInFlight);
 	assert.match(
 		fleet.telemetry.metrics.prometheusText(),
 		/^flotilla_broadcasts_lost_total\{.*\} 1$/m,
 	);
 	gate.resolve();
 	await change(1);
-	assert.equal(begun, limits.broadcastsUnderWay + 1);
+	assert.equal(begun, eventLimits.broadcastsInFlight + 1);
 });

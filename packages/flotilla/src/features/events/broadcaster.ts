@@ -2,11 +2,11 @@ import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import { serviceName } from '../../host/registry.ts';
-import { limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { Peers } from '../../transport/discovery/peers.ts';
 import { ofEvents } from '../../transport/mesh.ts';
 import { encodeEvent } from './event-messages.ts';
+import { eventLimits } from './limits.ts';
 import type { LogEvent } from './log.ts';
 import { listReaders, type Reader } from './readers.ts';
 
@@ -34,7 +34,7 @@ export class Broadcaster {
 		this.#task = new BackgroundTask({
 			clock: parts.clock,
 			// A notification may be lost.
-			intervalMs: limits.subscriptionsReadEveryMs,
+			intervalMs: eventLimits.subscriptionPollIntervalMs,
 			run: () => this.#read(),
 		});
 		this.#task.start(Infinity);
@@ -75,7 +75,7 @@ export class Broadcaster {
 		if (peers.mesh?.refusal(subscriber, serviceName(event.event), ofEvents)) return;
 		const body = encodeEvent({ subscriber, ...event });
 		this.#waitingLength += body.length;
-		const mayWait = this.#waitingLength <= limits.broadcastLengthWaiting;
+		const mayWait = this.#waitingLength <= eventLimits.queuedBroadcastLength;
 		const missed = await peers.tellAll({ service: subscriber, mayWait }, 'event', body);
 		this.#waitingLength -= body.length;
 		if (missed > 0) countLost(telemetry, { event: event.event, subscriber }, missed);

@@ -7,8 +7,9 @@ import { storedJson } from '../../contract/stored-json.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
+import { formatLimits } from '../../host/format-limits.ts';
 import type { RandomSource } from '../../host/random.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { LogEvent } from './log.ts';
 
 export interface EmissionParts {
@@ -16,6 +17,7 @@ export interface EmissionParts {
 	readonly context: Context;
 	readonly clock: Clock;
 	readonly random: RandomSource;
+	readonly limits: Limits;
 }
 
 /** A validated event. Its data still has the personal fields. */
@@ -72,8 +74,12 @@ export class Emission {
 			const message = `The event ${type.address} was emitted after its transaction had ended, and is lost.`;
 			throw new FlotillaError('FLOTILLA_TX_CLOSED', message);
 		}
+		const { limits } = this.#parts;
 		if (this.#count >= limits.eventsPerTransaction) {
-			throw refusal(type, `its transaction has ${limits.eventsPerTransaction} events already`);
+			throw refusal(
+				type,
+				`its transaction has ${limits.eventsPerTransaction} events already (limit 'eventsPerTransaction')`,
+			);
 		}
 		const event = eventOf(type, data, key, this.#parts);
 		this.#count++;
@@ -82,17 +88,23 @@ export class Emission {
 }
 
 function eventOf(type: LoggedType, data: unknown, key: string, parts: EmissionParts): LogEvent {
-	const { context, clock, random } = parts;
-	const stored = storedJson(type.data, data, limits.eventLength);
+	const { context, clock, random, limits } = parts;
+	const stored = storedJson(type.data, data, limits, 'eventLength');
 	if ('problem' in stored) throw refusal(type, stored.problem);
 	const fields = data as Record<string, string>;
 	// An erasure has the person as its ordering key.
-	if (type.personal && (fields[type.personal.of] as string).length > limits.orderingKeyLength) {
-		throw refusal(type, `the id of its person exceeds ${limits.orderingKeyLength} characters`);
+	if (
+		type.personal &&
+		(fields[type.personal.of] as string).length > formatLimits.orderingKeyLength
+	) {
+		throw refusal(
+			type,
+			`the id of its person exceeds ${formatLimits.orderingKeyLength} characters`,
+		);
 	}
 	const orderingKey = type.key === undefined ? key : (fields[type.key] as string);
-	if (orderingKey.length > limits.orderingKeyLength) {
-		throw refusal(type, `its ordering key exceeds ${limits.orderingKeyLength} characters`);
+	if (orderingKey.length > formatLimits.orderingKeyLength) {
+		throw refusal(type, `its ordering key exceeds ${formatLimits.orderingKeyLength} characters`);
 	}
 	return {
 		id: uuidV7(clock, random),

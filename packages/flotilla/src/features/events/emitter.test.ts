@@ -10,6 +10,7 @@ import type { Context } from '../../context/context.ts';
 import { TraceContext } from '../../context/trace-context.ts';
 import { contract } from '../../contract/contract.ts';
 import { migrate } from '../../database/migrate.ts';
+import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
 import { UnitOfWork } from '../../work/unit-of-work.ts';
@@ -37,7 +38,13 @@ test('an event that commits between the two phases of another one is not lost', 
 		renewReader(session, { subscriber: 'mail', events: [address] }, host.clock.wallMs()),
 	);
 	const telemetry = new Telemetry(host);
-	const unit = new UnitOfWork({ contract: Orders, database, host, telemetry });
+	const unit = new UnitOfWork({
+		contract: Orders,
+		database,
+		host,
+		telemetry,
+		limits: defaultLimits,
+	});
 	const emitter = new Emitter({ contract: Orders, unit, host });
 	const seen: string[] = [];
 	const deliver = async ({ orderingKey }: { orderingKey: string }) => void seen.push(orderingKey);
@@ -47,6 +54,7 @@ test('an event that commits between the two phases of another one is not lost', 
 		telemetry,
 		instance: 'test',
 		subscriberOf: (service) => ({ service, deliver }),
+		limits: defaultLimits,
 	});
 	emitter.dispatcher = dispatcher;
 	dispatcher.start();

@@ -1,8 +1,8 @@
 import type { Context } from '../../context/context.ts';
 import type { Contract } from '../../contract/contract.ts';
 import type { SqlSession } from '../../host/database.ts';
+import { formatLimits } from '../../host/format-limits.ts';
 import type { Host } from '../../host/host.ts';
-import { limits } from '../../limits.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Broadcaster } from './broadcaster.ts';
@@ -43,7 +43,7 @@ export class Emitter implements TransactionPart {
 	begin(context: Context, session: SqlSession): TransactionRun {
 		const { contract, host, unit } = this.#parts;
 		const { clock, random, crypto } = host;
-		const emission = new Emission({ contract, context, clock, random });
+		const emission = new Emission({ contract, context, clock, random, limits: unit.limits });
 		const mentions = this.#mentions;
 		const isShared = unit.database.shared;
 		const log = new LogWriter({ session, context, crypto, mentions }, emission, isShared);
@@ -91,5 +91,5 @@ export class Emitter implements TransactionPart {
 /** Encodes the changed ordering keys. An empty message means that any key may have changed. */
 function messageOf(keys: readonly string[]): string {
 	const message = JSON.stringify(keys);
-	return Buffer.byteLength(message) <= limits.notificationBytes ? message : '';
+	return Buffer.byteLength(message) <= formatLimits.notificationBytes ? message : '';
 }

@@ -8,7 +8,7 @@ import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { meanwhile } from '../../call/testing-meanwhile.ts';
 import { contract } from '../../contract/contract.ts';
 import { staticRegistry } from '../../host/registry.ts';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
@@ -59,7 +59,10 @@ test('a subscriber that does not answer holds up the end of an emitter for so lo
 	const startMs = clock.monotonicMs();
 	await meanwhile(clock, fleet.close(), 10);
 	const tookMs = clock.monotonicMs() - startMs;
-	assert.ok(tookMs >= limits.drainMs && tookMs < limits.drainMs * 1.5, `${tookMs} ms`);
+	assert.ok(
+		tookMs >= defaultLimits.drainMs && tookMs < defaultLimits.drainMs * 1.5,
+		`${tookMs} ms`,
+	);
 });
 
 test('a subscription to a service that does not run here, or in another version, is refused', async () => {

@@ -241,7 +241,8 @@ export class Messaging implements Feature {
 	}
 
 	#dispatcherOf(service: string): LogDispatcher {
-		const { app, host, telemetry, peers } = this.#parts;
+		const { app, services, host, telemetry, peers, limits } = this.#parts;
+		const own = services.find(({ contract }) => contract.name === service)?.eventRetentionMs;
 		const outbound = app.services
 			.filter((one) => one.outbound)
 			.map(({ contract }) => contract.name);
@@ -249,7 +250,7 @@ export class Messaging implements Feature {
 			database: this.#databaseOf(service),
 			host,
 			telemetry,
-			keptMs: this.#parts.services.find(({ contract }) => contract.name === service)?.keepEventsMs,
+			limits: { ...limits, eventRetentionMs: own ?? limits.eventRetentionMs },
 			subscriberOf: (name) =>
 				outbound.includes(name)
 					? this.#subscriberOf(name)

@@ -1,6 +1,6 @@
 import type { Context } from '../../context/context.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import type { Reader } from '../../database/session.ts';
-import { limits } from '../../limits.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { ChangeSignal } from './change-signal.ts';
 
@@ -21,6 +21,6 @@ export async function* live<T>(
 			last = text;
 			yield value;
 		}
-		await watcher.wait(limits.pollEveryMs, context.cancellation);
+		await watcher.wait(databaseLimits.pollIntervalMs, context.cancellation);
 	}
 }

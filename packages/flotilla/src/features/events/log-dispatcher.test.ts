@@ -9,9 +9,10 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { FaultPoints } from '../../host/faults.ts';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
+import { eventLimits } from './limits.ts';
 import { appendEvents, type StoredEvent } from './log.ts';
 import { LogDispatcher } from './log-dispatcher.ts';
 import { messagingMigrations } from './migrations.ts';
@@ -62,7 +63,7 @@ test('a key that keeps failing is parked, the others go on, and it catches up in
 	assert.equal(parked?.key, 'a');
 	assert.equal(parked?.position, 1);
 	assert.ok(Number.isInteger(parked?.nextAtMs), 'PostgreSQL refuses a fraction');
-	assert.ok((parked?.attempts ?? 0) >= limits.attemptsBeforeParking);
+	assert.ok((parked?.attempts ?? 0) >= eventLimits.attemptsBeforeParking);
 	assert.match(parked?.error ?? '', /the handler has a bug/);
 	assert.deepEqual(order, ['b 2', 'b 1']);
 	isBroken = false;
@@ -112,7 +113,7 @@ test('thousands of keys that fail do not stop the others', async () => {
 		if (orderingKey !== 'paid') throw new Error('a bug in an unimportant handler');
 		paid.resolve();
 	});
-	await world.emit(Array.from({ length: limits.eventsReadAhead + 500 }, (_, index) => `k${index}`));
+	await world.emit(Array.from({ length: eventLimits.readAhead + 500 }, (_, index) => `k${index}`));
 	await world.emit(['paid']);
 	await paid.promise;
 });
@@ -141,7 +142,7 @@ test('a key with more events than fit into memory leaves room for others', async
 		order.push(id);
 		if (order.length === 3) others.resolve();
 	});
-	const busy = Array<string>(limits.eventsReadAhead + 10).fill('busy');
+	const busy = Array<string>(eventLimits.readAhead + 10).fill('busy');
 	await world.emit([...busy, 'a', 'b', 'c']);
 	await others.promise;
 	assert.deepEqual(
@@ -275,6 +276,7 @@ class World {
 			instance: 'test',
 			host: { clock: this.#clock, random, ...(faults && { faults }) },
 			telemetry: this.telemetry,
+			limits: defaultLimits,
 		});
 		this.#dispatcher.start();
 	}
@@ -359,6 +361,6 @@ function hastyClock(clock: Clock, wrongMs: () => number): Clock {
 		detach: (work) => clock.detach(work),
 		defer: (callback) => clock.defer(callback),
 		setTimer: (delayMs, callback): Timer =>
-			clock.setTimer(delayMs > limits.deliveryRetryMaxMs ? delayMs : 0, callback),
+			clock.setTimer(delayMs > eventLimits.deliveryRetryMaxMs ? delayMs : 0, callback),
 	};
 }

@@ -1,11 +1,13 @@
 import { taskLease } from '../../database/lease.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Database } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { alignCursor, type Backfill } from './backfill.ts';
+import { eventLimits } from './limits.ts';
 import { hasUnnumbered, numberEvents, type StoredEvent } from './log.ts';
 import { ReaderQueue, type Subscriber } from './reader-queue.ts';
 import { listReaders } from './readers.ts';
@@ -16,12 +18,11 @@ export interface LogDispatcherParts {
 	readonly database: Database;
 	/** Connects to a subscribing service. */
 	readonly subscriberOf: (service: string) => Subscriber;
-	/** See `ServiceOptions.keepEventsMs`. */
-	readonly keptMs?: number | undefined;
 	/** The name of this instance. */
 	readonly instance: string;
 	readonly host: Pick<Host, 'clock' | 'random' | 'faults'>;
 	readonly telemetry: Telemetry;
+	readonly limits: Limits;
 }
 
 /**
@@ -50,7 +51,7 @@ export class LogDispatcher {
 			database,
 			clock,
 			telemetry,
-			keptMs: parts.keptMs,
+			limits: parts.limits,
 			isInCharge: () => this.#delivers,
 			dropped: (reader) => void this.#closeQueue(reader),
 		});
@@ -58,7 +59,7 @@ export class LogDispatcher {
 			clock,
 			lease: taskLease('delivery', parts),
 			// Another instance may have added a reader.
-			intervalMs: limits.subscriptionsReadEveryMs,
+			intervalMs: eventLimits.subscriptionPollIntervalMs,
 			run: () => this.#findReaders(),
 			onError: (error) =>
 				this.#log('the readers of the log could not be read', { error: String(error) }),
@@ -68,7 +69,7 @@ export class LogDispatcher {
 		this.#numbering = new BackgroundTask({
 			clock,
 			run: () => this.#number(),
-			retryDelayMs: limits.pollEveryMs,
+			retryDelayMs: databaseLimits.pollIntervalMs,
 			onError: (error) => this.#log('events could not be numbered', { error: String(error) }),
 		});
 	}
@@ -141,10 +142,10 @@ export class LogDispatcher {
 		if (isKnown || (await singleStatement(database, 'snapshot', hasUnnumbered))) {
 			const numbered = await singleStatement(database, 'transaction', numberEvents);
 			if (numbered.length > 0) this.#offer(numbered);
-			if (numbered.length === limits.eventsNumberedAtOnce) this.wake();
+			if (numbered.length === eventLimits.numberingBatchSize) this.wake();
 		}
 		// A notification of another instance may be lost.
-		this.#numbering.wakeIn(limits.pollEveryMs);
+		this.#numbering.wakeIn(databaseLimits.pollIntervalMs);
 	}
 
 	async #findReaders(): Promise<void> {
@@ -159,7 +160,7 @@ export class LogDispatcher {
 
 	/** Opens the queue for the current subscriptions of a reader. Its deliveries in progress delay no other reader. */
 	async #replaceQueue(reader: string): Promise<void> {
-		const { database, subscriberOf, host, telemetry } = this.#parts;
+		const { database, subscriberOf, host, telemetry, limits } = this.#parts;
 		const { clock, random, faults } = host;
 		let pauseMs = 0;
 		try {
@@ -173,13 +174,23 @@ export class LogDispatcher {
 			if (!this.#delivers || cursor === undefined || cursor.events.length === 0) return;
 			const { events, position } = cursor;
 			const subscriber = subscriberOf(reader);
-			const parts = { database, subscriber, events, position, clock, random, telemetry, faults };
+			const parts = {
+				database,
+				subscriber,
+				events,
+				position,
+				clock,
+				random,
+				telemetry,
+				faults,
+				limits,
+			};
 			const queue = new ReaderQueue(parts);
 			this.#queues.set(reader, queue);
 			queue.start();
 		} catch (error) {
 			this.#log('the readers of the log could not be read', { error: String(error) });
-			pauseMs = limits.pollEveryMs;
+			pauseMs = databaseLimits.pollIntervalMs;
 		} finally {
 			this.#replacing.delete(reader);
 			// The subscriptions may have changed again meanwhile.

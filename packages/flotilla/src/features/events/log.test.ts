@@ -6,8 +6,8 @@ import { test } from 'node:test';
 import { migrate } from '../../database/migrate.ts';
 import { sql } from '../../database/sql.ts';
 import type { Database } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
+import { eventLimits } from './limits.ts';
 import { appendEvents, deleteOldEvents, numberEvents, readEvents } from './log.ts';
 import { messagingMigrations } from './migrations.ts';
 import { parkKey } from './parked.ts';
@@ -67,7 +67,7 @@ test('on a shared database, events get their positions after the commit', async 
 	await using opened = new AsyncDisposableStack();
 	const database = await openLog(opened);
 	const number = async () => (await database.transaction(numberEvents)).map(({ id }) => id);
-	const ids = Array.from({ length: limits.eventsNumberedAtOnce + 1 }, (_, index) => `e${index}`);
+	const ids = Array.from({ length: eventLimits.numberingBatchSize + 1 }, (_, index) => `e${index}`);
 	await append(database, ids, true);
 	assert.deepEqual(await idsAfter(database, 0), { ids: [], position: 0 });
 	const numbered = [await number(), await number(), await number()];
@@ -88,7 +88,7 @@ test('a reader that an app declares keeps its place, and renewals gather what it
 	await renew(['old'], 2);
 	await renew(['new'], 3);
 	assert.deepEqual(await readers(), [{ ...declared, events: ['new', 'old'], renewedAtMs: 3 }]);
-	const laterMs = 3 + limits.subscriptionKeptMs;
+	const laterMs = 3 + eventLimits.subscriptionTtlMs;
 	await renew(['new'], laterMs);
 	assert.deepEqual(await readers(), [{ ...declared, events: ['new'], renewedAtMs: laterMs }]);
 });

@@ -1,7 +1,7 @@
 import { issue } from '../../database/issue.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import { eventLimits } from './limits.ts';
 
 /** An event as emitted by its transaction. */
 export interface LogEvent {
@@ -97,8 +97,8 @@ function limitTo(count: number): Sql {
 	return sql(Object.assign(text, { raw: text }));
 }
 
-const numberedAtOnce = limitTo(limits.eventsNumberedAtOnce);
-const readAtOnce = limitTo(limits.eventsReadAtOnce);
+const numberedAtOnce = limitTo(eventLimits.numberingBatchSize);
+const readAtOnce = limitTo(eventLimits.readBatchSize);
 
 /** Whether committed events have no position yet. A look is cheaper than a transaction for nothing. */
 export async function hasUnnumbered(session: SqlSession): Promise<boolean> {
@@ -116,7 +116,7 @@ export async function hasUnnumbered(session: SqlSession): Promise<boolean> {
  * Two instances that do this at once number the same rows from the same start. One of them then waits for
  * the other, and skips those rows or fails on the unique index; neither leaves a gap.
  *
- * @returns These events in order; `limits.eventsNumberedAtOnce` of them: there may be more.
+ * @returns These events in order; `eventLimits.numberingBatchSize` of them: there may be more.
  */
 export async function numberEvents(session: SqlSession): Promise<readonly StoredEvent[]> {
 	// PostgreSQL plans for a single event, and would compare each one of a burst with 512 others. `materialized`, `+ 0`,
@@ -162,7 +162,7 @@ export async function readEvents(
 				where position > ${after} and event in (${list(events)}) and not exists (
 					select 1 from flotilla_parked
 					where reader = ${reader} and ordering_key = flotilla_log.ordering_key)
-				order by position ${count === limits.eventsReadAtOnce ? readAtOnce : sql`limit ${count}`}
+				order by position ${count === eventLimits.readBatchSize ? readAtOnce : sql`limit ${count}`}
 			) as next on 1 = 1
 		order by next.position`);
 	const found = rows.filter((row) => row.position !== null).map(toEvent);
@@ -259,7 +259,7 @@ export async function countWaiting(
  * tells the next position. The log stays for ever from the first event of an aggregate on. Only a prefix goes, so
  * the oldest position tells a stream whether it has missed events.
  *
- * @returns How many; `limits.eventsDeletedAtOnce`: there may be more.
+ * @returns How many; `eventLimits.sweepBatchSize`: there may be more.
  */
 export async function deleteOldEvents(session: SqlSession, beforeMs: number): Promise<number> {
 	const { rows } = await session.query(sql`
@@ -271,7 +271,7 @@ export async function deleteOldEvents(session: SqlSession, beforeMs: number): Pr
 	const until = Math.min(...bounds.map((at) => (at === null ? Infinity : Number(at))));
 	const oldest = sql`
 		select position, stream, emitted_at_ms from flotilla_log where position is not null
-		order by position limit ${limits.eventsDeletedAtOnce}`;
+		order by position limit ${eventLimits.sweepBatchSize}`;
 	const { changes } = await session.query(sql`
 		delete from flotilla_log where position in (
 			select position from flotilla_log
@@ -280,6 +280,6 @@ export async function deleteOldEvents(session: SqlSession, beforeMs: number): Pr
 					(select min(position) from (${oldest}) as oldest
 						where stream is not null or emitted_at_ms >= ${beforeMs}),
 					(select max(position) from flotilla_log))
-			order by position limit ${limits.eventsDeletedAtOnce})`);
+			order by position limit ${eventLimits.sweepBatchSize})`);
 	return changes;
 }

@@ -3,7 +3,7 @@ import type { PersonalFields } from '../../contract/definition.ts';
 import { list, sql } from '../../database/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import { eventLimits } from './limits.ts';
 import type { LogEvent } from './log.ts';
 
 /** The keys of persons, by their ids: 32 bytes in base64url, or `erasedSecret`. */
@@ -19,8 +19,8 @@ export async function readSecrets(
 	persons: readonly string[],
 ): Promise<Secrets> {
 	const secrets = new Map<string, string>();
-	for (let first = 0; first < persons.length; first += limits.eventsReadAtOnce) {
-		const some = list(persons.slice(first, first + limits.eventsReadAtOnce));
+	for (let first = 0; first < persons.length; first += eventLimits.readBatchSize) {
+		const some = list(persons.slice(first, first + eventLimits.readBatchSize));
 		const { rows } = await session.query(
 			sql`select person, secret from flotilla_persons where person in (${some})`,
 		);

@@ -1,3 +1,4 @@
+import { databaseLimits } from '../../database/limits.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { errorTable } from '../../errors/error-table.ts';
 import { errorText } from '../../errors/error-text.ts';
@@ -8,9 +9,10 @@ import type { Clock, Timer } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { FaultPoints } from '../../host/faults.ts';
 import type { RandomSource } from '../../host/random.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { Gauge } from '../../telemetry/series.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { eventLimits } from './limits.ts';
 import { countWaiting, readEvents, type StoredEvent } from './log.ts';
 import { listParked, parkKey, readParked, releaseKey, removeMissed } from './parked.ts';
 import { Progress } from './progress.ts';
@@ -36,6 +38,7 @@ export interface ReaderQueueParts {
 	readonly telemetry: Telemetry;
 	/** The fault points of the host, in simulations and drills. */
 	readonly faults?: FaultPoints | undefined;
+	readonly limits: Limits;
 }
 
 /** The events of one ordering key for the subscriber, delivered one after another. */
@@ -125,7 +128,7 @@ export class ReaderQueue {
 		this.#task = new BackgroundTask({
 			clock: parts.clock,
 			run: () => this.#round(),
-			retryDelayMs: limits.pollEveryMs,
+			retryDelayMs: databaseLimits.pollIntervalMs,
 			onError: (error) => this.#log('events could not be read', { error: String(error) }),
 		});
 	}
@@ -154,7 +157,7 @@ export class ReaderQueue {
 
 	#canTake(events: readonly StoredEvent[]): boolean {
 		if (!this.#task.isActive || this.#task.isRunning || this.#mayHaveParked) return false;
-		if (this.#held + events.length > limits.eventsReadAhead) return false;
+		if (this.#held + events.length > eventLimits.readAhead) return false;
 		if (this.#parts.faults?.strikes('point.small-batch') === true) return false;
 		const { read } = this.#progress;
 		return events[0]?.position === read + 1 && events.at(-1)?.position === read + events.length;
@@ -183,9 +186,9 @@ export class ReaderQueue {
 
 	/** How long nothing is due if no event comes. The dispatcher wakes the queue for events. */
 	#idleMs(): number {
-		if (this.#isBusy) return limits.cursorSavedEveryMs;
+		if (this.#isBusy) return eventLimits.cursorSaveIntervalMs;
 		const parkedMs = this.#parkedDueMs - this.#parts.clock.wallMs();
-		return Math.min(Math.max(parkedMs, 0), limits.eventsCountedEveryMs);
+		return Math.min(Math.max(parkedMs, 0), eventLimits.countIntervalMs);
 	}
 
 	async #round(): Promise<void> {
@@ -197,14 +200,14 @@ export class ReaderQueue {
 		await this.#readLog();
 		await this.#count();
 		const sinceMs = this.#parts.clock.monotonicMs() - this.#savedAtMs;
-		if (sinceMs >= limits.cursorSavedEveryMs) await this.#savePosition();
+		if (sinceMs >= eventLimits.cursorSaveIntervalMs) await this.#savePosition();
 		this.#task.wakeIn(this.#idleMs());
 	}
 
 	async #readLog(): Promise<void> {
 		const { database, subscriber, faults } = this.#parts;
-		const most = faults?.strikes('point.small-batch') === true ? 1 : limits.eventsReadAtOnce;
-		const count = Math.min(most, limits.eventsReadAhead - this.#held);
+		const most = faults?.strikes('point.small-batch') === true ? 1 : eventLimits.readBatchSize;
+		const count = Math.min(most, eventLimits.readAhead - this.#held);
 		if (count <= 0) return;
 		const range = {
 			reader: subscriber.service,
@@ -234,7 +237,7 @@ export class ReaderQueue {
 			const { orderingKey: key, position: next } = event;
 			this.#begin({ ...newQueue(key, false, next), waiting: [event] });
 			this.#held++;
-		} else if (queue.waiting.length < limits.eventsReadAheadOfKey && queue.left.length === 0) {
+		} else if (queue.waiting.length < eventLimits.readAheadPerKey && queue.left.length === 0) {
 			queue.waiting.push(event);
 			this.#held++;
 		} else queue.left.push(event.position);
@@ -247,7 +250,7 @@ export class ReaderQueue {
 	}
 
 	#run(): void {
-		while (this.#underWay < limits.deliveriesUnderWay && this.#task.isActive) {
+		while (this.#underWay < this.#parts.limits.subscriberConcurrency && this.#task.isActive) {
 			const queue = this.#ready.shift();
 			if (queue === undefined) return;
 			void this.#deliverFirst(queue, queue.waiting[0] as StoredEvent);
@@ -275,7 +278,7 @@ export class ReaderQueue {
 	}
 
 	#delivered(queue: KeyQueue, event: StoredEvent): void {
-		const wasFull = this.#held >= limits.eventsReadAhead;
+		const wasFull = this.#held >= eventLimits.readAhead;
 		queue.waiting.shift();
 		queue.attempts = 0;
 		queue.next = Math.max(queue.next, event.position + 1);
@@ -293,12 +296,13 @@ export class ReaderQueue {
 	 */
 	#failed(queue: KeyQueue, error: unknown): void {
 		if (isAway(error)) {
-			this.#retryAfter(limits.pollEveryMs * this.#parts.random.next(), queue);
+			this.#retryAfter(databaseLimits.pollIntervalMs * this.#parts.random.next(), queue);
 			return;
 		}
 		queue.attempts++;
 		queue.error = errorText(error);
-		if (queue.isParked || queue.attempts >= limits.attemptsBeforeParking) this.#settleSoon(queue);
+		if (queue.isParked || queue.attempts >= eventLimits.attemptsBeforeParking)
+			this.#settleSoon(queue);
 		else this.#retryAfter(this.#pauseMs(queue.attempts), queue);
 	}
 
@@ -312,7 +316,7 @@ export class ReaderQueue {
 	}
 
 	#pauseMs(attempts: number): number {
-		const ceilingMs = backoffMs(attempts + 1, retryFirstMs, limits.deliveryRetryMaxMs);
+		const ceilingMs = backoffMs(attempts + 1, retryFirstMs, eventLimits.deliveryRetryMaxMs);
 		return Math.ceil(ceilingMs * this.#parts.random.next());
 	}
 
@@ -359,7 +363,7 @@ export class ReaderQueue {
 			events: this.events,
 			from: queue.next,
 			until: this.#progress.read,
-			count: limits.eventsReadAheadOfKey,
+			count: eventLimits.readAheadPerKey,
 		};
 		const events = await database.snapshot(
 			(session) => readParked(session, range),
@@ -378,11 +382,11 @@ export class ReaderQueue {
 		const { database, subscriber, clock } = this.#parts;
 		const nowMs = clock.wallMs();
 		// No pause is longer, so a later time comes from a clock that was ahead.
-		const isDue = (atMs: number) => atMs <= nowMs || atMs > nowMs + limits.deliveryRetryMaxMs;
+		const isDue = (atMs: number) => atMs <= nowMs || atMs > nowMs + eventLimits.deliveryRetryMaxMs;
 		if (!isDue(this.#parkedDueMs)) return;
 		const taken = [...this.#queues.values()].filter(({ isParked }) => isParked).length;
 		// Reserve half of the deliveries for healthy keys.
-		const most = limits.deliveriesUnderWay / 2;
+		const most = Math.ceil(this.#parts.limits.subscriberConcurrency / 2);
 		if (taken >= most) return;
 		const parked = await database.snapshot(
 			(session) => listParked(session, subscriber.service, most + 1),
@@ -392,7 +396,7 @@ export class ReaderQueue {
 		const others = parked.filter(({ key }) => !this.#queues.has(key));
 		const due = others.filter(({ nextAtMs }) => isDue(nextAtMs)).slice(0, most - taken);
 		this.#parkedDueMs =
-			others.find((one) => !due.includes(one))?.nextAtMs ?? nowMs + limits.deliveryRetryMaxMs;
+			others.find((one) => !due.includes(one))?.nextAtMs ?? nowMs + eventLimits.deliveryRetryMaxMs;
 		for (const { key, position, attempts } of due) {
 			const queue = { ...newQueue(key, true, position), attempts };
 			this.#queues.set(key, queue);
@@ -406,7 +410,7 @@ export class ReaderQueue {
 	async #count(): Promise<void> {
 		const { clock, database } = this.#parts;
 		const nowMs = clock.monotonicMs();
-		if (nowMs - this.#countedMs < limits.eventsCountedEveryMs) return;
+		if (nowMs - this.#countedMs < eventLimits.countIntervalMs) return;
 		this.#countedMs = nowMs;
 		const { events, oldestMs } = await database.snapshot(
 			(session) => countWaiting(session, this.events, this.#progress.position),

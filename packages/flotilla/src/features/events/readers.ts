@@ -1,6 +1,6 @@
 import { type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import { eventLimits } from './limits.ts';
 import { newestPosition } from './log.ts';
 import { retryParked, setParkedAside } from './parked.ts';
 import { addStartPoint, firstCursor, removeStartPoints } from './start-points.ts';
@@ -111,7 +111,7 @@ export async function renewReader(
 	const others = Object.entries(row.renewals).filter(
 		([event]) => !events.includes(event) && !declined.includes(event),
 	);
-	const kept = others.filter(([, atMs]) => atMs >= nowMs - limits.subscriptionKeptMs);
+	const kept = others.filter(([, atMs]) => atMs >= nowMs - eventLimits.subscriptionTtlMs);
 	const expired = others.filter((one) => !kept.includes(one)).map(([event]) => event);
 	// The cursor may move on before the dispatcher hears of a new subscription.
 	for (const event of events.filter((one) => !(one in row.renewals))) {
@@ -163,7 +163,7 @@ export async function subscribedInAdvance(
 	return events.filter((event) => !known.includes(event));
 }
 
-/** Finds the id of the last event with an address among the `limits.eventsReadAhead` before the cursor of a reader. */
+/** Finds the id of the last event with an address among the `eventLimits.readAhead` before the cursor of a reader. */
 export async function lastDelivered(
 	session: SqlSession,
 	{ reader, event, sinceMs }: { reader: string; event: string; sinceMs: number },
@@ -174,7 +174,7 @@ export async function lastDelivered(
 		where reader = ${reader} and (cursor_events is null or cursor_events like ${`%"${event}"%`}))`;
 	const { rows } = await session.query(sql`
 		select id from flotilla_log
-		where position <= ${cursor} and position > ${cursor} - ${limits.eventsReadAhead}
+		where position <= ${cursor} and position > ${cursor} - ${eventLimits.readAhead}
 			and event = ${event} and emitted_at_ms > ${sinceMs} and not exists (
 				select 1 from flotilla_parked
 				where reader = ${reader} and ordering_key = flotilla_log.ordering_key)

@@ -4,10 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import { migrate } from '../../database/migrate.ts';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
+import { eventLimits } from './limits.ts';
 import { messagingMigrations } from './migrations.ts';
 import { listReaders, renewReader } from './readers.ts';
 import { Retention } from './retention.ts';
@@ -42,16 +44,18 @@ test('a reader that no longer runs is dropped, and one that runs survives a jump
 		telemetry: new Telemetry({ clock, logs }),
 		isInCharge: () => true,
 		dropped: (reader) => dropped.push(reader),
+		limits: defaultLimits,
 	});
 	retention.start();
 	opened.defer(() => retention.close());
 	/** Lets time pass until the next sweep has ended. */
 	const sweep = async (): Promise<void> => {
-		clock.advance(limits.logSweepEveryMs);
+		clock.advance(eventLimits.sweepIntervalMs);
 		while (clock.timers === 0) await new Promise(setImmediate);
 	};
-	aheadMs = limits.readerKeptMs;
-	for (let ms = 0; ms <= limits.clockJumpMs; ms += limits.logSweepEveryMs) await sweep();
+	aheadMs = defaultLimits.inactiveReaderRetentionMs;
+	for (let ms = 0; ms <= databaseLimits.clockJumpMs; ms += eventLimits.sweepIntervalMs)
+		await sweep();
 	assert.deepEqual(dropped, []);
 	await renew('running');
 	await sweep();

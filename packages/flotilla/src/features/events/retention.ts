@@ -2,8 +2,9 @@ import { ExpiryClock } from '../../database/expiry-clock.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { eventLimits } from './limits.ts';
 import { deleteOldEvents } from './log.ts';
 import { dropReader, listReaders, type Reader } from './readers.ts';
 import { expireStartPoints } from './start-points.ts';
@@ -13,19 +14,18 @@ export interface RetentionParts {
 	readonly database: Database;
 	readonly clock: Clock;
 	readonly telemetry: Telemetry;
-	/** How long events are kept that every reader has passed; `limits.eventsKeptMs` when absent. */
-	readonly keptMs?: number | undefined;
 	/** Whether this instance delivers the log. The others do not sweep it. */
 	readonly isInCharge: () => boolean;
 	/** Called after a reader has been dropped. */
 	readonly dropped: (reader: string) => void;
+	readonly limits: Limits;
 }
 
 const dayMs = 86_400_000;
 
 /**
  * Deletes old events that every reader has passed. A reader that no longer runs would keep
- * the log for ever, so it is dropped after `readerKeptMs`, after a daily warning.
+ * the log for ever, so it is dropped after `inactiveReaderRetentionMs`, after a daily warning.
  */
 export class Retention {
 	readonly #parts: RetentionParts;
@@ -40,7 +40,7 @@ export class Retention {
 		this.#expiry = new ExpiryClock(parts.clock);
 		this.#task = new BackgroundTask({
 			clock: parts.clock,
-			intervalMs: limits.logSweepEveryMs,
+			intervalMs: eventLimits.sweepIntervalMs,
 			run: () => this.#sweep(),
 			onError: (error) => {
 				const fields = { service: parts.database.name, error: String(error) };
@@ -50,7 +50,7 @@ export class Retention {
 	}
 
 	start(): void {
-		this.#task.start(limits.logSweepEveryMs);
+		this.#task.start(eventLimits.sweepIntervalMs);
 	}
 
 	close(): Promise<void> {
@@ -58,7 +58,8 @@ export class Retention {
 	}
 
 	async #sweep(): Promise<void> {
-		const { database, isInCharge, keptMs = limits.eventsKeptMs } = this.#parts;
+		const { database, isInCharge, limits } = this.#parts;
+		const keptMs = limits.eventRetentionMs;
 		const nowMs = this.#expiry.nowMs();
 		if (!isInCharge()) return;
 		await this.#checkReaders(await database.snapshot(listReaders), nowMs);
@@ -67,14 +68,15 @@ export class Retention {
 		let deleted: number;
 		do {
 			deleted = await database.transaction((session) => deleteOldEvents(session, nowMs - keptMs));
-		} while (deleted === limits.eventsDeletedAtOnce && isInCharge());
+		} while (deleted === eventLimits.sweepBatchSize && isInCharge());
 	}
 
 	async #checkReaders(readers: readonly Reader[], nowMs: number): Promise<void> {
-		const { database, telemetry, dropped } = this.#parts;
+		const { database, telemetry, dropped, limits } = this.#parts;
 		const isWarning = nowMs - this.#warnedMs >= dayMs;
 		const before = this.#silent;
-		const isTooSilent = ({ renewedAtMs }: Reader) => nowMs - renewedAtMs >= limits.readerKeptMs;
+		const isTooSilent = ({ renewedAtMs }: Reader) =>
+			nowMs - renewedAtMs >= limits.inactiveReaderRetentionMs;
 		this.#silent = new Set(readers.filter(isTooSilent).map(({ reader }) => reader));
 		for (const { reader, renewedAtMs } of readers) {
 			const silentMs = nowMs - renewedAtMs;

@@ -4,8 +4,8 @@ import { sql } from '../../database/sql.ts';
 import type { ErrorCode } from '../../errors/error-table.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { eventLimits } from './limits.ts';
 import { columns, toEvent } from './log.ts';
 import { upcastEvent } from './stored-data.ts';
 
@@ -74,7 +74,7 @@ async function findAmbiguous(session: SqlSession, type: LoggedType): Promise<str
 	if (type.upcasters.length === 0 || type.unversioned !== undefined) return undefined;
 	const { rows } = await session.query(sql`
 		select ${columns} from flotilla_log where event like ${patternOf(type)} and schema_version is null
-		order by entry desc limit ${limits.eventsReadAtOnce}`);
+		order by entry desc limit ${eventLimits.readBatchSize}`);
 	for (const event of rows.map(toEvent)) {
 		const result = upcastEvent(type, event);
 		if ('problem' in result && result.cause === 'ambiguous')

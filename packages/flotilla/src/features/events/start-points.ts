@@ -2,7 +2,7 @@
 // records where in the log such a subscription begins. `backfill.ts` delivers what the cursor has passed since.
 import { type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import { eventLimits } from './limits.ts';
 import { newestPosition } from './log.ts';
 
 /** Stands for every event, or for every reader that does not exist yet. */
@@ -19,17 +19,17 @@ export interface StartPoint {
 	readonly position: Sql;
 }
 
-/** Keeps the log from a position on for a subscription that may come within `limits.backfillKeptMs`. */
+/** Keeps the log from a position on for a subscription that may come within `eventLimits.backfillRetentionMs`. */
 export function addStartPoint(
 	session: SqlSession,
 	point: StartPoint,
 	nowMs: number,
 ): Promise<void> {
-	return insert(session, point, nowMs + limits.backfillKeptMs);
+	return insert(session, point, nowMs + eventLimits.backfillRetentionMs);
 }
 
 /**
- * Records a start of the emitter, which may be the beginning of a rollout. Within `limits.subscriptionKeptMs`, new
+ * Records a start of the emitter, which may be the beginning of a rollout. Within `eventLimits.subscriptionTtlMs`, new
  * subscriptions of these readers begin here, and so do readers that the emitter does not know yet.
  */
 export async function markStart(
@@ -39,11 +39,11 @@ export async function markStart(
 ): Promise<void> {
 	for (const reader of [wildcard, ...readers]) {
 		const point = { reader, event: wildcard, position: newestPosition };
-		await insert(session, point, nowMs + limits.subscriptionKeptMs);
+		await insert(session, point, nowMs + eventLimits.subscriptionTtlMs);
 	}
 	// No reader announces itself to a service without events, so its first ones are new to readers that it cannot know.
 	await session.query(sql`
-		update flotilla_start_points set until_ms = ${nowMs + limits.backfillKeptMs}
+		update flotilla_start_points set until_ms = ${nowMs + eventLimits.backfillRetentionMs}
 		where reader = ${wildcard} and position = 0 and ${newestPosition} = 0`);
 }
 

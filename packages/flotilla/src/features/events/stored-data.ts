@@ -5,7 +5,7 @@ import { unknownFields } from '../../contract/unknown-fields.ts';
 import { type StoredType, schemaVersionOf, type Upcast, upcast } from '../../contract/upcast.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import { limitTable } from '../../limits.ts';
 import { firstWaiting, type StoredEvent } from './log.ts';
 import { listReaders, subscribedInAdvance } from './readers.ts';
 import { upcastUnversioned } from './unversioned.ts';
@@ -54,7 +54,13 @@ export function inCurrentVersion(type: EventType, event: StoredEvent): StoredEve
 	const isCurrent =
 		event.schemaVersion === undefined ? schemaVersion === 1 : event.schemaVersion === schemaVersion;
 	if (isCurrent) return { ...event, schemaVersion };
-	const stored = storedJson(type.data, upcastOrThrow(type, event), limits.eventLength);
+	// The event is stored already, so a lower limit of this process does not apply.
+	const stored = storedJson(
+		type.data,
+		upcastOrThrow(type, event),
+		{ eventLength: limitTable.eventLength.max },
+		'eventLength',
+	);
 	if ('problem' in stored) throw mismatch(type, event, stored.problem);
 	return { ...event, data: stored.json, schemaVersion };
 }

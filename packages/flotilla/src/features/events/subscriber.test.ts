@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { z } from 'zod';
 import { contract } from '../../contract/contract.ts';
 import { migrate } from '../../database/migrate.ts';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { service } from '../../service/service.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
@@ -52,7 +52,13 @@ async function openReader(
 	const database = await host.databases.open('reader', { folder });
 	await migrate(database, { platform: idempotencyMigrations, service: [] }, host);
 	const telemetry = new Telemetry({ clock, logs });
-	const unit = new UnitOfWork({ contract: Reader, database, host, telemetry });
+	const unit = new UnitOfWork({
+		contract: Reader,
+		database,
+		host,
+		telemetry,
+		limits: defaultLimits,
+	});
 	const subscriber = subscriptionsOf({
 		service: service(Reader, { needs: { news }, migrations: [] }, () => ({})),
 		implementation: { on: { news: { told } } },
@@ -79,7 +85,7 @@ test('an event that comes again has no effect again, not even after a long rest'
 	await using reader = await openReader((_data, { id }) => void heard.push(id));
 	await reader.deliver();
 	await reader.deliver();
-	reader.times.aheadMs = 2 * limits.recordsKeptMs;
+	reader.times.aheadMs = 2 * defaultLimits.idempotencyRetentionMs;
 	await reader.deliver();
 	await reader.deliver({ id: 'another' });
 	assert.deepEqual(heard, ['an id', 'another']);

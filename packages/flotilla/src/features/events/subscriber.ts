@@ -8,13 +8,13 @@ import type { EventType } from '../../contract/compile-events.ts';
 import { stringOf } from '../../errors/error-text.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
-import { limits } from '../../limits.ts';
 import type { AnyImplementation, AnySubscriber, Service } from '../../service/service.ts';
 import type { Activity, Telemetry } from '../../telemetry/telemetry.ts';
 import type { IdempotencyRecord } from '../../work/idempotency-store.ts';
 import { recordExpiry, type UnitOfWork } from '../../work/unit-of-work.ts';
 import { countLost } from './broadcaster.ts';
 import { respectingErasure } from './erasing-subscriber.ts';
+import { eventLimits } from './limits.ts';
 import type { StoredEvent } from './log.ts';
 import { splitPersonal } from './personal-fields.ts';
 import type { Subscriber } from './reader-queue.ts';
@@ -117,7 +117,7 @@ function subscriberOf(
 				parts.host.clock.detach(() => deliver(parts, parts.unit as UnitOfWork, one, event));
 			if (one.type.reach === 'durable') return run();
 			// No emitter waits for these, so nothing else bounds them.
-			if (broadcastsUnderWay >= limits.broadcastsUnderWay) {
+			if (broadcastsUnderWay >= eventLimits.broadcastsInFlight) {
 				return countLost(parts.telemetry, { event: event.event, subscriber: service }, 1);
 			}
 			broadcastsUnderWay++;
@@ -158,7 +158,7 @@ async function deliver(
 			{
 				key: { scope: `event ${type.address}`, key: id, untilSwept: true },
 				record: seen,
-				expiresAtMs: recordExpiry(host.clock.wallMs()),
+				expiresAtMs: recordExpiry(host.clock.wallMs(), unit.limits),
 			},
 			(t) => handler(data as never, { id, emittedAtMs, principal, t, log: logger } as never),
 		);

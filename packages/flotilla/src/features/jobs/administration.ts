@@ -1,11 +1,11 @@
 import { madeKeys } from '../../call/made-keys.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import { type AdministeredService, administration } from '../../service/administration.ts';
 import type { OperationsHandler } from '../../service/feature.ts';
 import { shownState } from './job-store.ts';
 import { admitNext } from './key-order.ts';
+import { jobLimits } from './limits.ts';
 
 /** The requests of operators about the jobs of this process, as `flotilla jobs` sends them. */
 export function jobOperations(
@@ -28,7 +28,7 @@ async function listJobs(session: SqlSession, now: Sql): Promise<readonly object[
 		select ${columns}, ${shownState(now)} as shown from flotilla_jobs
 		order by case when state in ('parked', 'refused') then 0 else 1 end,
 			case when attempts > 0 then 0 else 1 end, due_ms, entry
-		limit ${limits.jobsListed}`);
+		limit ${jobLimits.listed}`);
 	return rows.map(described);
 }
 

@@ -1,10 +1,11 @@
 import { isTenant, tenantLengthMax } from '../../context/principal.ts';
-import { limits } from '../../limits.ts';
+import { formatLimits } from '../../host/format-limits.ts';
 import type { EnqueueOptions } from '../../service/transaction.ts';
+import { jobLimits } from './limits.ts';
 
 type Check = (value: unknown, nowMs: number) => boolean;
 
-const isDue = (waitMs: unknown): boolean => Number(waitMs) <= limits.jobDelayMs;
+const isDue = (waitMs: unknown): boolean => Number(waitMs) <= jobLimits.delayMaxMs;
 
 /** The valid values of each option, in words and as a check: the compiler does not see callers in plain JavaScript. */
 const rules: Readonly<Record<keyof EnqueueOptions, readonly [string, Check]>> = {
@@ -18,9 +19,9 @@ const rules: Readonly<Record<keyof EnqueueOptions, readonly [string, Check]>> = 
 			Object.prototype.toString.call(value) === '[object Date]' && isDue(Number(value) - nowMs),
 	],
 	key: [
-		`a text of 1 to ${limits.orderingKeyLength} characters`,
+		`a text of 1 to ${formatLimits.orderingKeyLength} characters`,
 		(value) =>
-			typeof value === 'string' && value !== '' && value.length <= limits.orderingKeyLength,
+			typeof value === 'string' && value !== '' && value.length <= formatLimits.orderingKeyLength,
 	],
 	priority: ["'normal' or 'background'", (value) => value === 'normal' || value === 'background'],
 	tenant: [`a text of 1 to ${tenantLengthMax} characters`, isTenant],

@@ -2,6 +2,7 @@ import type { Context } from '../../context/context.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
+import type { Limits } from '../../limits.ts';
 import type { Service } from '../../service/service.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
 import type { NewJob } from './job.ts';
@@ -16,6 +17,7 @@ export interface EnqueuerParts {
 	readonly host: Host;
 	/** Called when jobs have been committed, here or in another process. */
 	readonly wake: () => void;
+	readonly limits: Limits;
 }
 
 /** Tells the other processes of a database about due jobs. */
@@ -34,11 +36,19 @@ export class Enqueuer implements TransactionPart {
 	}
 
 	begin(context: Context): TransactionRun {
-		const { service, database, count, host } = this.#parts;
+		const { service, database, count, host, limits } = this.#parts;
 		const { clock, random } = host;
 		const isFull = (): boolean => count.isFull;
 		const { needs, contract } = service;
-		const batch = new JobBatch({ sender: contract.name, needs, context, clock, random, isFull });
+		const batch = new JobBatch({
+			sender: contract.name,
+			needs,
+			context,
+			clock,
+			random,
+			isFull,
+			limits,
+		});
 		let jobs: readonly NewJob[] = [];
 		return {
 			members: { enqueue: batch.enqueue },

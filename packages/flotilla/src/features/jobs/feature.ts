@@ -91,7 +91,7 @@ export class Jobs implements Feature {
 	}
 
 	#open(service: Service, unit: UnitOfWork): Queue {
-		const { host, telemetry, peers } = this.#parts;
+		const { host, telemetry, peers, limits } = this.#parts;
 		const { contract, needs } = service;
 		const { database } = unit;
 		const commandsOf = (contracts: readonly Contract[]): ReadonlyMap<string, Operation> =>
@@ -104,7 +104,7 @@ export class Jobs implements Feature {
 		const canEnqueue = commandsOf(Object.values(needs)).size > 0;
 		const commands = commandsOf([contract, ...Object.values(needs)]);
 		const schedules = new Map<string, Schedule>();
-		const count = new JobCount({ database, clock: host.clock, telemetry });
+		const count = new JobCount({ database, clock: host.clock, telemetry, limits });
 		const dispatcher = new JobDispatcher({
 			database,
 			count,
@@ -112,11 +112,17 @@ export class Jobs implements Feature {
 			host,
 			telemetry,
 			instance: peers.instance,
-			paceOf: (operation) => commands.get(operation) ?? { concurrency: 1, perSecond: undefined },
+			limits,
+			paceOf: (operation) => {
+				const { concurrency = Math.ceil(limits.jobConcurrency / 2), perSecond } = commands.get(
+					operation,
+				) ?? { concurrency: 1, perSecond: undefined };
+				return { concurrency, perSecond };
+			},
 			call: (job) => this.#call(contract.name, job),
 		});
 		const wake = (): void => dispatcher.wake();
-		if (canEnqueue) unit.join(new Enqueuer({ service, database, count, host, wake }));
+		if (canEnqueue) unit.join(new Enqueuer({ service, database, count, host, wake, limits }));
 		return { commands, schedules, canEnqueue, database, dispatcher };
 	}
 

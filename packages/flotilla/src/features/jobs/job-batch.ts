@@ -8,7 +8,7 @@ import { schemaVersionOf } from '../../contract/upcast.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { RandomSource } from '../../host/random.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { EnqueueOptions } from '../../service/transaction.ts';
 import { problemOfOptions } from './enqueue-options.ts';
 import type { NewJob } from './job.ts';
@@ -23,6 +23,7 @@ export interface JobBatchParts {
 	readonly random: RandomSource;
 	/** Whether the service has as many jobs as it may. */
 	readonly isFull: () => boolean;
+	readonly limits: Limits;
 }
 
 type Enqueue = (input?: unknown, options?: EnqueueOptions) => void;
@@ -66,12 +67,13 @@ export class JobBatch {
 			const message = `The job ${command.address} was enqueued after its transaction had ended, and is lost.`;
 			throw new FlotillaError('FLOTILLA_TX_CLOSED', message);
 		}
+		const { limits } = this.#parts;
 		if (this.#parts.isFull()) {
-			const reason = `this service has ${limits.jobsKept} jobs that have not ended`;
+			const reason = `this service has ${limits.pendingJobs} unfinished jobs (limit 'pendingJobs')`;
 			throw refusal('FLOTILLA_OVERLOADED', command, reason);
 		}
 		if (this.#jobs.length >= limits.jobsPerTransaction) {
-			const reason = `its transaction has ${limits.jobsPerTransaction} jobs already`;
+			const reason = `its transaction has ${limits.jobsPerTransaction} jobs already (limit 'jobsPerTransaction')`;
 			throw refusal('FLOTILLA_INPUT_INVALID', command, reason);
 		}
 		this.#jobs.push(jobOf(command, input, options, this.#parts));
@@ -82,7 +84,7 @@ function jobOf(
 	command: Operation,
 	input: unknown,
 	options: EnqueueOptions,
-	{ sender, context, clock, random }: JobBatchParts,
+	{ sender, context, clock, random, limits }: JobBatchParts,
 ): NewJob {
 	const nowMs = clock.wallMs();
 	const problem = problemOfOptions(options, nowMs);
@@ -93,7 +95,9 @@ function jobOf(
 			? context.principal
 			: { issuer: 'flotilla', subject: sender, tenant, scopes: [] };
 	const stored =
-		command.input === undefined ? { json: '' } : storedJson(command.input, input, limits.jobLength);
+		command.input === undefined
+			? { json: '' }
+			: storedJson(command.input, input, limits, 'jobInputLength');
 	if ('problem' in stored) throw refusal('FLOTILLA_INPUT_INVALID', command, stored.problem);
 	return {
 		id: uuidV7(clock, random),

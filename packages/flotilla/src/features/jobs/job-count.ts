@@ -1,16 +1,18 @@
 import { sharedNow } from '../../database/shared-clock.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { Gauge } from '../../telemetry/series.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { countJobs, deleteRefused, type JobCounts } from './job-store.ts';
+import { jobLimits } from './limits.ts';
 
 export interface JobCountParts {
 	/** The database of the sending service. */
 	readonly database: Database;
 	readonly clock: Clock;
 	readonly telemetry: Telemetry;
+	readonly limits: Limits;
 }
 
 const states = ['due', 'delayed', 'parked', 'refused'] as const;
@@ -40,15 +42,18 @@ export class JobCount {
 
 	/** Counts the jobs, unless that was done a moment ago. */
 	async refresh(): Promise<void> {
-		const { database, clock } = this.#parts;
+		const { database, clock, limits } = this.#parts;
 		const sinceMs = clock.monotonicMs() - this.#countedMs;
-		if (sinceMs < limits.jobsCountedEveryMs) return;
+		if (sinceMs < jobLimits.countIntervalMs) return;
 		this.#countedMs = clock.monotonicMs();
 		const now = sharedNow(database, clock);
 		const counts = await database.snapshot((session) => countJobs(session, now), 'read-committed');
 		for (const state of states) this.#gauges[state].value = counts[state];
-		this.#isFull = states.reduce((sum, state) => sum + counts[state], 0) >= limits.jobsKept;
+		this.#isFull = states.reduce((sum, state) => sum + counts[state], 0) >= limits.pendingJobs;
 		if (counts.refused === 0) return;
-		await database.transaction((session) => deleteRefused(session, now), 'read-committed');
+		await database.transaction(
+			(session) => deleteRefused(session, now, limits.rejectedJobRetentionMs),
+			'read-committed',
+		);
 	}
 }

@@ -1,17 +1,19 @@
 import { pause } from '../../call/pause.ts';
 import { taskLease } from '../../database/lease.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { type Decision, decide, type Job, type Outcome } from './job.ts';
 import type { JobCount } from './job-count.ts';
 import { type JobLimits, JobQueue } from './job-queue.ts';
 import { readDueJobs, recordDecision, retryFailed } from './job-store.ts';
 import { admitDelayed, putBehind } from './key-order.ts';
+import { jobLimits } from './limits.ts';
 import { declareSchedules, isScheduled, recordRun, type Schedule } from './schedule.ts';
 
 export interface JobDispatcherParts {
@@ -27,6 +29,7 @@ export interface JobDispatcherParts {
 	readonly call: (job: Job) => Promise<Outcome>;
 	readonly host: Pick<Host, 'clock' | 'random'>;
 	readonly telemetry: Telemetry;
+	readonly limits: Limits;
 }
 
 /**
@@ -53,12 +56,12 @@ export class JobDispatcher {
 		const { database, host, telemetry, paceOf } = parts;
 		this.#parts = parts;
 		this.#clock = host.clock;
-		this.#queue = new JobQueue(paceOf);
+		this.#queue = new JobQueue(paceOf, parts.limits.jobConcurrency);
 		this.#task = new BackgroundTask({
 			clock: host.clock,
 			lease: taskLease('jobs', parts),
 			run: () => this.#dispatch(),
-			retryDelayMs: limits.pollEveryMs,
+			retryDelayMs: databaseLimits.pollIntervalMs,
 			onError: (error) => {
 				const fields = { service: database.name, error: String(error) };
 				telemetry.log('warn', 'jobs could not be read', fields);
@@ -133,7 +136,7 @@ export class JobDispatcher {
 				continue;
 			}
 			// A notification of another instance may be lost.
-			const pollMs = database.shared ? limits.pollEveryMs : limits.jobsCountedEveryMs;
+			const pollMs = database.shared ? databaseLimits.pollIntervalMs : jobLimits.countIntervalMs;
 			if (jobs.length < count) return Math.min(pollMs, nextMs);
 		}
 	}
@@ -143,7 +146,7 @@ export class JobDispatcher {
 		const { database, telemetry } = this.#parts;
 		const jumpMs = offsetMs - (this.#offsetMs ?? offsetMs);
 		this.#offsetMs = offsetMs;
-		if (Math.abs(jumpMs) <= limits.clockJumpMs) return;
+		if (Math.abs(jumpMs) <= databaseLimits.clockJumpMs) return;
 		telemetry.log('error', 'the clock of jobs has jumped', {
 			service: database.name,
 			days: Math.round(jumpMs / 86_400_000),
@@ -205,7 +208,7 @@ export class JobDispatcher {
 				if (this.#isClosed) return;
 				this.#log('the outcome of a job could not be recorded', job, { error: String(error) });
 			}
-			await pause(this.#clock, limits.pollEveryMs, undefined);
+			await pause(this.#clock, databaseLimits.pollIntervalMs, undefined);
 		}
 	}
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import type { Job } from './job.ts';
 import { type JobLimits, JobQueue } from './job-queue.ts';
 
@@ -38,13 +38,13 @@ function started(queue: JobQueue, nowMs = 0): Job[] {
 const entries = (jobs: readonly Job[]): readonly number[] => jobs.map(({ entry }) => entry);
 
 test('normal jobs run before background ones, and those that were sent first before later ones', () => {
-	const queue = new JobQueue(() => unlimited);
+	const queue = new JobQueue(() => unlimited, defaultLimits.jobConcurrency);
 	queue.accept([job(3), job(1), job(4, { priority: 'normal' }), job(2, { priority: 'normal' })]);
 	assert.deepEqual(entries(started(queue)), [2, 4, 1, 3]);
 });
 
 test('of the jobs with one key for one service, one runs at a time', () => {
-	const queue = new JobQueue(() => unlimited);
+	const queue = new JobQueue(() => unlimited, defaultLimits.jobConcurrency);
 	const first = job(1, { orderingKey: 'a' });
 	queue.accept([first, job(2, { orderingKey: 'a' }), job(3, { orderingKey: 'b' })]);
 	queue.accept([job(4, { orderingKey: 'a', service: 'billing', operation: 'billing@1/charge' })]);
@@ -58,7 +58,10 @@ test('a command with a limit for each second starts so many in every second', ()
 	const pausesMs = fc.array(fc.nat(400), { minLength: 20, maxLength: 60 });
 	fc.assert(
 		fc.property(rates, pausesMs, (perSecond, pauses) => {
-			const queue = new JobQueue(() => ({ concurrency: 64, perSecond }));
+			const queue = new JobQueue(
+				() => ({ concurrency: 64, perSecond }),
+				defaultLimits.jobConcurrency,
+			);
 			const startedAtMs: number[] = [];
 			let nowMs = 0;
 			let entry = 0;
@@ -98,7 +101,10 @@ test('whatever comes and ends, the limits hold, and no job is lost or runs twice
 	);
 	fc.assert(
 		fc.property(jobs, fc.infiniteStream(fc.nat(1_000)), (given, choices) => {
-			const queue = new JobQueue((operation) => paces[operation] as JobLimits);
+			const queue = new JobQueue(
+				(operation) => paces[operation] as JobLimits,
+				defaultLimits.jobConcurrency,
+			);
 			const left = new Map(given.map((one, entry) => [`job-${entry}`, job(entry, one)]));
 			const running: Job[] = [];
 			const end = (): void => {
@@ -117,7 +123,7 @@ test('whatever comes and ends, the limits hold, and no job is lost or runs twice
 				running.push(...started(queue));
 				assert.ok(running.length > 0 || left.size === 0, 'it stands still');
 				if (left.size === 0) return;
-				assert.ok(running.length <= limits.jobsUnderWay);
+				assert.ok(running.length <= defaultLimits.jobConcurrency);
 				assert.ok(running.filter(({ operation }) => operation === 'slow').length <= 2);
 				const keys = running.flatMap(({ orderingKey }) => orderingKey ?? []);
 				assert.equal(new Set(keys).size, keys.length);
@@ -128,7 +134,10 @@ test('whatever comes and ends, the limits hold, and no job is lost or runs twice
 });
 
 test('a slow command with many jobs leaves room for the others', () => {
-	const queue = new JobQueue(() => ({ concurrency: 4, perSecond: undefined }));
+	const queue = new JobQueue(
+		() => ({ concurrency: 4, perSecond: undefined }),
+		defaultLimits.jobConcurrency,
+	);
 	queue.accept(Array.from({ length: 100 }, (_, entry) => job(entry, { operation: 'slow' })));
 	assert.deepEqual(queue.reading().without, ['slow']);
 	queue.accept([job(100, { operation: 'fast' })]);

@@ -1,6 +1,6 @@
-import { limits } from '../../limits.ts';
 import { RateLimiter } from '../../transport/resilience/rate-limiter.ts';
 import type { Job } from './job.ts';
+import { jobLimits } from './limits.ts';
 
 /** The limits of a command for its jobs. */
 export interface JobLimits {
@@ -31,6 +31,7 @@ interface Lane {
  */
 export class JobQueue {
 	readonly #paceOf: (operation: string) => JobLimits;
+	readonly #concurrency: number;
 	readonly #lanes = new Map<string, Lane>();
 	/** The ids of all jobs in memory, waiting or running. */
 	readonly #held = new Set<string>();
@@ -39,7 +40,9 @@ export class JobQueue {
 	readonly #runningKeys = new Set<string>();
 	#running = 0;
 
-	constructor(paceOf: (operation: string) => JobLimits) {
+	/** @param concurrency The jobs of all commands that may run at once. */
+	constructor(paceOf: (operation: string) => JobLimits, concurrency: number) {
+		this.#concurrency = concurrency;
 		this.#paceOf = paceOf;
 	}
 
@@ -49,7 +52,7 @@ export class JobQueue {
 		const full = [...this.#lanes.values()].filter(isFull);
 		return {
 			// The database still has those in memory.
-			count: this.#held.size + limits.jobsReadAtOnce,
+			count: this.#held.size + jobLimits.readBatchSize,
 			without: full.map(({ operation }) => operation),
 		};
 	}
@@ -85,7 +88,7 @@ export class JobQueue {
 	 */
 	next(nowMs: number): Job | number {
 		let waitMs = Number.POSITIVE_INFINITY;
-		if (this.#running >= limits.jobsUnderWay) return waitMs;
+		if (this.#running >= this.#concurrency) return waitMs;
 		const ready = [...this.#lanes.values()]
 			.filter(({ running, pace }) => running < pace.concurrency)
 			.flatMap((lane) => {

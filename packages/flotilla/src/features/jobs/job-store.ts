@@ -2,9 +2,9 @@ import { madeKeys } from '../../call/made-keys.ts';
 import { issue } from '../../database/issue.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { Decision, Job, NewJob } from './job.ts';
 import { admitNext, firstState, leaderOfJob } from './key-order.ts';
+import { jobLimits } from './limits.ts';
 
 /** Rows per insert statement, to save round trips. */
 const rowsAtOnce = 100;
@@ -161,11 +161,15 @@ export async function countJobs(session: SqlSession, now: Sql): Promise<JobCount
 }
 
 /** Deletes some of the jobs that were refused long ago. */
-export async function deleteRefused(session: SqlSession, now: Sql): Promise<void> {
+export async function deleteRefused(
+	session: SqlSession,
+	now: Sql,
+	retentionMs: number,
+): Promise<void> {
 	await session.query(sql`
 		delete from flotilla_jobs where entry in (
-			select entry from flotilla_jobs where state = 'refused' and due_ms < ${now} - ${limits.jobsRefusedKeptMs}
-			limit ${limits.jobsReadAtOnce})`);
+			select entry from flotilla_jobs where state = 'refused' and due_ms < ${now} - ${retentionMs}
+			limit ${jobLimits.readBatchSize})`);
 }
 
 function toJob(row: SqlRow): Job {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { limits } from '../../limits.ts';
 import { decide } from './job.ts';
+import { jobLimits } from './limits.ts';
 
 const failed = { error: 'Error: no route', isRefusal: false };
 
@@ -16,7 +16,7 @@ test('a failed job runs again after 1 s, then after twice as long each time, at 
 	}
 	assert.deepEqual(pausesMs.slice(0, 5), [1_000, 2_000, 4_000, 8_000, 16_000]);
 	assert.deepEqual(new Set(pausesMs.slice(12)), new Set([3_600_000]));
-	assert.equal(pausesMs.length, limits.jobAttempts - 1);
+	assert.equal(pausesMs.length, jobLimits.jobAttempts - 1);
 });
 
 test('an answer ends a job, and so does a refusal, which another call would only repeat', () => {

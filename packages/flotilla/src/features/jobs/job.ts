@@ -1,6 +1,6 @@
 import type { Priority } from '../../context/context.ts';
 import { backoffMs } from '../../host/backoff.ts';
-import { limits } from '../../limits.ts';
+import { jobLimits } from './limits.ts';
 
 /** A command that is called later, as its sender committed it. */
 export interface NewJob {
@@ -67,7 +67,7 @@ export function decide(job: Pick<Job, 'attempts'>, outcome: Outcome): Decision {
 	const { error, isRefusal } = outcome;
 	const attempts = job.attempts + 1;
 	if (isRefusal) return { state: 'refused', pauseMs: 0, attempts, error };
-	if (attempts >= limits.jobAttempts) return { state: 'parked', pauseMs: 0, attempts, error };
-	const pauseMs = backoffMs(attempts, retryFirstMs, limits.jobRetryMaxMs);
+	if (attempts >= jobLimits.jobAttempts) return { state: 'parked', pauseMs: 0, attempts, error };
+	const pauseMs = backoffMs(attempts, retryFirstMs, jobLimits.jobRetryMaxMs);
 	return { state: 'waiting', pauseMs, attempts, error };
 }

@@ -1,7 +1,7 @@
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { Job, NewJob } from './job.ts';
+import { jobLimits } from './limits.ts';
 
 // Jobs with one key for one service run in the order of sending, from the time on at which they are due:
 //
@@ -29,7 +29,7 @@ export async function admitDelayed(session: SqlSession, now: Sql): Promise<void>
 		update flotilla_jobs set state = 'waiting' where state = 'delayed' and entry in (
 			select entry from flotilla_jobs
 			where state = 'delayed' and priority in (0, 1) and due_ms <= ${now}
-			limit ${limits.jobsOrderedAtOnce})`);
+			limit ${jobLimits.orderingBatchSize})`);
 }
 
 /** Puts some of the jobs that wait for others behind them. @param leaders The entries of the others. */
@@ -37,7 +37,7 @@ export async function putBehind(session: SqlSession, leaders: readonly number[])
 	// Changes nothing, but conflicts with transactions that let a leader go: they must see its followers.
 	const { rows } = await session.query(sql`
 		update flotilla_jobs set state = state
-		where entry in (${list(leaders.slice(0, limits.jobsReadAtOnce))}) and state in ('waiting', 'parked')
+		where entry in (${list(leaders.slice(0, jobLimits.readBatchSize))}) and state in ('waiting', 'parked')
 		returning entry`);
 	await session.query(sql`
 		update flotilla_jobs set state = 'behind' where state = 'waiting' and entry in (
@@ -45,7 +45,7 @@ export async function putBehind(session: SqlSession, leaders: readonly number[])
 				on job.service = leader.service and job.ordering_key = leader.ordering_key
 				and job.state = 'waiting' and job.entry > leader.entry
 			where leader.entry in (${list(rows.map(({ entry }) => Number(entry)))})
-			limit ${limits.jobsOrderedAtOnce})`);
+			limit ${jobLimits.orderingBatchSize})`);
 }
 
 /** Lets the next job of a key wait for its call. Called in the transaction in which another one has gone. */

@@ -2,7 +2,6 @@ import { readGrants } from '../../database/lease-table.ts';
 import { sql } from '../../database/sql.ts';
 import type { Database } from '../../host/database.ts';
 import type { QueuedClaim } from '../../host/lock-store.ts';
-import { limits } from '../../limits.ts';
 import { queuesOf } from './deadlock.ts';
 import { partsOf } from './lock-request.ts';
 
@@ -27,7 +26,10 @@ export function listLocks(service: string, claims: readonly QueuedClaim[]): read
 }
 
 /** Describes the tasks that one instance does for all: the delivery of events, jobs and schedules, projections, connectors. */
-export async function listTasks(database: Database): Promise<readonly ListedLock[]> {
+export async function listTasks(
+	database: Database,
+	leaseMs: number,
+): Promise<readonly ListedLock[]> {
 	const tasks = sql`select name, holder from flotilla_leases where name not like '%/%' order by name`;
 	return (await readGrants(database, tasks)).map(({ name, holder }) => ({
 		service: database.name,
@@ -37,7 +39,7 @@ export async function listTasks(database: Database): Promise<readonly ListedLock
 		holder: {
 			instance: String(holder).replace(/\/[^/]*$/, ''),
 			token: 0,
-			ttlMs: limits.deliveryLeaseMs,
+			ttlMs: leaseMs,
 		},
 		waiters: [],
 	}));

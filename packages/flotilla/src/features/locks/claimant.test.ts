@@ -9,10 +9,10 @@ import { readGrants } from '../../database/lease-table.ts';
 import { migrate } from '../../database/migrate.ts';
 import { sql } from '../../database/sql.ts';
 import type { LockQueues } from '../../host/lock-store.ts';
-import { limits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { messagingMigrations } from '../events/migrations.ts';
 import { Claimant } from './claimant.ts';
+import { lockLimits } from './limits.ts';
 import { locksMigration } from './migration.ts';
 import { recordedLocks } from './recorded-locks.ts';
 import { SqlLocks } from './sql-locks.ts';
@@ -111,7 +111,7 @@ test('a release wakes the next waiter without a poll, and idle locks need no tim
 	await second.release();
 	await turns[2];
 	await third.release();
-	site.clock.advance(limits.locksSweptEveryMs);
+	site.clock.advance(lockLimits.sweepIntervalMs);
 	await site.store.list();
 	await turn();
 	assert.equal(site.clock.timers, 0);
@@ -132,7 +132,7 @@ test('the record of a holder is swept when another store has dropped its claim',
 	const queues = recordedLocks(other.store, site.database, site.clock);
 	for (const id of ['alive', 'dead']) await queues.ticket(claimOf(id, id)).take();
 	await other.store.ticket(claimOf('dead', 'dead')).release();
-	site.clock.advance(limits.locksSweptEveryMs);
+	site.clock.advance(lockLimits.sweepIntervalMs);
 	while (site.clock.timers === 0) await turn(undefined, { signal });
 	const rows = await readGrants(site.database, sql`select holder from flotilla_leases`);
 	assert.deepEqual(

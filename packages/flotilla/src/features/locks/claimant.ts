@@ -3,8 +3,9 @@ import { Cancellation, unlessCancelled } from '../../context/cancellation.ts';
 import type { ErrorCode } from '../../errors/error-table.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
+import { hostLimits } from '../../host/limits.ts';
 import type { LockClaim, LockPlace, LockTicket } from '../../host/lock-store.ts';
-import { limits } from '../../limits.ts';
+import { lockLimits } from './limits.ts';
 import { partsOf } from './lock-request.ts';
 
 export interface ClaimantParts {
@@ -60,8 +61,8 @@ export class Claimant {
 			const { token, ahead, ttlMs = this.#ttlMs } = await this.#take(waitMs);
 			this.#ttlMs = Math.min(ttlMs, this.#ttlMs);
 			this.#trust(sentMs);
-			if (ahead > limits.lockWaiters) {
-				throw this.end('FLOTILLA_OVERLOADED', `has ${limits.lockWaiters} waiters already`);
+			if (ahead > lockLimits.waiters) {
+				throw this.end('FLOTILLA_OVERLOADED', `has ${lockLimits.waiters} waiters already`);
 			}
 			if (ahead > 0) await this.#wait(waitMs, sentMs);
 			// After a pause, the answer of the store may come before the timer that tells of the loss.
@@ -89,7 +90,7 @@ export class Claimant {
 		if (this.#released !== undefined) return this.#released;
 		const { clock, ticket, releases } = this.#parts;
 		const send = (): Promise<void> => ticket.release();
-		const released = within(clock, limits.lockAnswerMs, this.#taking?.then(send, send));
+		const released = within(clock, lockLimits.storeTimeoutMs, this.#taking?.then(send, send));
 		this.#released = released;
 		releases.add(released);
 		void released.then(() => releases.delete(released));
@@ -99,7 +100,7 @@ export class Claimant {
 
 	async #take(waitMs: number): Promise<LockPlace> {
 		if (this.ended.reason !== undefined) throw this.ended.reason;
-		const limitMs = Math.min(Math.max(waitMs, limits.lockAnswerMs), this.#ttlMs);
+		const limitMs = Math.min(Math.max(waitMs, lockLimits.storeTimeoutMs), this.#ttlMs);
 		const late = this.#parts.clock.setTimer(limitMs, () =>
 			this.end('FLOTILLA_UNAVAILABLE', `was not taken: its store was silent for ${limitMs} ms`),
 		);
@@ -129,7 +130,7 @@ export class Claimant {
 				await unlessCancelled(this.ended, ticket.wait(this.ended.signal));
 				break;
 			} catch {
-				await pause(clock, limits.locksPolledEveryMs, this.ended);
+				await pause(clock, hostLimits.lockPollIntervalMs, this.ended);
 			}
 		}
 		late?.cancel();

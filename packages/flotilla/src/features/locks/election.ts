@@ -3,11 +3,12 @@ import { backgroundContext } from '../../context/background.ts';
 import type { Context } from '../../context/context.ts';
 import { currentContext, runInContext } from '../../context/current.ts';
 import { TraceContext } from '../../context/trace-context.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import type { LogLevel } from '../../host/logs.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { HeldLock } from '../../service/lock.ts';
 import type { Transaction } from '../../service/transaction.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
@@ -24,6 +25,7 @@ export interface ElectionParts {
 	readonly unit: UnitOfWork | undefined;
 	readonly host: Pick<Host, 'clock' | 'random' | 'onHandlerError'>;
 	readonly telemetry: Telemetry;
+	readonly limits: Limits;
 }
 
 /** The candidacy of this instance in one election: it waits for a lock without a limit, and leads while it holds it. */
@@ -38,7 +40,7 @@ export class Election {
 	constructor(parts: ElectionParts) {
 		this.#parts = parts;
 		const name = storedName('election', parts.name);
-		this.#request = { name, ttlMs: limits.electionLastsMs, waitMs: Infinity };
+		this.#request = { name, ttlMs: parts.limits.electionTtlMs, waitMs: Infinity };
 		this.#candidacy = backgroundContext(TraceContext.root(parts.host.random));
 	}
 
@@ -55,7 +57,7 @@ export class Election {
 
 	/** A leader that ignores its signal must not keep its process for ever. */
 	close(): Promise<void> {
-		return within(this.#parts.host.clock, limits.drainMs, this.#running);
+		return within(this.#parts.host.clock, this.#parts.limits.drainMs, this.#running);
 	}
 
 	async #campaign(): Promise<void> {
@@ -73,7 +75,7 @@ export class Election {
 					this.#log('warn', 'this instance cannot stand for election', { error: errorText(error) });
 				hasWarned = true;
 			}
-			await pause(host.clock, limits.pollEveryMs, cancellation);
+			await pause(host.clock, databaseLimits.pollIntervalMs, cancellation);
 		}
 	}
 

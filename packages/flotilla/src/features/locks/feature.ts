@@ -53,6 +53,7 @@ export class Coordination implements Feature {
 				name,
 				options,
 				context.deadlineMs - this.#parts.host.clock.monotonicMs(),
+				this.#parts.limits,
 			);
 			if (!context.inTransaction) return this.#locksOf(service).lock(context, request);
 			const message = `The service '${service}' asked for the lock '${name}' inside a transaction.`;
@@ -62,14 +63,16 @@ export class Coordination implements Feature {
 	}
 
 	implemented({ contract: { name: service } }: Service, { elect = {} }: AnyImplementation): void {
-		const { units, host, telemetry } = this.#parts;
+		const { units, host, telemetry, limits } = this.#parts;
 		for (const [name, lead] of Object.entries(elect)) {
 			if (typeof lead !== 'function') {
 				const message = `The election '${name}' of '${service}' is not a function.`;
 				throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 			}
 			const [locks, unit] = [this.#locksOf(service), units.get(service)];
-			this.#elections.push(new Election({ service, name, lead, locks, unit, host, telemetry }));
+			this.#elections.push(
+				new Election({ service, name, lead, locks, unit, host, telemetry, limits }),
+			);
 		}
 	}
 
@@ -105,7 +108,9 @@ export class Coordination implements Feature {
 	async #list(): Promise<readonly ListedLock[]> {
 		const lists = await Promise.all([
 			...[...this.#locks].map(async ([service, locks]) => listLocks(service, await locks.list())),
-			...[...this.#parts.units.values()].map(({ database }) => listTasks(database)),
+			...[...this.#parts.units.values()].map(({ database, limits }) =>
+				listTasks(database, limits.leaseMs),
+			),
 		]);
 		return lists.flat();
 	}

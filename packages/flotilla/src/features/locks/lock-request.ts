@@ -1,6 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
+import { type Limits, limitTable } from '../../limits.ts';
 import type { LockOptions } from '../../service/lock.ts';
+import { lockLimits } from './limits.ts';
 
 /** A checked request for a lock. */
 export interface LockRequest extends Required<LockOptions> {
@@ -16,10 +17,10 @@ export function partsOf(stored: string): { readonly kind: string; readonly name:
 
 /** @throws {TypeError} Some store could not keep the name. */
 export function storedName(kind: 'lock' | 'election', name: string): string {
-	const fits = typeof name === 'string' && name !== '' && name.length <= limits.lockNameLength;
+	const fits = typeof name === 'string' && name !== '' && name.length <= lockLimits.nameLength;
 	if (fits && name.isWellFormed() && !name.includes('\0')) return `${kind}/${name}`;
 	throw new TypeError(
-		`The name of the ${kind} ${JSON.stringify(String(name).slice(0, 40))} must be well-formed text of 1 to ${limits.lockNameLength} characters, without U+0000.`,
+		`The name of the ${kind} ${JSON.stringify(String(name).slice(0, 40))} must be well-formed text of 1 to ${lockLimits.nameLength} characters, without U+0000.`,
 	);
 }
 
@@ -30,13 +31,18 @@ export function storedName(kind: 'lock' | 'election', name: string): string {
  * @throws {TypeError} The name or an option is invalid.
  * @throws {FlotillaError} `FLOTILLA_DEADLINE_EXCEEDED`: the caller sets the deadline, so a short one is no bug.
  */
-export function lockRequest(name: string, options: LockOptions, remainingMs: number): LockRequest {
+export function lockRequest(
+	name: string,
+	options: LockOptions,
+	remainingMs: number,
+	limits: Limits,
+): LockRequest {
 	const stored = storedName('lock', name);
-	const { ttlMs = limits.lockLastsMs, waitMs = limits.lockWaitMs, ...unknown } = options;
+	const { ttlMs = limits.lockTtlMs, waitMs = limits.lockWaitMs, ...unknown } = options;
 	const refuse = (problem: string): never => {
 		throw new TypeError(`The lock '${name}' was not taken: ${problem}.`);
 	};
-	const { lockLastsMinMs: minMs, lockLastsMaxMs: maxMs } = limits;
+	const { min: minMs, max: maxMs } = limitTable.lockTtlMs;
 	for (const key of Object.keys(unknown)) refuse(`'${key}' is neither 'ttlMs' nor 'waitMs'`);
 	if (!Number.isInteger(ttlMs) || ttlMs < minMs || ttlMs > maxMs) {
 		refuse(`'ttlMs' is ${ttlMs}, but must be a whole number from ${minMs} to ${maxMs}`);

@@ -3,7 +3,7 @@ import { sql } from '../../database/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { LockClaim, LockQueues, LockTicket } from '../../host/lock-store.ts';
-import { limits } from '../../limits.ts';
+import { lockLimits } from './limits.ts';
 import { Poller } from './poller.ts';
 import { recordHolder, recordOf } from './queue-table.ts';
 
@@ -13,7 +13,7 @@ import { recordHolder, recordOf } from './queue-table.ts';
  * store loses its data.
  */
 export function recordedLocks(store: LockQueues, database: Database, clock: Clock): LockQueues {
-	const sweeps = new Poller(clock, limits.locksSweptEveryMs, () => sweep(store, database));
+	const sweeps = new Poller(clock, lockLimits.sweepIntervalMs, () => sweep(store, database));
 	return {
 		ticket(claim) {
 			sweeps.want();

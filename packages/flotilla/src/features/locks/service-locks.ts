@@ -4,12 +4,13 @@ import { uuidV7 } from '../../context/identifiers.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
+import { hostLimits } from '../../host/limits.ts';
 import type { LockQueues, QueuedClaim } from '../../host/lock-store.ts';
-import { limits } from '../../limits.ts';
 import type { HeldLock } from '../../service/lock.ts';
 import type { Activity, Telemetry } from '../../telemetry/telemetry.ts';
 import { Claimant } from './claimant.ts';
 import { findDeadlocks } from './deadlock.ts';
+import { lockLimits } from './limits.ts';
 import { type LockRequest, partsOf } from './lock-request.ts';
 import { Poller } from './poller.ts';
 
@@ -34,7 +35,7 @@ export class ServiceLocks {
 
 	constructor(parts: ServiceLocksParts) {
 		this.#parts = parts;
-		this.#deadlocks = new Poller(parts.host.clock, limits.locksPolledEveryMs, () =>
+		this.#deadlocks = new Poller(parts.host.clock, hostLimits.lockPollIntervalMs, () =>
 			this.#breakDeadlocks(),
 		);
 	}
@@ -121,9 +122,10 @@ export class ServiceLocks {
 		const { service, instance, queues, host } = this.#parts;
 		const { clock, random } = host;
 		const ofCall = this.#ofCall.get(context) ?? new Set();
-		if (this.#living.size >= limits.locks)
-			throw tooMany(name, `this instance of '${service}'`, limits.locks);
-		if (ofCall.size >= limits.locksOfCall) throw tooMany(name, 'its call', limits.locksOfCall);
+		if (this.#living.size >= lockLimits.locksPerInstance)
+			throw tooMany(name, `this instance of '${service}'`, lockLimits.locksPerInstance);
+		if (ofCall.size >= lockLimits.locksPerCall)
+			throw tooMany(name, 'its call', lockLimits.locksPerCall);
 		const holds = [...ofCall].filter(({ isHolder }) => isHolder).map(({ claim }) => claim.id);
 		const claim = { name, id: uuidV7(clock, random), instance, ttlMs, holds };
 		const isAbandoned = (): boolean =>

@@ -9,6 +9,7 @@ import {
 import { type Sql, sql } from '../../database/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database, SqlRow } from '../../host/database.ts';
+import { hostLimits } from '../../host/limits.ts';
 import type {
 	LockClaim,
 	LockPlace,
@@ -16,7 +17,7 @@ import type {
 	LockTicket,
 	QueuedClaim,
 } from '../../host/lock-store.ts';
-import { limits } from '../../limits.ts';
+import { lockLimits } from './limits.ts';
 import { Poller } from './poller.ts';
 import { append, claimOf, grantOf, readClaims, readQueue, remove } from './queue-table.ts';
 
@@ -47,8 +48,8 @@ export class SqlLocks implements LockQueues {
 	constructor(database: Database, clock: Clock) {
 		this.#database = database;
 		this.#clock = clock;
-		this.#polls = new Poller(clock, limits.locksPolledEveryMs, async () => this.#poll());
-		this.#sweeps = new Poller(clock, limits.locksSweptEveryMs, () => this.#sweep());
+		this.#polls = new Poller(clock, hostLimits.lockPollIntervalMs, async () => this.#poll());
+		this.#sweeps = new Poller(clock, lockLimits.sweepIntervalMs, () => this.#sweep());
 		database.onNotify((message) => this.#wake(message));
 	}
 

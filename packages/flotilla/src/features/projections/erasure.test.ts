@@ -7,12 +7,12 @@ import { z } from 'zod';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { contract } from '../../contract/contract.ts';
 import type { LogRecord } from '../../host/logs.ts';
-import { limits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
 import type { Projecting } from '../../service/projection.ts';
 import { service } from '../../service/service.ts';
+import { streamingLimits } from '../event-streaming/limits.ts';
 import { projection } from './projection.ts';
 
 const Home = z.object({ id: z.string(), street: z.string().optional() });
@@ -131,7 +131,7 @@ test('a slow stream does not hand out fields that were erased while it held thei
 		await fleet.client(People).move({ id, street: 'Mill Lane' });
 	await stream.next();
 	await fleet.client(People).forget({ id: 'bea' });
-	clock.advance(limits.revealedPageKeptMs);
+	clock.advance(streamingLimits.personalPageTtlMs);
 	assert.deepEqual((await stream.next()).value.data, { id: 'bea' });
 	assert.deepEqual((await stream.next()).value.data, { id: 'cyd', street: 'Mill Lane' });
 });

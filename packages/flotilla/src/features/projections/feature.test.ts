@@ -4,8 +4,9 @@ import { z } from 'zod';
 import { meanwhile } from '../../call/testing-meanwhile.ts';
 import { contract } from '../../contract/contract.ts';
 import { type Sql, sql } from '../../database/sql.ts';
-import { limits } from '../../limits.ts';
 import { Notes, TestedNotes } from '../event-streaming/testing-notes.ts';
+import { eventLimits } from '../events/limits.ts';
+import { projectionLimits } from './limits.ts';
 import { projection } from './projection.ts';
 
 /** A projection with a row for each note. Its handler fails on the texts in `poison`. */
@@ -52,8 +53,11 @@ test('a new projection has the earlier events, and a read sees its own writes wi
 	assert.equal(await shown(notes), 'a1');
 	assert.equal(await shown(notes, await notes.write(['b', 'c'])), 'a1 b1 c1');
 	await notes.write(['d']);
-	assert.equal(await shown(notes, Array(limits.tokensPerRead).fill('notes:latest')), 'a1 b1 c1 d1');
-	for (const after of ['4', Array(limits.tokensPerRead + 1).fill('notes:1')]) {
+	assert.equal(
+		await shown(notes, Array(projectionLimits.tokensPerRead).fill('notes:latest')),
+		'a1 b1 c1 d1',
+	);
+	for (const after of ['4', Array(projectionLimits.tokensPerRead + 1).fill('notes:1')]) {
 		await assert.rejects(shown(notes, after), { code: 'FLOTILLA_POSITION_INVALID' });
 	}
 	const inTransaction = notes.call(({ tx }) => tx((t) => t.run`delete from ${all}`));
@@ -119,11 +123,11 @@ test('a projection keeps its log beyond retention for a rebuild, and unused tabl
 	await using notes = new TestedNotes();
 	await notes.start({ projections: [lines(1)] });
 	await shown(notes, await notes.write([...'abc']));
-	await notes.start({ projections: [lines(2)], keepEventsMs: 0 });
+	await notes.start({ projections: [lines(2)], eventRetentionMs: 0 });
 	await built(notes);
 	assert.equal(await tablesOf(notes), 'lines_v1_g1_all lines_v2_g2_all');
 	const left = (tables: string) =>
-		notes.until(limits.logSweepEveryMs, async () => (await tablesOf(notes)) === tables);
+		notes.until(eventLimits.sweepIntervalMs, async () => (await tablesOf(notes)) === tables);
 	await left('lines_v2_g2_all');
 	await notes.operate('POST', '/events/rebuild?projection=lines');
 	await left('lines_v2_g3_all');

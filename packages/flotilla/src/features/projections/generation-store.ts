@@ -4,9 +4,9 @@ import { singleStatement } from '../../database/single-statement.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database, ScriptSession, SqlRow, SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { Projection, ProjectionHandler } from '../../service/projection.ts';
 import { type Cursors, type Generation, hasReached, maintained, unneeded } from './generations.ts';
+import { projectionLimits } from './limits.ts';
 import { refuseProjection } from './projection.ts';
 import { type GenerationId, storedName } from './table-names.ts';
 
@@ -152,8 +152,8 @@ export class GenerationStore {
 
 	async #disposable(session: SqlSession, running: readonly Projection[]): Promise<Generation[]> {
 		const { rows } = await session.query(sql`
-			select name, number from flotilla_views where used_at_ms <= ${this.#now} - ${limits.viewUnusedKeptMs}
-				or (state = 'retired' and used_at_ms <= ${this.#now} - ${limits.viewRetiredKeptMs})`);
+			select name, number from flotilla_views where used_at_ms <= ${this.#now} - ${projectionLimits.unusedTablesRetentionMs}
+				or (state = 'retired' and used_at_ms <= ${this.#now} - ${projectionLimits.replacedTablesRetentionMs})`);
 		if (rows.length === 0) return [];
 		return unneeded(await this.list(session), running).filter(({ projection, number }) =>
 			rows.some((row) => row.name === projection && row.number === number),

@@ -1,15 +1,16 @@
 import { backgroundContext } from '../../context/background.ts';
 import { runInContext } from '../../context/current.ts';
 import { TraceContext } from '../../context/trace-context.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import { writer } from '../../database/reading.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { backoffMs } from '../../host/backoff.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { Projecting, ProjectionHandler } from '../../service/projection.ts';
 import { isTransient } from '../event-streaming/followed-log.ts';
 import type { Page, PageEvent } from '../event-streaming/log-pages.ts';
 import { redacted } from '../events/erasing-subscriber.ts';
+import { eventLimits } from '../events/limits.ts';
 import { splitPersonal } from '../events/personal-fields.ts';
 import { readData, upcastEvent } from '../events/stored-data.ts';
 import { latest } from '../events/token.ts';
@@ -71,7 +72,7 @@ export class GenerationWriter {
 			page = await source.log.page({ after, events: source.events, count: pace.count });
 			pace.atMs = page.events[0]?.emittedAtMs;
 			isApplied = await this.#commit(source, page);
-			const count = Math.min(pace.count * 2, limits.eventsReadAtOnce);
+			const count = Math.min(pace.count * 2, eventLimits.readBatchSize);
 			const atMs = page.until === page.head ? undefined : page.events.at(-1)?.emittedAtMs;
 			this.#paces.set(source, { count, atMs, failures: 0, dueMs: 0, error: undefined });
 		} catch (error) {
@@ -134,7 +135,8 @@ export class GenerationWriter {
 		const applyAll = async (t: Projecting['t']): Promise<void> => {
 			await pipelined(t, steps);
 		};
-		return (session) => runInContext(context, applyAll, writer(session), undefined);
+		return (session) =>
+			runInContext(context, applyAll, writer(session, this.#runtime.limits), undefined);
 	}
 
 	#failed(pace: LogProgress, events: readonly PageEvent[], error: unknown): void {
@@ -143,7 +145,9 @@ export class GenerationWriter {
 		if (events.length > 1) return;
 		const handler = `the projection ${this.generation.projection}${event ? ` on ${event.event}` : ''}`;
 		this.#runtime.host.onHandlerError?.(handler, error);
-		const pauseMaxMs = isTransient(error) ? limits.pollEveryMs : limits.deliveryRetryMaxMs;
+		const pauseMaxMs = isTransient(error)
+			? databaseLimits.pollIntervalMs
+			: eventLimits.deliveryRetryMaxMs;
 		const pauseMs = backoffMs(++pace.failures, retryFirstMs, pauseMaxMs);
 		pace.dueMs = this.#runtime.host.clock.monotonicMs() + pauseMs;
 		if (isTransient(error)) return;
@@ -176,7 +180,7 @@ export class GenerationWriter {
 
 	#paceOf(source: Source): LogProgress {
 		const pace = this.#paces.get(source) ?? {
-			count: limits.eventsReadAtOnce,
+			count: eventLimits.readBatchSize,
 			failures: 0,
 			dueMs: 0,
 			atMs: undefined,

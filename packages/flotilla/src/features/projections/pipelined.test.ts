@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { writer } from '../../database/reading.ts';
+import { defaultLimits } from '../../limits.ts';
 import { pipelined } from './pipelined.ts';
 
 test('only a step that has more to do than its statement holds up the next one', async () => {
@@ -10,7 +11,7 @@ test('only a step that has more to do than its statement holds up the next one',
 		sent.push(strings.join());
 		return answer.promise;
 	};
-	const ended = pipelined(writer({ query }), [
+	const ended = pipelined(writer({ query }, defaultLimits), [
 		(t) => t.run`a`,
 		(t) => t.run`b`.then(() => t.run`c`),
 		(t) => t.run`d`,

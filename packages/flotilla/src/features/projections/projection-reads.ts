@@ -1,8 +1,9 @@
 import { Cancellation } from '../../context/cancellation.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { SqlSession, SqlStatement } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { SnapshotRequest } from '../../work/unit-of-work.ts';
 import { retryWhileAway } from '../event-streaming/insist.ts';
 import { readHead } from '../event-streaming/log-positions.ts';
@@ -10,6 +11,7 @@ import type { ChangeSignal } from '../events/change-signal.ts';
 import { latest, parseToken } from '../events/token.ts';
 import type { GenerationStore } from './generation-store.ts';
 import { type Cursors, type Generation, readable } from './generations.ts';
+import { projectionLimits } from './limits.ts';
 import { refuseProjection } from './projection.ts';
 import type { ProjectionRuntime, Source } from './runtime.ts';
 import { projectionsNamed, replacePlaceholders, storedName } from './table-names.ts';
@@ -22,6 +24,7 @@ export interface ProjectionReadsParts {
 	/** Called when a read has waited for a second, and the projection has not moved. */
 	readonly stalled: (runtime: ProjectionRuntime) => void;
 	readonly clock: Clock;
+	readonly limits: Limits;
 }
 
 /** One run of the function of a `read`. */
@@ -60,7 +63,7 @@ export class ProjectionReads {
 		request: SnapshotRequest,
 	): Promise<T> {
 		const { moves, stalled, clock } = this.#parts;
-		const endMs = clock.monotonicMs() + limits.viewAwaitedMs;
+		const endMs = clock.monotonicMs() + this.#parts.limits.projectionWaitMs;
 		const wanted = request.after === undefined ? {} : await this.#positionsOf(request);
 		using moved = moves.watch('');
 		let refusal: FlotillaError | undefined;
@@ -83,7 +86,8 @@ export class ProjectionReads {
 			if (leftMs <= 0) throw this.#behind(obstacle);
 			// The obstacle names the position of the projection.
 			if (obstacle !== last.obstacle) last = { obstacle, sinceMs: nowMs };
-			else if (behind !== undefined && nowMs - last.sinceMs >= limits.pollEveryMs) stalled(behind);
+			else if (behind !== undefined && nowMs - last.sinceMs >= databaseLimits.pollIntervalMs)
+				stalled(behind);
 			if (isFirst) {
 				this.#checkTokens(request, (error) => {
 					refusal = error;
@@ -91,7 +95,9 @@ export class ProjectionReads {
 				});
 			}
 			// A replica may get the rows later than the signal.
-			const pollMs = request.mayLag ? limits.replicaPollEveryMs : limits.pollEveryMs;
+			const pollMs = request.mayLag
+				? projectionLimits.replicaPollIntervalMs
+				: databaseLimits.pollIntervalMs;
 			await moved.wait(Math.min(leftMs, pollMs), request.cancellation);
 		}
 		throw refusal;
@@ -124,13 +130,13 @@ export class ProjectionReads {
 		const { after = [], cancellation: call } = request;
 		const { clock } = this.#parts;
 		const tokens = [after].flat();
-		if (tokens.length > limits.tokensPerRead) {
-			const message = `A read got ${tokens.length} tokens, more than ${limits.tokensPerRead}.`;
+		if (tokens.length > projectionLimits.tokensPerRead) {
+			const message = `A read got ${tokens.length} tokens, more than ${projectionLimits.tokensPerRead}.`;
 			throw new FlotillaError('FLOTILLA_POSITION_INVALID', message);
 		}
 		using any = Cancellation.any([call]);
 		const { cancellation } = any;
-		const late = clock.setTimer(limits.viewAwaitedMs, () =>
+		const late = clock.setTimer(this.#parts.limits.projectionWaitMs, () =>
 			cancellation.cancel(this.#behind('the service of its token does not answer')),
 		);
 		try {

@@ -1,8 +1,10 @@
 import { taskLease } from '../../database/lease.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import { BackgroundTask, type TaskLease } from '../../host/background-task.ts';
-import { limits } from '../../limits.ts';
+import { eventLimits } from '../events/limits.ts';
 import { GenerationWriter } from './generation-writer.ts';
 import { hasReached, maintained } from './generations.ts';
+import { projectionLimits } from './limits.ts';
 import type { ProjectionRuntime, Source } from './runtime.ts';
 
 /**
@@ -36,12 +38,13 @@ export class Projector {
 			database: store.database,
 			host,
 			instance,
+			limits: runtime.limits,
 		});
 		this.#task = new BackgroundTask({
 			clock: host.clock,
-			intervalMs: limits.viewsReadEveryMs,
+			intervalMs: projectionLimits.rebuildPollIntervalMs,
 			run: () => this.#run(),
-			retryDelayMs: limits.pollEveryMs,
+			retryDelayMs: databaseLimits.pollIntervalMs,
 			onError: (error) => {
 				logger.warn('a projection could not be updated', {
 					projection: name,
@@ -69,7 +72,7 @@ export class Projector {
 	/** Works without the lease for as long as a lease lasts, because its holder seems to have stopped. */
 	standIn(): void {
 		if (this.#isInCharge) return;
-		this.#standsInUntilMs = this.#runtime.host.clock.monotonicMs() + limits.deliveryLeaseMs;
+		this.#standsInUntilMs = this.#runtime.host.clock.monotonicMs() + this.#runtime.limits.leaseMs;
 		this.reload();
 	}
 
@@ -101,7 +104,8 @@ export class Projector {
 
 	async #round(): Promise<void> {
 		const { sources, host } = this.#runtime;
-		if (host.clock.monotonicMs() - this.#loadedAtMs >= limits.viewsReadEveryMs) await this.#load();
+		if (host.clock.monotonicMs() - this.#loadedAtMs >= projectionLimits.rebuildPollIntervalMs)
+			await this.#load();
 		await this.#rebuildAsFault();
 		for (const source of sources) this.#watch(source);
 		const heads = Object.fromEntries(
@@ -169,7 +173,7 @@ export class Projector {
 	async #hold(source: Source): Promise<void> {
 		const nowMs = this.#runtime.host.clock.monotonicMs();
 		const heldAtMs = this.#heldAtMs.get(source) ?? Number.NEGATIVE_INFINITY;
-		if (nowMs - heldAtMs < limits.subscriptionRenewEveryMs) return;
+		if (nowMs - heldAtMs < eventLimits.subscriptionRenewIntervalMs) return;
 		try {
 			await source.log.hold(this.#runtime.projection.name);
 			this.#heldAtMs.set(source, nowMs);

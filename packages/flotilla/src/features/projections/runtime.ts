@@ -1,5 +1,6 @@
 import type { Logger } from '../../call/logger.ts';
 import type { Host } from '../../host/host.ts';
+import type { Limits } from '../../limits.ts';
 import type { Projection } from '../../service/projection.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { FollowedLog } from '../event-streaming/followed-log.ts';
@@ -24,4 +25,5 @@ export interface ProjectionRuntime {
 	readonly logger: Logger;
 	/** Tells the waiting queries of all instances that the projection has moved on. */
 	readonly moved: () => void;
+	readonly limits: Limits;
 }

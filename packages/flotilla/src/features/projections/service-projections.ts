@@ -1,6 +1,6 @@
+import { databaseLimits } from '../../database/limits.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
-import { limits } from '../../limits.ts';
 import type { FeatureParts } from '../../service/feature.ts';
 import type { Projection } from '../../service/projection.ts';
 import { loggerOf } from '../../service/running-service.ts';
@@ -10,6 +10,7 @@ import { FollowedLog } from '../event-streaming/followed-log.ts';
 import { ChangeSignal } from '../events/change-signal.ts';
 import { GenerationStore } from './generation-store.ts';
 import { readable } from './generations.ts';
+import { projectionLimits } from './limits.ts';
 import { type ProjectionProgress, progressOf } from './progress.ts';
 import { refuseProjection } from './projection.ts';
 import { ProjectionReads } from './projection-reads.ts';
@@ -34,7 +35,7 @@ export class ServiceProjections {
 
 	/** @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID` */
 	constructor(service: Service, parts: FeatureParts) {
-		const { host, telemetry, units, peers } = parts;
+		const { host, telemetry, units, peers, limits } = parts;
 		const { contract, projections = [] } = service;
 		const unit = requireDatabase(units.get(contract.name), contract.name);
 		const store = new GenerationStore(unit.database, host.clock);
@@ -43,7 +44,14 @@ export class ServiceProjections {
 			moves.changed(undefined);
 			unit.database.notify(messages.moved);
 		};
-		const shared = { store, host, telemetry, moved, logger: loggerOf(telemetry, contract.name) };
+		const shared = {
+			store,
+			host,
+			telemetry,
+			moved,
+			limits,
+			logger: loggerOf(telemetry, contract.name),
+		};
 		const runtimes = withSources(service, parts).map((one) => ({ ...one, ...shared }));
 		const newest = runtimes.filter(
 			({ projection: own }) =>
@@ -57,6 +65,7 @@ export class ServiceProjections {
 			moves,
 			stalled,
 			clock: host.clock,
+			limits,
 		});
 		unit.snapshot = (work, request) => reads.snapshot(work, request);
 		unit.database.onNotify((message) => {
@@ -71,7 +80,7 @@ export class ServiceProjections {
 		this.#projectors = runtimes.map((runtime) => new Projector(runtime, peers.instance));
 		this.#sweeper = new BackgroundTask({
 			clock: host.clock,
-			intervalMs: limits.viewRetiredKeptMs,
+			intervalMs: projectionLimits.replacedTablesRetentionMs,
 			run: () => store.sweep(projections),
 			onError: (error) => {
 				const fields = { service: contract.name, error: String(error) };
@@ -103,7 +112,7 @@ export class ServiceProjections {
 				this.#projections.every((one) => (readable(all, one) ?? one).version === one.version)
 			)
 				return;
-			await moved.idle(limits.pollEveryMs);
+			await moved.idle(databaseLimits.pollIntervalMs);
 		}
 		throw new FlotillaError(
 			'FLOTILLA_UNAVAILABLE',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { limits } from '../../limits.ts';
 import { GroupClock } from './group-clock.ts';
+import { replicationLimits } from './limits.ts';
 
 test('the clock of a group approaches a wall clock that has jumped by 1 %', () => {
 	let [wallMs, monotonicMs] = [100_000, 0];
@@ -17,8 +17,8 @@ test('only the first time of a leader sets the clock back, and no entry advances
 	clock.follow(500);
 	clock.follow(400);
 	clock.witness(300);
-	clock.witness(501 + limits.groupClockLeapMs);
+	clock.witness(501 + replicationLimits.clockJumpMs);
 	assert.equal(clock.nowMs(), 500);
-	clock.witness(500 + limits.groupClockLeapMs);
-	assert.equal(clock.nowMs(), 500 + limits.groupClockLeapMs);
+	clock.witness(500 + replicationLimits.clockJumpMs);
+	assert.equal(clock.nowMs(), 500 + replicationLimits.clockJumpMs);
 });

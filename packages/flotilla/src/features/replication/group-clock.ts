@@ -1,5 +1,5 @@
 import type { Clock } from '../../host/clock.ts';
-import { limits } from '../../limits.ts';
+import { replicationLimits } from './limits.ts';
 
 /** The share by which the clock runs faster or slower to approach the wall clock. */
 const SLEW = 0.01;
@@ -33,7 +33,7 @@ export class GroupClock {
 
 	/** Takes the time of an entry, if it is later. A time far ahead is a mistake, which must not outlive a restart. */
 	witness(timeMs: number): void {
-		if (timeMs <= this.nowMs() || timeMs > this.#timeMs + limits.groupClockLeapMs) return;
+		if (timeMs <= this.nowMs() || timeMs > this.#timeMs + replicationLimits.clockJumpMs) return;
 		this.#timeMs = timeMs;
 	}
 

@@ -2,13 +2,13 @@ import { hex } from '../../context/hex.ts';
 import type { SqliteFile } from '../../database/sqlite/sqlite-database.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Timer } from '../../host/clock.ts';
-import { limits } from '../../limits.ts';
 import type { MemberNetwork } from '../consensus/member-network.ts';
 import type { Replica, ReplicaStatus } from '../consensus/replica.ts';
 import { startReplica } from '../consensus/start-replica.ts';
 import { decodeLine, encodeEntry, encodeLine } from './entry.ts';
 import { GroupClock } from './group-clock.ts';
 import { type Grant, Leader, leaderRequests } from './leader.ts';
+import { replicationLimits } from './limits.ts';
 import { MajorityWait } from './majority-wait.ts';
 import { Notices } from './notices.ts';
 import type { Replicated } from './replicated.ts';
@@ -81,7 +81,7 @@ export class Group {
 				tuning: { keptBytes: entries * 64 },
 			}),
 		});
-		const warning = this.network.host.clock.setTimer(limits.majorityAwaitedMs, () =>
+		const warning = this.network.host.clock.setTimer(replicationLimits.quorumTimeoutMs, () =>
 			this.network.log('warn', 'this member waits for a majority', {}),
 		);
 		await this.#untilAnswered(() => this.current());
@@ -214,7 +214,7 @@ export class Group {
 	}
 
 	#planCompaction(): void {
-		this.#compaction ??= this.network.host.clock.setTimer(limits.logPurgedAfterMs, () => {
+		this.#compaction ??= this.network.host.clock.setTimer(replicationLimits.purgeDelayMs, () => {
 			this.#compaction = undefined;
 			this.#replica?.compact();
 		});

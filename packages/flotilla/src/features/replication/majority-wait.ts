@@ -1,6 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
-import { limits } from '../../limits.ts';
+import { replicationLimits } from './limits.ts';
 
 const RETRY_MS = 50;
 
@@ -64,9 +64,9 @@ export class MajorityWait {
 	}
 
 	#patienceMs(): number {
-		if (this.isStarting) return limits.majorityAtStartMs;
+		if (this.isStarting) return replicationLimits.startQuorumTimeoutMs;
 		const nowMs = this.#clock.monotonicMs();
-		const untilMs = (this.#leaderlessSinceMs ?? nowMs) + limits.majorityAwaitedMs;
+		const untilMs = (this.#leaderlessSinceMs ?? nowMs) + replicationLimits.quorumTimeoutMs;
 		return Math.max(RETRY_MS, untilMs - nowMs);
 	}
 

@@ -2,6 +2,7 @@ import type { EmbeddedDatabases } from '../../database/sqlite/sqlite-database.ts
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database, Databases } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
+import type { Limits } from '../../limits.ts';
 import { addressesServed } from '../../service/app.ts';
 import type { FeatureFactory } from '../../service/feature.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
@@ -21,6 +22,7 @@ export interface MemberParts {
 	/** Holds the databases, and the log in `log`. The caller keeps other processes out. */
 	readonly folder: string;
 	readonly rerunShare: number;
+	readonly limits: Limits;
 }
 
 /** Completes the transport of a member. It listens where the others reach it, on a free port unless one is given. */
@@ -46,7 +48,7 @@ export class Member implements Databases {
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_ADDRESS_UNAVAILABLE` */
 	static async listen(options: Replicated, parts: MemberParts): Promise<Member> {
-		const { host, transport, folder, rerunShare } = parts;
+		const { host, transport, folder, rerunShare, limits } = parts;
 		if (!('openFile' in host.databases)) {
 			throw new FlotillaError(
 				'FLOTILLA_CONFIGURATION',
@@ -61,7 +63,9 @@ export class Member implements Databases {
 			telemetry: parts.telemetry,
 			listenHost: transport.listen?.host,
 		});
-		const group = new Group(network, (name) => files.openFile(name, { folder, rerunShare }));
+		const group = new Group(network, (name) =>
+			files.openFile(name, { folder, rerunShare, limits }),
+		);
 		return new Member(options, parts, group);
 	}
 

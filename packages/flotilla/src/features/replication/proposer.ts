@@ -1,8 +1,8 @@
 import type { Agreement, WriteTurn } from '../../database/sqlite/agreement.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
 import { type Changes, encodeEntry } from './entry.ts';
 import type { Group } from './group.ts';
+import { replicationLimits } from './limits.ts';
 import type { Recorder } from './recorder.ts';
 import { unreplicable } from './schema-rules.ts';
 import type { Store } from './store.ts';
@@ -40,8 +40,11 @@ export class Proposer implements Agreement {
 	async begin(isAlone: boolean): Promise<WriteTurn> {
 		const database = this.#store.file.name;
 		// A long transaction outlasts its first turn, and gets a longer one for its next run.
-		const ttlMs = limits.writeTurnMs + 2 * this.#losses * this.#lastRunMs;
-		const id = await this.#group.takeTurn(database, Math.min(ttlMs, limits.writeTurnMaxMs));
+		const ttlMs = replicationLimits.writeTurnMs + 2 * this.#losses * this.#lastRunMs;
+		const id = await this.#group.takeTurn(
+			database,
+			Math.min(ttlMs, replicationLimits.writeTurnMaxMs),
+		);
 		const release = await this.#store.hold();
 		const [base, atMs] = [this.#store.index, this.nowMs()];
 		let isProposed = false;
@@ -87,16 +90,16 @@ export class Proposer implements Agreement {
 
 	#counted(hasWon: boolean): boolean {
 		this.#losses = hasWon ? 0 : this.#losses + 1;
-		if (this.#losses < limits.writeTurnsLost) return hasWon;
+		if (this.#losses < replicationLimits.writeAttempts) return hasWon;
 		this.#losses = 0;
-		const message = `Other members wrote to database ${this.#store.file.name} first, ${limits.writeTurnsLost} times in a row.`;
+		const message = `Other members wrote to database ${this.#store.file.name} first, ${replicationLimits.writeAttempts} times in a row.`;
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 	}
 }
 
 function checkSize(database: string, { length }: Uint8Array): void {
-	if (length <= limits.replicatedChangesBytes) return;
+	if (length <= replicationLimits.changesBytes) return;
 	throw unreplicable(
-		`a transaction that changes ${length} bytes of ${database}; the limit is ${limits.replicatedChangesBytes}. Change fewer rows at a time`,
+		`a transaction that changes ${length} bytes of ${database}; the limit is ${replicationLimits.changesBytes}. Change fewer rows at a time`,
 	);
 }

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import type { Database } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import { openSqliteWriter } from '../../node/sqlite-connection.ts';
 import { replaceMember } from '../consensus/administration.ts';
 import { freeAddresses, until } from '../consensus/testing-group.ts';
+import { replicationLimits } from './limits.ts';
 import { TestMembers } from './testing-members.ts';
 
 const script = (database: Database, sql: string) => database.exclusive((t) => t.script(sql));
@@ -174,10 +174,15 @@ describe('a replicated database', () => {
 		const { clock } = group.host;
 		const setTimer = clock.setTimer.bind(clock);
 		t.mock.method(clock, 'setTimer', (ms: number, run: () => void) =>
-			setTimer(Math.round(ms) === limits.majorityAwaitedMs ? limits.majorityAtStartMs : ms, run),
+			setTimer(
+				Math.round(ms) === replicationLimits.quorumTimeoutMs
+					? replicationLimits.startQuorumTimeoutMs
+					: ms,
+				run,
+			),
 		);
 		const [a, b] = await copies('create table t (id int primary key, data blob)');
-		const sizes = [-1_000, 0, -1_000].map((more) => limits.replicatedChangesBytes + more);
+		const sizes = [-1_000, 0, -1_000].map((more) => replicationLimits.changesBytes + more);
 		await Promise.all(
 			sizes.map((size, id) => {
 				const written = write(id === 0 ? b : a, `insert into t values (${id}, zeroblob(${size}))`);
@@ -264,7 +269,7 @@ test('a purge removes deleted rows from the logs and the snapshots of all member
 	const { clock } = group.host;
 	const setTimer = clock.setTimer.bind(clock);
 	t.mock.method(clock, 'setTimer', (ms: number, run: () => void) =>
-		setTimer(ms === limits.logPurgedAfterMs ? 0 : ms, run),
+		setTimer(ms === replicationLimits.purgeDelayMs ? 0 : ms, run),
 	);
 	const holders = (): string[] =>
 		readdirSync(group.folder, { recursive: true, encoding: 'utf8' }).filter((path) => {

@@ -1,7 +1,7 @@
+import { databaseLimits } from '../../database/limits.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../../host/registry.ts';
 import { RegistryListeners } from '../../host/registry-listeners.ts';
-import { limits } from '../../limits.ts';
 import { parseAddress } from '../consensus/member-list.ts';
 import { decodeLine, encodeLine } from './entry.ts';
 import { type Group, wayTo } from './group.ts';
@@ -33,7 +33,7 @@ export class Roster implements Registry {
 		this.#group = group;
 		this.#task = new BackgroundTask({
 			clock: group.network.host.clock,
-			intervalMs: limits.pollEveryMs,
+			intervalMs: databaseLimits.pollIntervalMs,
 			run: () => this.#poll(),
 		});
 		group.network.handle(handler, () => encodeLine(this.#report()));

@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import type { Database } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
+import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { freeAddresses } from '../consensus/testing-group.ts';
 import { Member } from './member.ts';
@@ -27,7 +28,13 @@ export class TestMembers implements AsyncDisposable {
 
 	async start(name: string): Promise<void> {
 		const { host, token, members } = this;
-		const parts = { host, transport: { token }, folder: `${this.folder}/${name}`, rerunShare: 0 };
+		const parts = {
+			host,
+			transport: { token },
+			folder: `${this.folder}/${name}`,
+			rerunShare: 0,
+			limits: defaultLimits,
+		};
 		const member = await Member.listen(
 			replicated({ ...this.#options, member: name, members }),
 			parts,

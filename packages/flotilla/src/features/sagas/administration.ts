@@ -1,8 +1,8 @@
 import { sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import { type AdministeredService, administration } from '../../service/administration.ts';
 import type { OperationsHandler } from '../../service/feature.ts';
+import { sagaLimits } from './limits.ts';
 import type { Refusal } from './saga.ts';
 import { toEntry } from './saga-store.ts';
 import { sagaStateOf, stepStateOf } from './stored-names.ts';
@@ -26,7 +26,7 @@ async function listSagas(session: SqlSession): Promise<readonly object[]> {
 		select * from flotilla_sagas
 		order by case when state = 'blocked' then 0 when state = 'ended' then 2 else 1 end,
 			case when attempts > 0 then 0 else 1 end, began_at_ms desc, id
-		limit ${limits.sagasListed}`);
+		limit ${sagaLimits.listed}`);
 	return rows.map(described);
 }
 

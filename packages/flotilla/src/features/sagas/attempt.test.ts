@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
+import { defaultLimits } from '../../limits.ts';
 import { Attempt } from './attempt.ts';
 import { type Changes, type Entry, Journal } from './journal.ts';
 import type { Ending } from './saga.ts';
@@ -32,6 +33,7 @@ async function attempt(
 			await write(changes);
 			return changes;
 		},
+		limits: defaultLimits,
 	});
 	let ending: Ending | undefined;
 	void s

@@ -1,9 +1,11 @@
 import { bindAsyncContext } from '../../context/async-context.ts';
 import { type DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import { storableText } from '../../errors/error-text.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { Changes, Entry, Journal } from './journal.ts';
+import { sagaLimits } from './limits.ts';
 import { type Ending, forgotten } from './saga.ts';
 import { compensationOf } from './stored-names.ts';
 import { readValue, storedValue } from './stored-value.ts';
@@ -32,6 +34,7 @@ export interface AttemptParts {
 		work: (t: unknown) => unknown,
 		changesOf: (result: unknown) => Changes,
 	) => Promise<Changes>;
+	readonly limits: Limits;
 }
 
 interface Wait {
@@ -89,7 +92,8 @@ export class Attempt {
 			(error) => this.#end(isDeclaredError(error) ? { type: 'refused', error } : failed(error)),
 		);
 		const search =
-			isCompensating && clock.setTimer(limits.sagaUndoSearchMs, () => this.#end(this.#missing()));
+			isCompensating &&
+			clock.setTimer(sagaLimits.compensationReplayMs, () => this.#end(this.#missing()));
 		this.#look();
 		const ending = await this.#ended.promise;
 		if (search) search.cancel();
@@ -118,7 +122,7 @@ export class Attempt {
 				this.#journal.note({ step, state: 'begun', value: '', isCompensable });
 			}
 			await this.#write();
-			const value = stored(step, await within(step, run));
+			const value = stored(step, await within(step, run), this.#parts.limits);
 			this.#learn({ step, state: 'done', value, isCompensable });
 		});
 	}
@@ -142,7 +146,12 @@ export class Attempt {
 		}
 		return this.#answer(step, async () => {
 			await this.#transact(step, work, (result) => {
-				return { step, state: 'done', value: stored(step, result), isCompensable };
+				return {
+					step,
+					state: 'done',
+					value: stored(step, result, this.#parts.limits),
+					isCompensable,
+				};
 			});
 			this.#known.set(step, this.#journal.find(step) as Entry);
 		});
@@ -215,7 +224,12 @@ export class Attempt {
 		const hadNoEffect = this.#parts.hadNoEffect(step, error);
 		if (isDeclaredError(error)) {
 			if (!hadNoEffect) throw halfDone(step, error);
-			this.#learn({ step, state: 'refused', value: stored(step, error), isCompensable: false });
+			this.#learn({
+				step,
+				state: 'refused',
+				value: stored(step, error, this.#parts.limits),
+				isCompensable: false,
+			});
 		} else if (this.#parts.isCompensating && hadNoEffect) {
 			// An operator compensates a saga that cannot get past this step.
 			this.#journal.note({ step, state: 'undone', value: '', isCompensable: false });
@@ -341,10 +355,13 @@ export class Attempt {
 	#pauseUntil(untilMs: number, forMs: number, signalled: number): void {
 		this.#pause = { untilMs, signalled };
 		this.#pauseTimer?.cancel();
-		this.#pauseTimer = this.#parts.clock.setTimer(Math.min(forMs, limits.pollEveryMs), () => {
-			this.#pause = undefined;
-			this.#look();
-		});
+		this.#pauseTimer = this.#parts.clock.setTimer(
+			Math.min(forMs, databaseLimits.pollIntervalMs),
+			() => {
+				this.#pause = undefined;
+				this.#look();
+			},
+		);
 	}
 
 	#checkCompensation(): void {
@@ -428,9 +445,9 @@ function halfDone(step: string, { operation, code }: DeclaredError): Error {
 }
 
 /** The result of a step as JSON. */
-function stored(step: string, result: unknown): string {
+function stored(step: string, result: unknown, limits: Limits): string {
 	try {
-		return storedValue(result);
+		return storedValue(result, limits);
 	} catch (error) {
 		const message = `The step '${step}' of a saga returned something that cannot be stored: ${(error as Error).message}.`;
 		throw new TypeError(message, { cause: error });

@@ -12,7 +12,7 @@ import type { Client } from '../../contract/client.ts';
 import { contract } from '../../contract/contract.ts';
 import { sql } from '../../database/sql.ts';
 import type { Database } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import type { Fleet } from '../../run/fleet.ts';
 import { run } from '../../run/run.ts';
@@ -22,6 +22,7 @@ import type { FeatureFactory, FeatureParts } from '../../service/feature.ts';
 import type { Saga, SagaTimeline } from '../../service/saga.ts';
 import { service } from '../../service/service.ts';
 import { sagaOperations } from './administration.ts';
+import { sagaLimits } from './limits.ts';
 
 const Trip = z.object({ id: z.string() });
 const Seats = contract('seats', {
@@ -362,13 +363,13 @@ test('more sagas than may run at once wait for their turn in the database', asyn
 		});
 		return { text: id };
 	});
-	const ids = Array.from({ length: limits.sagasUnderWay + 200 }, (_, index) => `${index}`);
+	const ids = Array.from({ length: defaultLimits.sagaConcurrency + 200 }, (_, index) => `${index}`);
 	const answers = await world.during(Promise.all(ids.map((id) => world.trips().book({ id }))));
 	assert.deepEqual(
 		answers.map(({ text }) => text),
 		ids,
 	);
-	assert.ok(most > 1 && most <= limits.sagasUnderWay, `${most}`);
+	assert.ok(most > 1 && most <= defaultLimits.sagaConcurrency, `${most}`);
 });
 
 test('sagas that wait for others leave them the places that they need', async () => {
@@ -376,10 +377,10 @@ test('sagas that wait for others leave them the places that they need', async ()
 	await using world = await openWorld(async (s, { id }, { call }) => {
 		if (id === 'inner') return { text: id };
 		outside++;
-		await s.step('wait for all', () => until(() => outside >= limits.sagasUnderWay));
+		await s.step('wait for all', () => until(() => outside >= defaultLimits.sagaConcurrency));
 		return s.step('call', () => call.trips.book({ id: 'inner' }));
 	});
-	const ids = Array.from({ length: limits.sagasUnderWay + 10 }, (_, index) => `${index}`);
+	const ids = Array.from({ length: defaultLimits.sagaConcurrency + 10 }, (_, index) => `${index}`);
 	const startMs = world.clock.monotonicMs();
 	await world.during(Promise.all(ids.map((id) => world.trips().book({ id }))));
 	assert.ok(world.clock.monotonicMs() - startMs < 10_000);
@@ -389,8 +390,10 @@ test('an input that is too long begins no saga', async () => {
 	await using world = await openWorld(async (_, { id }) => ({ text: id.slice(0, 1) }));
 	// The JSON around the id has 9 characters.
 	const book = (length: number) => world.during(world.trips().book({ id: 'x'.repeat(length) }));
-	assert.deepEqual(await book(limits.sagaInputLength - 9), { text: 'x' });
-	await assert.rejects(book(limits.sagaInputLength - 8), { message: /a saga may have 1048576/ });
+	assert.deepEqual(await book(defaultLimits.sagaInputLength - 9), { text: 'x' });
+	await assert.rejects(book(defaultLimits.sagaInputLength - 8), {
+		message: /more than 1048576 \(limit 'sagaInputLength'\)/,
+	});
 });
 
 test('a saga that a guest has begun answers the same person after signing in', async () => {
@@ -417,7 +420,7 @@ test('a saga has a limited number of signals', async () => {
 	const answer = world.trips().book({ id: 'ada' });
 	await world.during(until(() => id !== ''));
 	const tell = (names: string[]) => world.during(world.trips().tell({ id, names, data: 'done' }));
-	const others = Array.from({ length: limits.sagaSteps - 1 }, (_, index) => `${index}`);
+	const others = Array.from({ length: defaultLimits.sagaSteps - 1 }, (_, index) => `${index}`);
 	await tell(others);
 	await tell(['end']);
 	assert.deepEqual(await world.during(answer), { text: 'done' });
@@ -576,7 +579,7 @@ test('a process that stops does not wait for a saga that waits', async () => {
 	const startMs = world.clock.monotonicMs();
 	await world.during(world.fleet().close(), 10);
 	await refused;
-	assert.ok(world.clock.monotonicMs() - startMs < limits.drainMs);
+	assert.ok(world.clock.monotonicMs() - startMs < defaultLimits.drainMs);
 });
 
 test('an error that does not match its contract blocks the saga instead of running it for ever', async () => {
@@ -587,7 +590,7 @@ test('an error that does not match its contract blocks the saga instead of runni
 	});
 	const answer = world.trips().book({ id: 'ada' }, { timeoutMs: 600_000 });
 	await assert.rejects(world.during(answer, 100), { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
-	assert.equal(attempts, limits.sagaBugs);
+	assert.equal(attempts, sagaLimits.sagaBugs);
 });
 
 test('a version without the command leaves its sagas to one that has it', async () => {

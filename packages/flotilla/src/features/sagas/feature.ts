@@ -2,7 +2,6 @@ import { uuidV7 } from '../../context/identifiers.ts';
 import type { Schema } from '../../contract/schema.ts';
 import { Membership } from '../../database/membership.ts';
 import type { Migration } from '../../database/migration.ts';
-import { limits } from '../../limits.ts';
 import { checkNeeded } from '../../service/check-needed.ts';
 import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
 import { loggerOf } from '../../service/running-service.ts';
@@ -16,6 +15,7 @@ import { callingCommand, requireDatabase } from '../../work/calling-context.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import { livingSagasHandler } from '../../work/saga-records.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
+import { jobLimits } from '../jobs/limits.ts';
 import { sagaOperations } from './administration.ts';
 import type { Attempt } from './attempt.ts';
 import { sagasMigrations } from './migration.ts';
@@ -115,15 +115,21 @@ export class SagasFeature implements Feature {
 	}
 
 	#open(service: string, unit: UnitOfWork): Sagas {
-		const { host, telemetry, peers } = this.#parts;
+		const { host, telemetry, peers, limits } = this.#parts;
 		const { database } = unit;
 		const owner = `${peers.instance}/${uuidV7(host.clock, host.random)}`;
 		const log = loggerOf(telemetry, service);
 		const commands = new Map<string, SagaCommand>();
-		const count = new SagaCount({ database, clock: host.clock, telemetry, commands, log });
+		const count = new SagaCount({ database, clock: host.clock, telemetry, commands, log, limits });
 		const wake = (): void => keeper.wake();
 		const owners = database.shared
-			? new Membership({ database, clock: host.clock, group: 'sagas', name: owner })
+			? new Membership({
+					database,
+					clock: host.clock,
+					group: 'sagas',
+					name: owner,
+					leaseMs: limits.leaseMs,
+				})
 			: undefined;
 		const runner = new SagaRunner({
 			unit,
@@ -136,9 +142,19 @@ export class SagasFeature implements Feature {
 			released: wake,
 			spans: telemetry.spans,
 		});
-		const parts = { database, owner, owners, runner, count, commands, clock: host.clock, log };
+		const parts = {
+			database,
+			owner,
+			owners,
+			runner,
+			count,
+			commands,
+			clock: host.clock,
+			log,
+			limits,
+		};
 		const keeper = new SagaKeeper(parts);
-		unit.join(new Signalling(database, host.clock, wake));
+		unit.join(new Signalling(unit, host.clock, wake));
 		return { unit, runner, keeper, commands };
 	}
 }
@@ -175,6 +191,7 @@ function handleOf(attempt: Attempt): Saga<unknown, Needs> {
 
 /** Rounds up, because the database holds whole milliseconds. */
 function checkedMs(ms: number): number {
-	if (ms >= 0 && (ms <= limits.jobDelayMs || ms === Number.POSITIVE_INFINITY)) return Math.ceil(ms);
+	if (ms >= 0 && (ms <= jobLimits.delayMaxMs || ms === Number.POSITIVE_INFINITY))
+		return Math.ceil(ms);
 	throw new TypeError(`A saga was to wait for ${ms} ms, but may wait for 0 to 10 years.`);
 }

@@ -1,4 +1,4 @@
-import { limits } from '../../limits.ts';
+import { defaultLimits, type Limits } from '../../limits.ts';
 
 /** A step of a run, as its journal knows it. */
 export interface Entry {
@@ -33,11 +33,13 @@ export interface Changes {
 export class Journal {
 	readonly #entries: Map<string, Entry>;
 	#number: number;
+	readonly #stepsMax: number;
 	readonly #unwritten = new Map<string, Entry>();
 	readonly #taken = new Set<number>();
 	#hasProgressed = false;
 
-	constructor(entries: readonly Entry[] = []) {
+	constructor(entries: readonly Entry[] = [], { sagaSteps }: Limits = defaultLimits) {
+		this.#stepsMax = sagaSteps;
 		this.#entries = new Map(entries.map((entry) => [entry.step, entry]));
 		this.#number = Math.max(0, ...entries.map(({ number }) => number));
 	}
@@ -109,8 +111,8 @@ export class Journal {
 	/** @throws {TypeError} The run has too many steps. */
 	#place(change: Omit<Entry, 'number'>): Entry {
 		const known = this.#entries.get(change.step);
-		if (known === undefined && this.#entries.size >= limits.sagaSteps) {
-			throw new TypeError(`a saga has at most ${limits.sagaSteps} steps`);
+		if (known === undefined && this.#entries.size >= this.#stepsMax) {
+			throw new TypeError(`a saga has at most ${this.#stepsMax} steps (limit 'sagaSteps')`);
 		}
 		// A step that was compensated keeps its place.
 		const number = change.state === 'undone' && known ? known.number : ++this.#number;

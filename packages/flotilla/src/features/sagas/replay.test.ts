@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { DeclaredError } from '../../contract/declared-error.ts';
+import { defaultLimits } from '../../limits.ts';
 import { Attempt } from './attempt.ts';
 import { type Changes, type Entry, Journal } from './journal.ts';
 import type { Ending } from './saga.ts';
@@ -101,6 +102,7 @@ class World {
 				await write(changes, committed);
 				return changes;
 			},
+			limits: defaultLimits,
 		});
 		const ending = await Promise.race([s.run(() => code(s)), crashed.promise]);
 		if (ending !== undefined) await Promise.race([write(journal.unwritten), crashed.promise]);

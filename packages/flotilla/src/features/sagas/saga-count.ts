@@ -2,9 +2,10 @@ import type { Logger } from '../../call/logger.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { Gauge } from '../../telemetry/series.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { sagaLimits } from './limits.ts';
 import { countSagas, deleteEndedSagas, type SagasCounted } from './saga-store.ts';
 import { sagaStateOf } from './stored-names.ts';
 
@@ -17,6 +18,7 @@ export interface SagaCountParts {
 	/** The commands of this version, by address. */
 	readonly commands: ReadonlyMap<string, unknown>;
 	readonly log: Logger;
+	readonly limits: Limits;
 }
 
 /** Counts the sagas of a service at intervals, and deletes those that ended long ago. */
@@ -48,18 +50,21 @@ export class SagaCount {
 
 	/** Counts the sagas, unless that was done a moment ago. */
 	async refresh(): Promise<void> {
-		const { database, clock } = this.#parts;
+		const { database, clock, limits } = this.#parts;
 		const sinceMs = clock.monotonicMs() - this.#countedMs;
-		if (sinceMs < limits.sagasCountedEveryMs) return;
+		if (sinceMs < sagaLimits.countIntervalMs) return;
 		this.#countedMs = clock.monotonicMs();
 		const counts = await database.snapshot(countSagas, 'read-committed');
 		for (const [state, gauge] of this.#gauges) {
 			gauge.value = sumOf(counts.filter((count) => count.state === state));
 		}
-		this.#isFull = sumOf(counts) >= limits.sagasKept;
+		this.#isFull = sumOf(counts) >= limits.pendingSagas;
 		for (const { operation } of counts) this.#check(operation);
 		const now = sharedNow(database, clock);
-		await database.transaction((session) => deleteEndedSagas(session, now), 'read-committed');
+		await database.transaction(
+			(session) => deleteEndedSagas(session, now, limits.sagaRetentionMs),
+			'read-committed',
+		);
 	}
 
 	/** Warns once of sagas that wait for another version of the service. */

@@ -1,10 +1,12 @@
 import type { Logger } from '../../call/logger.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import type { Membership } from '../../database/membership.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
+import { sagaLimits } from './limits.ts';
 import type { SagaCount } from './saga-count.ts';
 import type { SagaRunner } from './saga-runner.ts';
 import {
@@ -27,6 +29,7 @@ export interface SagaKeeperParts {
 	readonly commands: ReadonlyMap<string, unknown>;
 	readonly clock: Clock;
 	readonly log: Logger;
+	readonly limits: Limits;
 }
 
 /**
@@ -48,7 +51,7 @@ export class SagaKeeper {
 				await parts.count.refresh();
 				this.#task.wakeIn(waitMs);
 			},
-			retryDelayMs: limits.pollEveryMs,
+			retryDelayMs: databaseLimits.pollIntervalMs,
 			onError: (error) => parts.log.warn('sagas could not be read', { error: String(error) }),
 		});
 	}
@@ -83,16 +86,16 @@ export class SagaKeeper {
 
 	/** Takes idle sagas, as far as there is room. Returns the time until the next look. */
 	async #takeIdle(): Promise<number> {
-		const { database, owner, owners, runner, commands, clock } = this.#parts;
+		const { database, owner, owners, runner, commands, clock, limits } = this.#parts;
 		const hasSagas = await database.snapshot(hasSagasUnderWay, 'read-committed');
-		if (!hasSagas) return limits.sagasCountedEveryMs;
+		if (!hasSagas) return sagaLimits.countIntervalMs;
 		await owners?.enter();
 		const living = (await owners?.find()) ?? [];
 		const { taken } = runner;
-		const room = (depth: number): number => limits.sagasUnderWay - (taken.get(depth) ?? 0);
+		const room = (depth: number): number => limits.sagaConcurrency - (taken.get(depth) ?? 0);
 		const fullDepths = [...taken.keys()].filter((depth) => room(depth) <= 0);
 		const others = living.filter((one) => one !== owner);
-		const limit = runner.running.length + limits.sagasTakenAtOnce;
+		const limit = runner.running.length + sagaLimits.takeoverBatchSize;
 		const by = { others, fullDepths, limit, commands: [...commands.keys()] };
 		const now = sharedNow(database, clock);
 		const { found, nowMs, nextMs } = await database.snapshot(
@@ -102,7 +105,9 @@ export class SagaKeeper {
 		if (nowMs < this.#lookedAtMs) await database.transaction(retryFailedSagas, 'read-committed');
 		this.#lookedAtMs = nowMs;
 		// Asked after the query: one that it has found may have begun here meanwhile.
-		const idle = found.filter(({ id }) => !runner.isRunning(id)).slice(0, limits.sagasTakenAtOnce);
+		const idle = found
+			.filter(({ id }) => !runner.isRunning(id))
+			.slice(0, sagaLimits.takeoverBatchSize);
 		const sagas = [...Map.groupBy(idle, ({ depth }) => depth)].flatMap(([depth, ofDepth]) =>
 			ofDepth.slice(0, room(depth)),
 		);
@@ -115,6 +120,9 @@ export class SagaKeeper {
 		}
 		if (found.length === limit && (idle.length === 0 || sagas.length > 0)) this.#task.wake();
 		// The clock may be set back, and other instances may end without a word.
-		return Math.min(nextMs, database.shared ? limits.pollEveryMs : limits.sagasCountedEveryMs);
+		return Math.min(
+			nextMs,
+			database.shared ? databaseLimits.pollIntervalMs : sagaLimits.countIntervalMs,
+		);
 	}
 }

@@ -6,10 +6,11 @@ import type { Sql } from '../../database/sql.ts';
 import { storableText, stringOf } from '../../errors/error-text.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import { type RecordKey, replaceRecord } from '../../work/idempotency-store.ts';
 import { recordExpiry } from '../../work/unit-of-work.ts';
 import type { Changes, Journal } from './journal.ts';
+import { sagaLimits } from './limits.ts';
 import type { Decision } from './saga.ts';
 import type { SagaCalls } from './saga-calls.ts';
 import { type NextState, type OwnedSaga, writeSaga } from './saga-store.ts';
@@ -22,6 +23,7 @@ export interface SagaRecorderParts {
 	readonly log: Logger;
 	/** Called when the answer of a command is recorded. */
 	readonly answered: (key: RecordKey) => void;
+	readonly limits: Limits;
 }
 
 /** Records the progress of sagas in the database of their service. */
@@ -82,7 +84,7 @@ export class SagaRecorder {
 			case 'block': {
 				const { attempts, bugs } = decision;
 				const isBlocked = decision.next === 'block';
-				const error = storableText(describe(decision.error).slice(0, limits.sagaErrorLength));
+				const error = storableText(describe(decision.error).slice(0, sagaLimits.errorLength));
 				const message = isBlocked ? 'a saga is blocked' : 'a saga failed and will go on';
 				// The log line belongs to the trace of the saga.
 				runInContext(
@@ -117,7 +119,7 @@ export class SagaRecorder {
 		const outcome = isAnswer ? 'answered' : JSON.stringify(decision.refusal);
 		const changes = journal.unwritten;
 		const { recordKey } = calls;
-		const expiresAtMs = recordExpiry(this.#parts.clock.wallMs());
+		const expiresAtMs = recordExpiry(this.#parts.clock.wallMs(), this.#parts.limits);
 		await this.#parts.database.transaction(async (session) => {
 			const next: NextState = { state: 'ended', outcome };
 			await writeSaga(session, saga, { ...changes, next, now: this.now });

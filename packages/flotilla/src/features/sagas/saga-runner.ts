@@ -2,11 +2,12 @@ import type { CallContext } from '../../call/call-context.ts';
 import type { Logger } from '../../call/logger.ts';
 import { pause } from '../../call/pause.ts';
 import { originOf } from '../../context/origin.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import type { Membership } from '../../database/membership.ts';
 import type { Sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { SpanRing } from '../../telemetry/spans.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
@@ -54,8 +55,13 @@ export class SagaRunner {
 			database: unit.database,
 			clock: host.clock,
 			log,
+			limits: unit.limits,
 			answered: (key) => this.#commands?.laterAnswers.recorded(key),
 		});
+	}
+
+	get #limits(): Limits {
+		return this.#parts.unit.limits;
 	}
 
 	/** Sets the commands of the service, which wait for their sagas. */
@@ -90,12 +96,12 @@ export class SagaRunner {
 	async begin(call: CallContext): Promise<never> {
 		const { operation, idempotencyKey, depth, commandId: id } = call;
 		if (this.#parts.count.isFull) {
-			const message = `${operation.address} did not begin: this service has ${limits.sagasKept} sagas that have not ended.`;
+			const message = `${operation.address} did not begin: this service has ${this.#limits.pendingSagas} unfinished sagas (limit 'pendingSagas').`;
 			throw new FlotillaError('FLOTILLA_OVERLOADED', message);
 		}
 		const input = JSON.stringify(call.sent.input) ?? '';
-		if (input.length > limits.sagaInputLength) {
-			const message = `${operation.address} did not begin: its input has ${input.length} characters, and a saga may have ${limits.sagaInputLength}.`;
+		if (input.length > this.#limits.sagaInputLength) {
+			const message = `${operation.address} did not begin: its input has ${input.length} characters, more than ${this.#limits.sagaInputLength} (limit 'sagaInputLength').`;
 			const details = { operation: operation.address };
 			throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details });
 		}
@@ -130,19 +136,20 @@ export class SagaRunner {
 		const command = this.#parts.commands.get(operation);
 		if (this.#isClosed || this.#running.has(id) || command === undefined) return;
 		const taken = this.#taken.get(depth) ?? 0;
-		if (taken >= limits.sagasUnderWay) return;
+		if (taken >= this.#limits.sagaConcurrency) return;
 		this.#taken.set(depth, taken + 1);
 		this.#running.add(id);
-		void this.#drive(saga, new Journal(entries), command)
+		void this.#drive(saga, new Journal(entries, this.#limits), command)
 			.catch(async (error: unknown) => {
 				this.#log('a saga could not be recorded', saga, error);
 				// The database has no pause for it either, so the keeper would take it again at once.
-				if (!this.#isClosed) await pause(this.#parts.host.clock, limits.pollEveryMs, undefined);
+				if (!this.#isClosed)
+					await pause(this.#parts.host.clock, databaseLimits.pollIntervalMs, undefined);
 				return false;
 			})
 			.then((hasEnded) => {
 				const before = this.#taken.get(depth) ?? 0;
-				const wasFull = before >= limits.sagasUnderWay;
+				const wasFull = before >= this.#limits.sagaConcurrency;
 				this.#taken.set(depth, before - 1);
 				this.#running.delete(id);
 				if (!hasEnded || wasFull) this.#parts.released();
@@ -190,6 +197,7 @@ export class SagaRunner {
 		const attempt = new Attempt({
 			journal,
 			clock: host.clock,
+			limits: unit.limits,
 			within: calls.within,
 			hadNoEffect: calls.hadNoEffect,
 			isCompensating: saga.refusal !== undefined,

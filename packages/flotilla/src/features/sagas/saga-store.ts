@@ -1,8 +1,8 @@
 import { list, type Sql, sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
 import type { Changes, Entry } from './journal.ts';
+import { sagaLimits } from './limits.ts';
 import type { Progress, Refusal } from './saga.ts';
 
 /** Runs statements of a transaction that return no rows. */
@@ -239,11 +239,15 @@ export async function countSagas(session: SqlSession): Promise<readonly SagasCou
 }
 
 /** Deletes some of the sagas that ended long ago, with their journals. */
-export async function deleteEndedSagas(session: SqlSession, now: Sql): Promise<void> {
+export async function deleteEndedSagas(
+	session: SqlSession,
+	now: Sql,
+	retentionMs: number,
+): Promise<void> {
 	const { rows } = await session.query(sql`
 		select id from flotilla_sagas
-		where state = 'ended' and wake_at_ms < ${now} - ${limits.sagasEndedKeptMs}
-		limit ${limits.sagasTakenAtOnce}`);
+		where state = 'ended' and wake_at_ms < ${now} - ${retentionMs}
+		limit ${sagaLimits.takeoverBatchSize}`);
 	if (rows.length === 0) return;
 	const ids = list(rows.map(({ id }) => String(id)));
 	await session.query(sql`delete from flotilla_saga_steps where saga in (${ids})`);

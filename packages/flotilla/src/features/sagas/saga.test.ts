@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DeclaredError } from '../../contract/declared-error.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import { type Entry, Journal } from './journal.ts';
+import { sagaLimits } from './limits.ts';
 import { type Decision, decide, type Ending, type Progress } from './saga.ts';
 
 const fresh: Progress = { operation: 'trips@1/book', refusal: undefined, attempts: 0, bugs: 0 };
@@ -40,7 +41,7 @@ test('a declared error compensates only outcomes that are known, and the others 
 
 test('a bug blocks a saga after five failures, and a service that is away never does', () => {
 	const bug = decideOften(fresh, { type: 'failed', error: new TypeError('x is undefined') });
-	assert.deepEqual([bug.last.next, bug.tries], ['block', limits.sagaBugs]);
+	assert.deepEqual([bug.last.next, bug.tries], ['block', sagaLimits.sagaBugs]);
 	const { tries } = decideOften(fresh, { type: 'failed', error: away });
 	assert.equal(tries, 1_000);
 });
@@ -91,7 +92,7 @@ test('a saga has a limited number of steps', () => {
 	const journal = new Journal();
 	const note = (step: string): Entry =>
 		journal.note({ step, state: 'begun', value: '', isCompensable: false });
-	for (let count = 0; count < limits.sagaSteps; count++) note(`${count}`);
+	for (let count = 0; count < defaultLimits.sagaSteps; count++) note(`${count}`);
 	note('0');
 	assert.throws(() => note('one more'), /at most 1000 steps/);
 });

@@ -2,8 +2,8 @@ import { type DeclaredError, isDeclaredError } from '../../contract/declared-err
 import { errorTable, isErrorCode } from '../../errors/error-table.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import { backoffMs } from '../../host/backoff.ts';
-import { limits } from '../../limits.ts';
 import type { Journal } from './journal.ts';
+import { sagaLimits } from './limits.ts';
 
 /** Why a saga is compensated, which is also the answer of its command. */
 export type Refusal =
@@ -108,9 +108,11 @@ function afterFailure(progress: Progress, error: unknown): Decision {
 	const attempts = progress.attempts + 1;
 	const bugs = progress.bugs + (isAway(error) ? 0 : 1);
 	const isCompensating = progress.refusal !== undefined;
-	const isBlocked = isCompensating ? attempts >= limits.sagaUndoAttempts : bugs >= limits.sagaBugs;
+	const isBlocked = isCompensating
+		? attempts >= sagaLimits.sagaUndoAttempts
+		: bugs >= sagaLimits.sagaBugs;
 	if (isBlocked) return { next: 'block', attempts, bugs, error };
-	const pauseMs = backoffMs(attempts, retryFirstMs, limits.sagaRetryMaxMs);
+	const pauseMs = backoffMs(attempts, retryFirstMs, sagaLimits.sagaRetryMaxMs);
 	return { next: 'retry', pauseMs, attempts, bugs, error };
 }
 

@@ -2,7 +2,9 @@ import { sharedNow } from '../../database/shared-clock.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
+import type { Limits } from '../../limits.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
+import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { tellSaga } from './signals.ts';
 import { storedValue } from './stored-value.ts';
 
@@ -20,12 +22,14 @@ export class Signalling implements TransactionPart {
 	readonly #database: Database;
 	readonly #clock: Clock;
 	readonly #wake: () => void;
+	readonly #limits: Limits;
 
 	/** @param wake Called when sagas may have been told, here or in another process. */
-	constructor(database: Database, clock: Clock, wake: () => void) {
+	constructor({ database, limits }: UnitOfWork, clock: Clock, wake: () => void) {
 		this.#database = database;
 		this.#clock = clock;
 		this.#wake = wake;
+		this.#limits = limits;
 		database.onNotify((message) => {
 			// An empty message means that any other one may have been lost.
 			if (message === sagasMessage || message === '') wake();
@@ -40,7 +44,7 @@ export class Signalling implements TransactionPart {
 				const message = `The signal '${name}' was given after its transaction had ended, and is lost.`;
 				throw new FlotillaError('FLOTILLA_TX_CLOSED', message);
 			}
-			signals.push({ id, name, value: storedValue(data) });
+			signals.push({ id, name, value: storedValue(data, this.#limits) });
 		};
 		return {
 			members: { signal },

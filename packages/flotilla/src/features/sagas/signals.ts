@@ -1,7 +1,7 @@
 import { type Sql, sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import { sagaLimits } from './limits.ts';
 import type { WaitInputs } from './waits.ts';
 
 /** Queues a signal for a saga that has not ended, and wakes it. */
@@ -16,8 +16,8 @@ export async function tellSaga(
 	if (changes === 0) return;
 	const { rows } = await session.query(sql`
 		select count(*) as waiting from flotilla_saga_signals where saga = ${id}`);
-	if (Number(rows[0]?.waiting) >= limits.sagaSignals) {
-		const message = `The signal '${name}' was refused: the saga ${id} has ${limits.sagaSignals} signals that it has not taken.`;
+	if (Number(rows[0]?.waiting) >= sagaLimits.queuedSignals) {
+		const message = `The signal '${name}' was refused: the saga ${id} has ${sagaLimits.queuedSignals} signals that it has not taken.`;
 		throw new FlotillaError('FLOTILLA_OVERLOADED', message);
 	}
 	await session.query(sql`

@@ -1,6 +1,6 @@
 import { isDeclaredError } from '../../contract/declared-error.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
+import { telemetryLimits } from '../../telemetry/limits.ts';
 import type { SpanShape } from '../../telemetry/spans.ts';
 import { partNameOf } from './stored-names.ts';
 
@@ -31,6 +31,9 @@ export function stepShape(
 		...shape,
 		outcome:
 			isDeclaredError(error) || isFlotillaError(error) ? error.code : 'FLOTILLA_HANDLER_FAILED',
-		attributes: { ...attributes, 'error.message': message.slice(0, limits.spanErrorLength) },
+		attributes: {
+			...attributes,
+			'error.message': message.slice(0, telemetryLimits.spanErrorLength),
+		},
 	};
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DeclaredError } from '../../contract/declared-error.ts';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import { readValue, storedValue } from './stored-value.ts';
 
 test('a step gets back after a crash exactly what it returned', () => {
@@ -14,7 +14,7 @@ test('a step gets back after a crash exactly what it returned', () => {
 		[1, { a: true }],
 		{ ok: false, error: declined },
 	]) {
-		assert.deepEqual(readValue(storedValue(value)), value);
+		assert.deepEqual(readValue(storedValue(value, defaultLimits)), value);
 	}
 });
 
@@ -27,8 +27,14 @@ test('a result that JSON would change is refused', () => {
 		new Map(),
 		'a\0b',
 	];
-	for (const value of refused) assert.throws(() => storedValue(value), TypeError);
-	assert.throws(() => storedValue({ at: new Date(0) }), /'at' is an instance of Date/);
-	storedValue('x'.repeat(limits.sagaValueLength - 2));
-	assert.throws(() => storedValue('x'.repeat(limits.sagaValueLength - 1)), /262144/);
+	for (const value of refused) assert.throws(() => storedValue(value, defaultLimits), TypeError);
+	assert.throws(
+		() => storedValue({ at: new Date(0) }, defaultLimits),
+		/'at' is an instance of Date/,
+	);
+	storedValue('x'.repeat(defaultLimits.sagaValueLength - 2), defaultLimits);
+	assert.throws(
+		() => storedValue('x'.repeat(defaultLimits.sagaValueLength - 1), defaultLimits),
+		/262144/,
+	);
 });

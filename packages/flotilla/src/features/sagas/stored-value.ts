@@ -1,6 +1,6 @@
 import { DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
 import { textProblem } from '../../contract/json-value.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 
 /**
  * The result of a step as JSON text; empty for `undefined`. Declared errors in it are kept, because clients return
@@ -8,11 +8,11 @@ import { limits } from '../../limits.ts';
  *
  * @throws {TypeError} JSON would change the value, which would then differ after a crash.
  */
-export function storedValue(value: unknown): string {
+export function storedValue(value: unknown, limits: Limits): string {
 	const text = JSON.stringify(value, losslessReplacer) ?? '';
 	if (text.length <= limits.sagaValueLength) return text;
 	throw new TypeError(
-		`it has ${text.length} characters as JSON, and the limit is ${limits.sagaValueLength}`,
+		`it has ${text.length} characters as JSON, more than ${limits.sagaValueLength} (limit 'sagaValueLength')`,
 	);
 }
 

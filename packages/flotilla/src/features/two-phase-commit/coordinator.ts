@@ -5,7 +5,6 @@ import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Database } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
-import { limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { Peers } from '../../transport/discovery/peers.ts';
 import type { CommandRunner } from '../../work/command.ts';
@@ -18,6 +17,7 @@ import {
 	listCommits,
 	recover,
 } from './decisions.ts';
+import { commitLimits } from './limits.ts';
 import type { OutcomeMessage } from './messages.ts';
 import { answerTo, type Outcome } from './protocol.ts';
 
@@ -44,7 +44,7 @@ export class Coordinator {
 		this.#parts = parts;
 		this.#task = new BackgroundTask({
 			clock: parts.host.clock,
-			intervalMs: limits.leftTransactionsReadEveryMs,
+			intervalMs: commitLimits.recoveryIntervalMs,
 			run: () => this.#tellLeft(),
 			onError: (error) => {
 				const fields = { service: parts.service, error: String(error) };
@@ -55,7 +55,7 @@ export class Coordinator {
 
 	/** Starts to poll for commits that a crashed process has left. */
 	start(): void {
-		this.#task.start(limits.leftTransactionsReadEveryMs);
+		this.#task.start(commitLimits.recoveryIntervalMs);
 	}
 
 	close(): void {
@@ -138,7 +138,11 @@ export class Coordinator {
 	): Promise<void> {
 		const { clock, faults } = this.#parts.host;
 		if (faults?.strikes('point.outcome-untold') === true) return;
-		await within(clock, limits.outcomeToldMs, this.#tell(transaction, participants, outcome));
+		await within(
+			clock,
+			commitLimits.visibilityWaitMs,
+			this.#tell(transaction, participants, outcome),
+		);
 	}
 
 	/** Tells all participants once. A commit is forgotten when all of them know it. Never rejects. */

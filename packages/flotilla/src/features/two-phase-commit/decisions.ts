@@ -2,7 +2,8 @@ import type { Migration } from '../../database/migration.ts';
 import type { Writer } from '../../database/session.ts';
 import { sql } from '../../database/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
-import { limits } from '../../limits.ts';
+import { formatLimits } from '../../host/format-limits.ts';
+import { commitLimits } from './limits.ts';
 import type { Outcome } from './protocol.ts';
 
 /**
@@ -60,7 +61,7 @@ export function recover(database: Database, transaction: string, nowMs: number):
 		// No coordinator of that time can still decide.
 		await session.query(sql`
 			delete from flotilla_decisions
-			where outcome = 'abort' and decided_at_ms < ${nowMs - limits.recordsKeptMs}`);
+			where outcome = 'abort' and decided_at_ms < ${nowMs - formatLimits.idempotencyWindowMs}`);
 		return (await findOutcome(session, transaction)) as Outcome;
 	}, 'read-committed');
 }
@@ -68,7 +69,7 @@ export function recover(database: Database, transaction: string, nowMs: number):
 export async function listCommits(session: SqlSession): Promise<readonly Decision[]> {
 	const { rows } = await session.query(sql`
 		select id, participants from flotilla_decisions where outcome = 'commit'
-		order by decided_at_ms limit ${limits.decisionsReadAtOnce}`);
+		order by decided_at_ms limit ${commitLimits.decisionBatchSize}`);
 	return rows.map(({ id, participants }) => ({
 		transaction: String(id),
 		participants: JSON.parse(String(participants)),

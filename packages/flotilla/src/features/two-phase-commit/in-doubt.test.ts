@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { limits } from '../../limits.ts';
 import { InDoubt } from './in-doubt.ts';
+import { commitLimits } from './limits.ts';
 
-const second = limits.doubtAskedEveryMs;
+const second = commitLimits.inDoubtPollIntervalMs;
 
 test('a participant asks the coordinating instance after a while, and any other one if that is gone', () => {
 	const doubts = new InDoubt();
@@ -35,7 +35,7 @@ test('it also asks about transactions that a process left behind, and forgets th
 test('a transaction that waits too long is reported once', () => {
 	const doubts = new InDoubt();
 	doubts.found(['wallets/1'], 5);
-	assert.deepEqual(doubts.overdue(limits.doubtReportedMs), []);
-	assert.deepEqual(doubts.overdue(limits.doubtReportedMs + 5), ['wallets/1']);
-	assert.deepEqual(doubts.overdue(limits.doubtReportedMs + 6), []);
+	assert.deepEqual(doubts.overdue(commitLimits.inDoubtWarningMs), []);
+	assert.deepEqual(doubts.overdue(commitLimits.inDoubtWarningMs + 5), ['wallets/1']);
+	assert.deepEqual(doubts.overdue(commitLimits.inDoubtWarningMs + 6), []);
 });

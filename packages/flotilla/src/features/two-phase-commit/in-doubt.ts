@@ -1,4 +1,4 @@
-import { limits } from '../../limits.ts';
+import { commitLimits } from './limits.ts';
 
 /** A question to the coordinator of a transaction. */
 export interface Question {
@@ -67,14 +67,15 @@ export class InDoubt {
 	unanswered(transaction: string, nowMs: number, isGone: boolean): void {
 		const doubt = this.#doubts.get(transaction);
 		if (doubt === undefined) return;
-		doubt.askAtMs = nowMs + limits.doubtAskedEveryMs;
+		doubt.askAtMs = nowMs + commitLimits.inDoubtPollIntervalMs;
 		if (isGone) doubt.instance = undefined;
 	}
 
 	/** The transactions that have waited too long, each once. */
 	overdue(nowMs: number): readonly string[] {
 		const late = [...this.#doubts].filter(
-			([, { sinceMs, isReported }]) => !isReported && nowMs - sinceMs >= limits.doubtReportedMs,
+			([, { sinceMs, isReported }]) =>
+				!isReported && nowMs - sinceMs >= commitLimits.inDoubtWarningMs,
 		);
 		for (const [, doubt] of late) doubt.isReported = true;
 		return late.map(([transaction]) => transaction);
@@ -82,6 +83,6 @@ export class InDoubt {
 }
 
 function doubtOf(instance: string | undefined, nowMs: number): InDoubtTransaction {
-	const askAtMs = nowMs + limits.doubtAskedEveryMs;
+	const askAtMs = nowMs + commitLimits.inDoubtPollIntervalMs;
 	return { instance, sinceMs: nowMs, askAtMs, isReported: false };
 }

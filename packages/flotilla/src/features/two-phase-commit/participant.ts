@@ -2,11 +2,11 @@ import type { Branch } from '../../call/atomic-calls.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { PreparedTransaction } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
-import { limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { Peers } from '../../transport/discovery/peers.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { InDoubt } from './in-doubt.ts';
+import { commitLimits } from './limits.ts';
 import { coordinatorOf, type OutcomeQuestion } from './messages.ts';
 import type { Outcome } from './protocol.ts';
 
@@ -86,10 +86,9 @@ export class Participant {
 	}
 
 	#schedule(): void {
-		if (!this.#doubts.isEmpty) this.#task.wakeIn(limits.doubtAskedEveryMs);
+		if (!this.#doubts.isEmpty) this.#task.wakeIn(commitLimits.inDoubtPollIntervalMs);
 		// In an embedded database, no other process can leave a transaction.
-		else if (this.#parts.unit.database.shared)
-			this.#task.wakeIn(limits.leftTransactionsReadEveryMs);
+		else if (this.#parts.unit.database.shared) this.#task.wakeIn(commitLimits.recoveryIntervalMs);
 	}
 
 	async #look(): Promise<void> {

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import type { RandomSource } from '../../host/random.ts';
 import { type Endpoint, staticRegistry } from '../../host/registry.ts';
+import { defaultLimits } from '../../limits.ts';
 import { CalledService } from './called-service.ts';
-import { usualPolicy } from './policy.ts';
 import type { Target } from './target.ts';
 
 /**
@@ -27,12 +27,16 @@ function shares(latenciesMs: readonly number[], callers: number, seed: number): 
 		connection: instances[endpoint.port],
 		connectedAtMs: 0,
 	});
-	const service = new CalledService('echo@1', usualPolicy, {
-		host: { clock, random: { next } as RandomSource },
-		registry: staticRegistry({ echo: instances.map((_, port) => ({ host: 'echo', port })) }),
-		links: { to } as never,
-		zone: undefined,
-	});
+	const service = new CalledService(
+		'echo@1',
+		{ concurrency: defaultLimits.callsPerService },
+		{
+			host: { clock, random: { next } as RandomSource },
+			registry: staticRegistry({ echo: instances.map((_, port) => ({ host: 'echo', port })) }),
+			links: { to } as never,
+			zone: undefined,
+		},
+	);
 	let calls = 0;
 	const call = (): void => {
 		const nowMs = clock.monotonicMs();

@@ -1,4 +1,5 @@
 import { uuidV7 } from '../../context/identifiers.ts';
+import { databaseLimits } from '../../database/limits.ts';
 import { Membership } from '../../database/membership.ts';
 import { migrate } from '../../database/migrate.ts';
 import type { Migration } from '../../database/migration.ts';
@@ -8,7 +9,7 @@ import type { Host } from '../../host/host.ts';
 import type { Address } from '../../host/network.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../../host/registry.ts';
 import { RegistryListeners } from '../../host/registry-listeners.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import { fieldsOf, number, optional, text, texts, whole } from '../fields.ts';
 import type { TransportOptions } from './peers.ts';
 
@@ -34,6 +35,7 @@ export interface DatabaseRegistryParts {
 	readonly transport: Omit<TransportOptions, 'registry'>;
 	/** The services of this process, with their major versions: `orders@1`. */
 	readonly serves: readonly string[];
+	readonly limits: Limits;
 }
 
 /** Processes that start together cause one look. */
@@ -59,8 +61,8 @@ export class DatabaseRegistry implements Registry {
 	 * @throws {FlotillaError} The errors of opening and migrating a database.
 	 */
 	static async open(parts: DatabaseRegistryParts): Promise<DatabaseRegistry> {
-		const { databases, folder, host } = parts;
-		const database = await databases.open(NAME, { folder: folder.path });
+		const { databases, folder, host, limits } = parts;
+		const database = await databases.open(NAME, { folder: folder.path, limits });
 		try {
 			await migrate(database, { platform: [leases], service: [] }, host);
 			const registry = new DatabaseRegistry(parts, database);
@@ -73,16 +75,21 @@ export class DatabaseRegistry implements Registry {
 	}
 
 	private constructor(parts: DatabaseRegistryParts, database: Database) {
-		const { folder, transport, host } = parts;
+		const {
+			folder,
+			transport,
+			host,
+			limits: { leaseMs },
+		} = parts;
 		const { clock, random } = host;
 		this.#parts = parts;
 		this.#database = database;
 		// A process that starts again is another member: its former address may be gone.
 		const name = `${transport.instance ?? folder.instance}/${uuidV7(clock, random)}`;
-		this.#membership = new Membership({ database, clock, group: 'instances', name });
+		this.#membership = new Membership({ database, clock, group: 'instances', name, leaseMs });
 		this.#poll = new BackgroundTask({
 			clock,
-			intervalMs: limits.pollEveryMs,
+			intervalMs: databaseLimits.pollIntervalMs,
 			run: () => this.#look(),
 		});
 		database.onNotify(() => this.#poll.wakeIn(SOON_MS));

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../../host/registry.ts';
+import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
 import type { ClientConnection } from '../client-connection.ts';
@@ -72,6 +73,7 @@ async function openInstances(
 		registry,
 		zone: 'here',
 		policies: {},
+		limits: defaultLimits,
 	});
 	opened.defer(() => instances.close());
 	const service = instances.service('orders@1');
@@ -303,6 +305,7 @@ test('a call to a major version that runs nowhere tells which one does, and wher
 			serves: [],
 			policies: {},
 			registry: staticRegistry({ [name]: addresses }),
+			limits: defaultLimits,
 		});
 		opened.defer(() => instances.close());
 		await assert.rejects(async () => instances.service('orders@2').choose(), {

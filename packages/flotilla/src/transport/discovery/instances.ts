@@ -1,19 +1,22 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { type Registry, serviceName } from '../../host/registry.ts';
+import type { Limits } from '../../limits.ts';
 import type { ClientConnection } from '../client-connection.ts';
 import { CalledService, type LinkState } from './called-service.ts';
 import { Links, type LinksParts } from './links.ts';
-import { type Policy, usualPolicy } from './policy.ts';
+import type { Policy } from './policy.ts';
 
 export interface InstancesParts extends LinksParts {
 	readonly registry: Registry;
 	readonly zone: string | undefined;
 	/** Differences from the usual policy, by name of the called service. */
 	readonly policies: Readonly<Record<string, Partial<Policy>>>;
+	readonly limits: Limits;
 }
 
 /** The services in other processes that this one calls, and the connections to their instances. */
 export class Instances {
+	readonly limits: Limits;
 	readonly #parts: InstancesParts;
 	readonly #links: Links;
 	readonly #services = new Map<string, CalledService>();
@@ -21,6 +24,7 @@ export class Instances {
 
 	constructor(parts: InstancesParts) {
 		this.#parts = parts;
+		this.limits = parts.limits;
 		this.#links = new Links(parts);
 		const { registry, telemetry } = parts;
 		const message = 'the registry cannot be read, so the last known instances count';
@@ -36,7 +40,7 @@ export class Instances {
 		let service = this.#services.get(name);
 		if (service === undefined) {
 			const { host, registry, zone, policies } = this.#parts;
-			const policy = { ...usualPolicy, ...policies[serviceName(name)] };
+			const policy = { concurrency: this.limits.callsPerService, ...policies[serviceName(name)] };
 			service = new CalledService(name, policy, { host, registry, zone, links: this.#links });
 			this.#services.set(name, service);
 		}

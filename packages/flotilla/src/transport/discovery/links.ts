@@ -3,9 +3,9 @@ import { BackgroundTask } from '../../host/background-task.ts';
 import { backoffMs } from '../../host/backoff.ts';
 import type { Host } from '../../host/host.ts';
 import type { Endpoint } from '../../host/registry.ts';
-import { limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { ClientConnection, type ConnectParts } from '../client-connection.ts';
+import { transportLimits } from '../limits.ts';
 
 export interface LinksParts
 	extends Pick<ConnectParts, 'token' | 'tls' | 'mesh' | 'instance' | 'serves'> {
@@ -85,7 +85,7 @@ export class Links {
 		const ended = (connection: ClientConnection, reason?: FlotillaError): void => {
 			if (link.connection === connection) link.connection = undefined;
 			const livedMs = host.clock.monotonicMs() - beganMs;
-			link.failures = livedMs > limits.instancePauseMaxMs ? 0 : link.failures + 1;
+			link.failures = livedMs > transportLimits.reconnectBackoffMaxMs ? 0 : link.failures + 1;
 			this.#pause(link);
 			if (reason === undefined) return;
 			link.failure = reason;
@@ -117,7 +117,7 @@ export class Links {
 				link.connectedAtMs = host.clock.monotonicMs();
 			}
 			telemetry.log('debug', 'connected to an instance', logFields(endpoint, connection));
-			this.#heartbeat.wakeIn(limits.pingEveryMs);
+			this.#heartbeat.wakeIn(transportLimits.pingIntervalMs);
 			return connection;
 		} catch (error) {
 			link.connecting = undefined;
@@ -149,8 +149,8 @@ export class Links {
 		const { clock, random } = this.#parts.host;
 		const longestMs = backoffMs(
 			link.failures + 1,
-			limits.instancePauseFirstMs,
-			limits.instancePauseMaxMs,
+			transportLimits.reconnectBackoffMinMs,
+			transportLimits.reconnectBackoffMaxMs,
 		);
 		link.pausedUntilMs = clock.monotonicMs() + longestMs * (0.5 + random.next() / 2);
 	}
@@ -175,7 +175,7 @@ export class Links {
 	#keepAlive(): void {
 		const nowMs = this.#parts.host.clock.monotonicMs();
 		for (const connection of [...this.#connections]) connection.keepAlive(nowMs);
-		if (this.#connections.size > 0) this.#heartbeat.wakeIn(limits.pingEveryMs);
+		if (this.#connections.size > 0) this.#heartbeat.wakeIn(transportLimits.pingIntervalMs);
 	}
 }
 

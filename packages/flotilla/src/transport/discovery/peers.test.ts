@@ -3,11 +3,12 @@ import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { meanwhile } from '../../call/testing-meanwhile.ts';
 import type { FlotillaError } from '../../errors/flotilla-error.ts';
+import { formatLimits } from '../../host/format-limits.ts';
 import type { Host } from '../../host/host.ts';
 import type { LogRecord } from '../../host/logs.ts';
 import type { Address } from '../../host/network.ts';
 import { type Registry, staticRegistry } from '../../host/registry.ts';
-import { limits } from '../../limits.ts';
+import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
 import { frameKind, textOf } from '../frame.ts';
@@ -38,7 +39,15 @@ function peersOf(
 	const telemetry = new Telemetry({ clock, logs });
 	const listen = { host: '127.0.0.1', port: 0 };
 	const transport = { registry, listen, token: rawToken };
-	const peers = new Peers({ host, telemetry, instance, serves, transport, policies: {} });
+	const peers = new Peers({
+		host,
+		telemetry,
+		instance,
+		serves,
+		transport,
+		policies: {},
+		limits: defaultLimits,
+	});
 	opened.defer(async () => {
 		await peers.drain();
 		peers.close();
@@ -56,12 +65,12 @@ async function codeOf(answer: Promise<unknown>): Promise<string> {
 test('a request that exceeds the frame limit is refused and leaves no state behind', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { peers, clock, listeners } = await openPeers(opened);
-	const long = 'x'.repeat(limits.frameBytes);
+	const long = 'x'.repeat(formatLimits.frameBytes);
 	const answered = codeOf(peers.ask({ service: 'mail' }, 'event', long));
 	await meanwhile(clock, (listeners[0] as RawListener).admit('mail'));
 	assert.equal(await meanwhile(clock, answered), 'FLOTILLA_BODY_TOO_LARGE');
 	// The timeout for a response passes although there was no request.
-	clock.advance(limits.deliveryAnswerMs);
+	clock.advance(defaultLimits.peerTimeoutMs);
 });
 
 const refusal = { code: 'FLOTILLA_NOT_LISTENING', message: 'No.', effect: 'none' };
@@ -190,7 +199,7 @@ test('an instance gets the same answers from itself as from another one', async 
 test('a handler name that a frame cannot carry is refused where it is given', async () => {
 	await using opened = new AsyncDisposableStack();
 	const mail = peersOf(opened, 'mail-1', ['mail@1'], staticRegistry({}));
-	const longest = 'x'.repeat(limits.handlerNameLength);
+	const longest = 'x'.repeat(formatLimits.handlerNameLength);
 	mail.handle(longest, () => 'ok');
 	assert.equal((await mail.ask({ service: 'mail' }, longest, '')).length, 2);
 	for (const name of ['', `${longest}x`, 'two\nlines', 'naïve']) {

@@ -2,7 +2,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import type { Address, TlsOptions } from '../../host/network.ts';
 import { type Registry, serviceName } from '../../host/registry.ts';
-import { limits } from '../../limits.ts';
+import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { ask } from '../ask.ts';
 import type { ClientConnection } from '../client-connection.ts';
@@ -68,6 +68,7 @@ export interface PeersParts {
 	readonly serves: readonly string[];
 	/** Differences from the usual policy for calls, by name of the called service. */
 	readonly policies: Readonly<Record<string, Partial<Policy>>>;
+	readonly limits: Limits;
 }
 
 /** Any instance of a service, or the one with that name. */
@@ -87,7 +88,7 @@ export class Peers {
 
 	constructor(parts: PeersParts) {
 		this.#parts = parts;
-		const { host, telemetry, transport, instance, serves, policies } = parts;
+		const { host, telemetry, transport, instance, serves, policies, limits } = parts;
 		if (transport === undefined) return;
 		const { registry, token, tls, mesh, zone } = transport;
 		this.instances = new Instances({
@@ -101,6 +102,7 @@ export class Peers {
 			serves,
 			zone,
 			policies,
+			limits,
 		});
 	}
 
@@ -170,14 +172,17 @@ export class Peers {
 	 * network.
 	 *
 	 * @throws {FlotillaError} The error of the handler; `FLOTILLA_UNAVAILABLE` when no instance can be reached;
-	 *   `FLOTILLA_CONNECTION_LOST` when no answer arrives within `deliveryAnswerMs`, although the handler may
+	 *   `FLOTILLA_CONNECTION_LOST` when no answer arrives within the limit `peerTimeoutMs`, although the handler may
 	 *   have run.
 	 */
 	async ask(to: PeerAddress, name: string, body: Body): Promise<Uint8Array> {
 		checkHandlerName(name);
 		if (this.#isHere(to)) return new Promise((...settle) => this.#askHere(name, body, ...settle));
-		const { clock } = this.#parts.host;
-		const request = { name, body, of: to.service, clock, timeoutMs: limits.deliveryAnswerMs };
+		const {
+			host: { clock },
+			limits,
+		} = this.#parts;
+		const request = { name, body, of: to.service, clock, timeoutMs: limits.peerTimeoutMs };
 		return ask(await this.#connectionTo(to), request);
 	}
 

@@ -1,14 +1,13 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { nearest } from '../../errors/nearest.ts';
-import { limits } from '../../limits.ts';
 
 /** The bounds of the calls to one service in other processes. */
 export interface Policy {
-	/** The most calls in progress; further ones fail with `FLOTILLA_OVERLOADED`. 1,000 when absent. */
+	/** The most calls in progress; further ones fail with `FLOTILLA_OVERLOADED`. By default the limit `callsPerService`. */
 	readonly concurrency: number;
 	/**
 	 * The time after which an unanswered call is also sent to another instance, under the same idempotency
-	 * key. The first answer counts. When absent, 1 s for queries, and never for commands: the handlers of
+	 * key. The first answer counts. By default the limit `queryHedgeMs` for queries, and never for commands: the handlers of
 	 * both instances would do their work outside of the database twice.
 	 */
 	readonly attemptTimeoutMs?: number;
@@ -18,8 +17,6 @@ const BOUNDS: readonly string[] = ['concurrency', 'attemptTimeoutMs'] satisfies 
 
 /** Eleven days. No timer waits much longer. */
 export const BOUND_MAX = 1_000_000_000;
-
-export const usualPolicy: Policy = { concurrency: limits.callsToService };
 
 /**
  * Checks the policies of a program before it starts.

@@ -1,6 +1,6 @@
 import type { FlotillaError } from '../../errors/flotilla-error.ts';
-import { limits } from '../../limits.ts';
 import type { ClientConnection } from '../client-connection.ts';
+import { transportLimits } from '../limits.ts';
 import { type CallEnd, CircuitBreaker } from '../resilience/circuit-breaker.ts';
 import { RecentLatency } from '../resilience/recent-latency.ts';
 import type { Link } from './links.ts';
@@ -45,7 +45,7 @@ export class Target {
 		const { underWay } = connection;
 		if (!this.#isMeasured) return underWay * latencyCost(UNKNOWN_LATENCY_MS);
 		const ageMs = nowMs - this.link.connectedAtMs;
-		const start = Math.min(1, Math.max(0.1, ageMs / limits.slowStartMs));
+		const start = Math.min(1, Math.max(0.1, ageMs / transportLimits.slowStartMs));
 		// A call that waits takes at least that long. So an instance that lost its power gets hardly any others.
 		const silentMs = this.#callsUnderWay === 0 ? 0 : nowMs - this.#silentSinceMs;
 		const latencyMs = Math.max(this.#latency.at(nowMs), silentMs);

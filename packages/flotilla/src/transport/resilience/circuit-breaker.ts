@@ -1,6 +1,6 @@
 import type { ErrorCode } from '../../errors/error-table.ts';
 import { backoffMs } from '../../host/backoff.ts';
-import { limits } from '../../limits.ts';
+import { transportLimits } from '../limits.ts';
 import { RecentCounts } from './recent-counts.ts';
 
 /** The end of a call: `cancelled` says nothing about the callee. */
@@ -15,7 +15,7 @@ export type CallEnd = 'succeeded' | 'failed' | 'cancelled';
 export function isImpatience(code: ErrorCode, tookMs: number, usualMs: number): boolean {
 	return (
 		code === 'FLOTILLA_DEADLINE_EXCEEDED' &&
-		tookMs < Math.min(usualMs / 2, limits.breakerPatienceMs)
+		tookMs < Math.min(usualMs / 2, transportLimits.breakerMinDeadlineMs)
 	);
 }
 
@@ -31,7 +31,7 @@ export function isImpatience(code: ErrorCode, tookMs: number, usualMs: number): 
  */
 export class CircuitBreaker {
 	#state: 'closed' | 'open' | 'half-open' = 'closed';
-	#results = new RecentCounts(limits.breakerWindowMs);
+	#results = new RecentCounts(transportLimits.breakerWindowMs);
 	#failedProbes = 0;
 	#probeAtMs = 0;
 	/** Grows with each change of the state, so that calls from before it do not count. */
@@ -61,14 +61,14 @@ export class CircuitBreaker {
 	#count(hasFailed: boolean, nowMs: number): void {
 		this.#results.add(nowMs, hasFailed);
 		const { all, marked } = this.#results.at(nowMs);
-		if (all < limits.breakerCallsMin || marked * 2 < all) return;
+		if (all < transportLimits.breakerMinCalls || marked * 2 < all) return;
 		this.#failedProbes = 0;
 		this.#open(nowMs);
 	}
 
 	#judgeProbe(end: CallEnd, nowMs: number): void {
 		if (end === 'succeeded') {
-			this.#results = new RecentCounts(limits.breakerWindowMs);
+			this.#results = new RecentCounts(transportLimits.breakerWindowMs);
 			this.#enter('closed');
 		} else if (end === 'failed') {
 			this.#failedProbes++;
@@ -78,7 +78,12 @@ export class CircuitBreaker {
 
 	#open(nowMs: number): void {
 		this.#probeAtMs =
-			nowMs + backoffMs(this.#failedProbes + 1, limits.breakerOpenFirstMs, limits.breakerOpenMaxMs);
+			nowMs +
+			backoffMs(
+				this.#failedProbes + 1,
+				transportLimits.breakerOpenMinMs,
+				transportLimits.breakerOpenMaxMs,
+			);
 		this.#enter('open');
 	}
 

@@ -1,7 +1,7 @@
-import { limits } from '../../limits.ts';
+import { transportLimits } from '../limits.ts';
 
 /**
- * The targets of a proxy that could not be reached. Each gets no requests for `limits.ejectionMs`; then one request
+ * The targets of a proxy that could not be reached. Each gets no requests for `transportLimits.ejectionMs`; then one request
  * probes it. Unlike a circuit breaker, this reacts to the first failure and never rejects a request: if all targets are
  * ejected, all are candidates.
  */
@@ -18,15 +18,16 @@ export class Ejections {
 
 	/** Records that a request tries a target. If the target is ejected, this request is its probe. */
 	begin(target: string, nowMs: number): void {
-		if (this.#probeAtMs.has(target)) this.#probeAtMs.set(target, nowMs + limits.ejectionMs);
+		if (this.#probeAtMs.has(target))
+			this.#probeAtMs.set(target, nowMs + transportLimits.ejectionMs);
 	}
 
 	/** Records that a target could not be reached. Returns false if it was ejected already. */
 	eject(target: string, nowMs: number): boolean {
 		const isNew = !this.#probeAtMs.delete(target);
-		this.#probeAtMs.set(target, nowMs + limits.ejectionMs);
+		this.#probeAtMs.set(target, nowMs + transportLimits.ejectionMs);
 		const [oldest = target] = this.#probeAtMs.keys();
-		if (this.#probeAtMs.size > limits.ejectedTargets) this.#probeAtMs.delete(oldest);
+		if (this.#probeAtMs.size > transportLimits.ejectedTargets) this.#probeAtMs.delete(oldest);
 		return isNew;
 	}
 

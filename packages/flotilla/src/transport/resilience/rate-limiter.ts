@@ -1,4 +1,4 @@
-import { limits } from '../../limits.ts';
+import { transportLimits } from '../limits.ts';
 
 /** How often something may happen. */
 export interface Rate {
@@ -20,7 +20,7 @@ export class RateLimiter {
 	/** When each key would be unused again. The least recently used first. */
 	readonly #freeAtMs = new Map<string, number>();
 
-	constructor({ count, periodMs }: Rate, keysMax: number = limits.rateLimitedKeys) {
+	constructor({ count, periodMs }: Rate, keysMax: number = transportLimits.rateLimitedKeys) {
 		this.#intervalMs = periodMs / count;
 		this.#toleranceMs = periodMs - this.#intervalMs;
 		this.#keysMax = keysMax;

@@ -1,4 +1,4 @@
-import { limits } from '../../limits.ts';
+import { transportLimits } from '../limits.ts';
 
 /** The shortest memory, and its factors after a late answer and after a usual one. */
 const MEMORY_LEAST_MS = 30;
@@ -25,7 +25,7 @@ export class RecentLatency {
 		// Differences below a millisecond are chance.
 		const isLate = latencyMs > 2 * fadedMs + 1;
 		const memoryMs = this.#memoryMs * (isLate ? AFTER_LATE : AFTER_USUAL);
-		this.#memoryMs = Math.min(Math.max(memoryMs, MEMORY_LEAST_MS), limits.latencyRememberedMs);
+		this.#memoryMs = Math.min(Math.max(memoryMs, MEMORY_LEAST_MS), transportLimits.latencyDecayMs);
 		this.#atMs = nowMs;
 	}
 

@@ -1,4 +1,4 @@
-import { limits } from '../../limits.ts';
+import { transportLimits } from '../limits.ts';
 import { RecentCounts } from './recent-counts.ts';
 
 /**
@@ -8,7 +8,7 @@ import { RecentCounts } from './recent-counts.ts';
  * @see "Site Reliability Engineering", 2016, chapter 21, "Per-client retry budget".
  */
 export class RetryBudget {
-	readonly #calls = new RecentCounts(limits.retryBudgetWindowMs);
+	readonly #calls = new RecentCounts(transportLimits.retryBudgetWindowMs);
 
 	/** Records a call, which is no retry. */
 	called(nowMs: number): void {
@@ -21,8 +21,8 @@ export class RetryBudget {
 	 */
 	take(nowMs: number): boolean {
 		const { all, marked: retries } = this.#calls.at(nowMs);
-		const share = (all - retries) * limits.retryShare;
-		if (retries >= Math.max(limits.retriesAlways, share)) return false;
+		const share = (all - retries) * transportLimits.retryBudgetRatio;
+		if (retries >= Math.max(transportLimits.retryBudgetMin, share)) return false;
 		this.#calls.add(nowMs, true);
 		return true;
 	}

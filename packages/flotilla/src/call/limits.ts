@@ -1,0 +1,9 @@
+/** Fixed bounds of calls. */
+export const callLimits = {
+	/** Failed nested commands per handler; further ones fail with `FLOTILLA_OVERLOADED`. */
+	failedNestedCommands: 1_000,
+	/** Resilience policies that a process tracks for one service; beyond it, the least recently used one is reset. */
+	resilientTargets: 1_000,
+	/** Silence after which a streaming call no longer counts towards `callsPerService`. */
+	quietStreamMs: 1_000,
+} as const;

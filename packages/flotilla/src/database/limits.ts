@@ -1,0 +1,22 @@
+/** Fixed bounds of database access. */
+export const databaseLimits = {
+	/** Interval at which a service polls for events, jobs and changes, in case a notification was lost. */
+	pollIntervalMs: 1_000,
+	/**
+	 * After the wall clock jumps forward by more than this, nothing expires until it has stayed there for as long: a
+	 * day.
+	 */
+	clockJumpMs: 86_400_000,
+	/** Attempts to update a versioned row in one transaction; then `FLOTILLA_DATABASE_CONTENTION`. */
+	rowUpdateAttempts: 10,
+	/** SQLite transactions that share a COMMIT. More would delay the first of them for little gain. */
+	transactionsPerCommit: 256,
+	/** Snapshots of one SQLite database that run before other queued work. */
+	snapshotsPerTurn: 256,
+	/** Delay between attempts to purge erased data from a write-ahead log that another process reads. */
+	purgeRetryDelayMs: 10_000,
+	/** Timeout for a read replica to report its position; then the read goes to the primary. */
+	replicaTimeoutMs: 1_000,
+	/** How long reads go to the primary after its read replica has failed. */
+	replicaCooldownMs: 5_000,
+} as const;

@@ -1,0 +1,40 @@
+/** Fixed bounds of the event log and its delivery. */
+export const eventLimits = {
+	/** Events that get their positions in one transaction, on a shared database. */
+	numberingBatchSize: 512,
+	/** Events that one statement reads from the log. */
+	readBatchSize: 512,
+	/** Events of one service in memory for one subscriber. */
+	readAhead: 2_048,
+	/** Events of one ordering key among these; the others stay in the database and leave room for other keys. */
+	readAheadPerKey: 128,
+	/** Characters of a service's broadcasts that wait for connections; beyond it, only connected instances get them. */
+	queuedBroadcastLength: 4_194_304,
+	/** Broadcasts that the subscribers of a service handle concurrently in one process; further ones are lost. */
+	broadcastsInFlight: 10_000,
+	/** Longest delay between two attempts to deliver an event. */
+	deliveryRetryMaxMs: 30_000,
+	/** Consecutive failures of an event after which its ordering key is parked. */
+	attemptsBeforeParking: 5,
+	/** Parked keys of a reader that `flotilla events` shows. */
+	parkedKeysListed: 1_000,
+	/** Interval at which the cursor of a reader is saved. After a crash, later events are delivered again. */
+	cursorSaveIntervalMs: 1_000,
+	/** Interval at which the backlog of a subscriber is counted. */
+	countIntervalMs: 10_000,
+	/** Interval at which old events are deleted. */
+	sweepIntervalMs: 3_600_000,
+	/** Old events that one transaction deletes. */
+	sweepBatchSize: 1_000,
+	/** Interval at which a service renews its subscriptions. */
+	subscriptionRenewIntervalMs: 600_000,
+	/** How long a service still gets events to which its newer instances no longer subscribe. */
+	subscriptionTtlMs: 3_600_000,
+	/** Interval at which a service polls its subscriptions, in case a notification was lost. */
+	subscriptionPollIntervalMs: 10_000,
+	/**
+	 * How long the log keeps a new event for a reader that may still subscribe to it: 6 days. Later, a warning reports
+	 * the gap.
+	 */
+	backfillRetentionMs: 518_400_000,
+} as const;

@@ -1,0 +1,128 @@
+import { type OptionNames, rejectUnknownOptions } from '../errors/unknown-options.ts';
+import type { Replicated } from '../features/replication/replicated.ts';
+import type { Broker } from '../host/broker.ts';
+import type { Databases } from '../host/database.ts';
+import type { Host } from '../host/host.ts';
+import type { LockStore } from '../host/lock-store.ts';
+import type { LogLevel } from '../host/logs.ts';
+import type { Address, TlsOptions } from '../host/network.ts';
+import type { Limits } from '../limits.ts';
+import type { Feature, FeatureFactory } from '../service/feature.ts';
+import type { TransportOptions } from '../transport/discovery/peers.ts';
+import type { Policy } from '../transport/discovery/policy.ts';
+
+/** Options for an app in this process. */
+export interface RunOptions {
+	/** The folder of the embedded databases. It is created if necessary, and locked while the app runs. */
+	readonly dataDir: string;
+	/**
+	 * The data directory of the whole app, if several processes on this machine run parts of it; `dataDir` by default.
+	 * It has the databases, so services keep them when they move between these processes. Put each `dataDir` inside it.
+	 */
+	readonly appDir?: string;
+	/**
+	 * The names of the services that run here; all when absent. With an empty list this process only calls.
+	 * Only the contracts of the other services are used.
+	 */
+	readonly serve?: readonly string[];
+	/** The connection to other processes. When absent, this process must run every service that is needed. */
+	readonly transport?: TransportOptions;
+	/**
+	 * Bounds for the calls to services in other processes, by name of the service:
+	 * `{ payments: { concurrency: 200, attemptTimeoutMs: 500 } }`. Services without an entry have the usual ones.
+	 */
+	readonly policies?: Readonly<Record<string, Partial<Policy>>>;
+	/**
+	 * Wraps each call that is served here, outside of the features of the app: `(call, next) => next()`. For tenants,
+	 * audits and caches. Simulations run only the features of the app.
+	 */
+	readonly middleware?: NonNullable<Feature['middleware']>;
+	/**
+	 * The settings of services, by name of the service: `{ notifier: { smsKey } }`. Environment variables override them:
+	 * `NOTIFIER_SMS_KEY`.
+	 */
+	readonly settings?: Readonly<Record<string, object>>;
+	/** Another database than embedded SQLite: `postgres({ url })`, or `replicated({ member, members })`. */
+	readonly databases?: Databases | Replicated;
+	/** The broker of the connectors of the app, such as `nats({ servers })`. Without one they wait, and warn. */
+	readonly broker?: Broker;
+	/** A server for locks and elections, such as `etcd({ endpoints })`. When absent, each service keeps them in its database. */
+	readonly lockStore?: LockStore;
+	/**
+	 * Where this process serves health, metrics and the requests of operators; a free port of the loopback
+	 * interface when absent, `false` for none. The file `operations.json` of the data folder has the address.
+	 * A process in a simulation has none.
+	 */
+	readonly operations?: Address | false;
+	/**
+	 * Overrides limits of this process: `{ drainMs: 60_000 }`. `limitTable` has their ranges and defaults.
+	 */
+	readonly limits?: Partial<Limits>;
+	/** Another host than the real one, for simulations. */
+	readonly host?: Host;
+	/** Sends spans, log lines and metrics to a collector: `openTelemetry({ url })`. When absent they stay in memory. */
+	readonly telemetry?: FeatureFactory;
+	/** The lowest level of log records that are written; `info` when absent. */
+	readonly logLevel?: LogLevel;
+	/**
+	 * The share of transactions that run twice on purpose, 0 to 1; 0 when absent. For development and tests:
+	 * it finds transaction functions with side effects.
+	 */
+	readonly rerunTransactions?: number;
+}
+
+const runOptions: OptionNames<RunOptions> = {
+	dataDir: true,
+	appDir: true,
+	serve: true,
+	transport: true,
+	policies: true,
+	middleware: true,
+	settings: true,
+	databases: true,
+	broker: true,
+	lockStore: true,
+	operations: true,
+	limits: true,
+	host: true,
+	telemetry: true,
+	logLevel: true,
+	rerunTransactions: true,
+};
+
+const transportOptions: OptionNames<TransportOptions> = {
+	listen: true,
+	registry: true,
+	token: true,
+	tls: true,
+	mesh: true,
+	instance: true,
+	zone: true,
+	release: true,
+	weight: true,
+};
+
+const tlsOptions: OptionNames<TlsOptions> = {
+	certificate: true,
+	privateKey: true,
+	authority: true,
+	serverName: true,
+	onRenewal: true,
+};
+
+const addressOptions: OptionNames<Address> = { host: true, port: true };
+
+/**
+ * Rejects misspelt options of `run`. `limits`, `policies` and `settings` have their own checks.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`
+ */
+export function checkOptionNames(options: Partial<RunOptions>): void {
+	rejectUnknownOptions('run', options, runOptions);
+	const { operations = false, transport = {} } = options;
+	if (operations !== false) rejectUnknownOptions('operations', operations, addressOptions);
+	rejectUnknownOptions('transport', transport, transportOptions);
+	const { listen, tls } = transport;
+	if (listen !== undefined) rejectUnknownOptions('transport.listen', listen, addressOptions);
+	if (tls !== undefined) rejectUnknownOptions('transport.tls', tls, tlsOptions);
+}

@@ -1,0 +1,11 @@
+/** Fixed bounds of idempotency records. */
+export const workLimits = {
+	/** How much longer an expired record is kept while the saga that may need it is running: a day. */
+	recordExtensionMs: 86_400_000,
+	/** Expired idempotency records that one transaction deletes. */
+	sweepBatchSize: 500,
+	/** Interval between two sweeps of expired idempotency records. */
+	sweepIntervalMs: 600_000,
+	/** Interval at which a command polls an embedded database for the result of its saga. */
+	resultPollIntervalMs: 10_000,
+} as const;

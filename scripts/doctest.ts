@@ -24,13 +24,14 @@ async function run(
 	command: string,
 	args: string[],
 	cwd = root,
+	env = process.env,
 ): Promise<{ isGood: boolean; output: string }> {
 	try {
 		const { stdout, stderr } = await execute(command, args, {
 			cwd,
 			timeout: RUN_LIMIT_MS,
 			maxBuffer: OUTPUT_BYTES,
-			env: { ...process.env, PATH: `${bin}${delimiter}${process.env.PATH}` },
+			env: { ...env, PATH: `${bin}${delimiter}${process.env.PATH}` },
 		});
 		return { isGood: true, output: `${stdout}${stderr}` };
 	} catch (error) {
@@ -57,13 +58,19 @@ async function typeCheck(programs: readonly Program[]): Promise<string[]> {
 }
 
 const textOf = (page: string): string => readFileSync(join(root, page), 'utf8');
-/** `npm test` has run all fences. Beside engines, only the pages that look for one behave differently. */
-const isWanted = (page: string): boolean =>
-	process.env.ONLY_FENCES_OF_ENGINES === undefined || /process\.env\.FLOTILLA_/.test(textOf(page));
-const pages = globSync(['README.md', 'docs/**/*.md'], { cwd: root }).filter(isWanted).sort();
+const pages = globSync(['README.md', 'docs/**/*.md'], { cwd: root }).sort();
 const fences = pages.flatMap((page) => fencesOf(page, textOf(page)));
 const programs = programsOf(fences);
 const complaints = programs.length > 0 ? await typeCheck(programs) : [];
+
+/** A page that reads the address of an engine must work with and without that engine. */
+function environmentsOf(page: string): NodeJS.ProcessEnv[] {
+	const names = [...textOf(page).matchAll(/process\.env\.(FLOTILLA_\w+)/g)]
+		.map(([, name = '']) => name)
+		.filter((name) => name in process.env);
+	const without = Object.fromEntries(names.map((name) => [name, undefined]));
+	return names.length === 0 ? [process.env] : [process.env, { ...process.env, ...without }];
+}
 
 // Each runs in a process of its own, so there is one for each core.
 describe('fences', { concurrency: availableParallelism() }, () => {
@@ -73,11 +80,13 @@ describe('fences', { concurrency: availableParallelism() }, () => {
 			const own = complaints.filter((complaint) => complaint.includes(`doctest/${path}(`));
 			assert.equal(own.join('\n'), '', `does not compile:\n${own.join('\n')}`);
 			if (!parts.some(({ words }) => words.includes('run'))) return;
-			// An empty folder, so that the program finds no data of another one, or of an earlier run.
-			const cwd = mkdtempSync(join(folder, 'cwd-'));
-			const args = ['--conditions=flotilla-src', join(folder, path)];
-			const { isGood, output } = await run('node', args, cwd);
-			assert.ok(isGood, `does not run:\n${output}`);
+			for (const env of environmentsOf(first?.page ?? '')) {
+				// An empty directory, so that the code finds no data of another fence or an earlier run.
+				const cwd = mkdtempSync(join(folder, 'cwd-'));
+				const args = ['--conditions=flotilla-src', join(folder, path)];
+				const { isGood, output } = await run('node', args, cwd, env);
+				assert.ok(isGood, `does not run:\n${output}`);
+			}
 		});
 	}
 

@@ -1,8 +1,11 @@
 // A reporter of node:test that writes a JSON line for each event that counting needs. The sums of the
 // runner count a file without tests, and one that calls process.exit(), as a passed test.
+import { readFileSync, writeSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { inspect } from 'node:util';
 
-const LINES_KEPT = 30;
+/** Starts the line of an event. All other lines on stdout come from the tests. */
+export const EVENT = '\u001e';
 
 function isFile({ nesting, name, file }) {
 	return nesting === 0 && file !== undefined && resolve(name) === file;
@@ -22,10 +25,13 @@ function skippedBecause({ skip, todo }) {
 	return typeof mark === 'string' && mark !== '' ? mark : mark && 'no reason given';
 }
 
-/** The first lines of an error, which the runner may have wrapped into one of its own. */
-function errorOf(error) {
-	const { message } = error?.cause ?? error ?? {};
-	return message?.split('\n').slice(0, 4).join('\n    ');
+/** Formats an error, which the runner may have wrapped into one of its own. */
+function errorOf(wrapper) {
+	if (wrapper === undefined) return undefined;
+	const error = wrapper.cause ?? wrapper;
+	// The message of an assertion has its values already.
+	const text = error.code === 'ERR_ASSERTION' ? String(error.stack) : inspect(error);
+	return text.replaceAll(/\n +at .*\bnode:.*:\d+\)?/g, '');
 }
 
 function messageOf(event) {
@@ -42,29 +48,38 @@ function messageOf(event) {
 			if (!isCounted(event)) return undefined;
 			const reason = skippedBecause(event.data);
 			const outcome = event.type === 'test:pass' ? 'passed' : 'failed';
-			if (reason) return { event: 'skipped', reason, file };
-			return { event: outcome, file, name, error: errorOf(details?.error) };
+			if (reason) return { event: 'skipped', reason, file, name };
+			return {
+				event: outcome,
+				file,
+				name,
+				ms: details?.duration_ms,
+				error: errorOf(details?.error),
+			};
 		}
 		case 'test:summary':
-			return { event: 'complete', file };
+			return { event: 'complete', file, cpuMs: cpuMs() };
+		case 'test:stdout':
+		case 'test:stderr':
+			return { event: 'printed', text: event.data.message };
 	}
 }
 
-/** Keeps the last error output of a file and its children. The dots hide it, but it often has the cause. */
-function keepLine(printed, { file = '', message }) {
-	const before = printed.get(resolve(file))?.slice(1 - LINES_KEPT) ?? [];
-	printed.set(resolve(file), [...before, `| ${message.trimEnd().slice(0, 300)}`]);
+/** The CPU time of this process and of all descendants that have ended. Linux only. */
+function cpuMs() {
+	if (process.platform !== 'linux') return undefined;
+	// utime, stime, cutime and cstime, in ticks of 10 ms: see proc_pid_stat(5).
+	const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1).split(' ');
+	return fields.slice(11, 15).reduce((sum, ticks) => sum + 10 * Number(ticks), 0);
 }
+
+// Writes to the descriptor, because tests replace `process.stdout.write`.
+const write = (message) => writeSync(1, `\n${EVENT}${JSON.stringify(message)}\n`);
 
 export default async function* report(source) {
-	const printed = new Map();
 	for await (const event of source) {
-		if (event.type === 'test:stderr') keepLine(printed, event.data);
 		const message = messageOf(event);
-		if (message) yield `${JSON.stringify(message)}\n`;
+		if (message) write(message);
 	}
-	// Only now, because a run counts as alive while it writes events.
-	for (const [file, lines] of printed) {
-		yield `${JSON.stringify({ event: 'printed', file, lines })}\n`;
-	}
+	yield '';
 }

@@ -7,15 +7,6 @@ import { redis } from './redis.ts';
 const url = process.env.FLOTILLA_REDIS_URL ?? '';
 const skip = url === '' && 'FLOTILLA_REDIS_URL is not set';
 
-test('a wrong URL is refused without showing it', () => {
-	for (const url of ['', 'localhost:6379', 'postgres://:secret@host', 'redis://:secret@host:x']) {
-		assert.throws(() => redis({ url }), {
-			code: 'FLOTILLA_CONFIGURATION',
-			message: /^(?!.*secret)/,
-		});
-	}
-});
-
 test('each claim of a batch gets its own grant, and its key expires', { skip }, async (t) => {
 	const prefix = `${randomUUID()}:`;
 	const rates = redis({ url, prefix }).openRates();

@@ -1,0 +1,106 @@
+// Decides which test files run, in which processes, and in which order.
+import { globSync } from 'node:fs';
+import { basename, dirname, sep } from 'node:path';
+
+/** Larger shards save process starts; smaller ones balance the cores and show more progress. */
+const FILES_PER_SHARD = 20;
+
+const FENCES = 'scripts/doctest.ts';
+
+/** The files of `tests/` that `npm test` runs too. */
+export const SMOKE = ['tests/crash/kill.test.ts', 'tests/mutants/bank.test.ts'];
+
+/** For each group: the timeout of one test, and the assumed duration of a file that was not recorded. */
+const GROUPS = {
+	unit: { timeoutMs: 60_000, seconds: 1 },
+	quick: { timeoutMs: 300_000, seconds: 5 },
+	system: { timeoutMs: 300_000, seconds: 5 },
+	engine: { timeoutMs: 300_000, seconds: 10 },
+	long: { timeoutMs: 1_800_000, seconds: 15 },
+};
+
+/** Returns the paths of all test files, relative to `root`. */
+export function findTests(root) {
+	const paths = globSync(['{packages,examples,benchmarks,scripts,tests}/**/*.test.ts', FENCES], {
+		cwd: root,
+		exclude: (path) => /(?:^|[\\/])(?:node_modules|dist)(?:[\\/]|$)/.test(path),
+	});
+	return paths.map((path) => path.replaceAll(sep, '/')).sort();
+}
+
+/** `npm test` runs the tier `quick`. `npm run test:all` runs all four. */
+export function tierOf(path) {
+	if (path.endsWith('.engine.test.ts')) return 'engine';
+	if (path.endsWith('.long.test.ts')) return 'long';
+	if (SMOKE.includes(path)) return 'quick';
+	return /^(?:tests|benchmarks)\//.test(path) || path === FENCES ? 'system' : 'quick';
+}
+
+/**
+ * Selects the files for a command line, and returns the other matching files in `leftOut`. Words
+ * select from every tier, but long files only with `all` or if nothing else matches.
+ *
+ * @param {string[]} paths
+ * @param {{ all?: boolean, rest?: boolean, words?: string[] }} selection
+ */
+export function select(paths, { all = false, rest = false, words = [] }) {
+	const hasWords = words.length > 0;
+	const matching = paths.filter((path) => !hasWords || words.some((word) => path.includes(word)));
+	const tiers = {
+		quick: !rest,
+		system: all || rest || hasWords,
+		engine: all || rest || hasWords,
+		long: all || rest || matching.every((path) => tierOf(path) === 'long'),
+	};
+	return {
+		files: matching.filter((path) => tiers[tierOf(path)]),
+		leftOut: matching.filter((path) => !tiers[tierOf(path)]),
+	};
+}
+
+/** Unit tests share a process. Engines and their conformance suites need one for each file. */
+const isUnit = (path) =>
+	tierOf(path) === 'quick' && /^(?:packages\/(?!conformance\/|engines\/)|scripts\/)/.test(path);
+
+/**
+ * Turns files into jobs, each of which is one run of `node --test`. The longest come first, so that
+ * no core is idle at the end. `seconds` has the known durations, by path.
+ */
+export function planJobs(files, seconds = {}) {
+	const single = files
+		.filter((path) => !isUnit(path))
+		.map((path) => ({
+			name: path,
+			group: tierOf(path),
+			files: [path],
+			isolation: 'process',
+			timeoutMs: GROUPS[tierOf(path)].timeoutMs,
+		}));
+	const packages = Map.groupBy(
+		files.filter(isUnit),
+		(path) => /^(?:packages\/)?[^/]+/.exec(path)[0],
+	);
+	const shards = [...packages.values()].flatMap(split).map((shard) => ({
+		name: nameOf(shard),
+		group: 'unit',
+		files: shard,
+		isolation: 'none',
+		timeoutMs: GROUPS.unit.timeoutMs,
+	}));
+	const estimate = ({ name, group, files }) =>
+		seconds[name] ?? GROUPS[group].seconds * files.length;
+	return [...shards, ...single].sort((one, two) => estimate(two) - estimate(one));
+}
+
+/** Splits files into shards of equal size. Neighbours stay together: they load the same modules. */
+function split(files) {
+	const count = Math.ceil(files.length / FILES_PER_SHARD);
+	const start = (index) => Math.round((index * files.length) / count);
+	return Array.from({ length: count }, (_, index) => files.slice(start(index), start(index + 1)));
+}
+
+function nameOf(files) {
+	if (files.length === 1) return files[0];
+	const [first, last] = [files[0], files.at(-1)].map(dirname);
+	return `${first}${first === last ? '' : ` to ${basename(last)}`} (${files.length} files)`;
+}

@@ -1,0 +1,45 @@
+import { availableParallelism, cpus } from 'node:os';
+
+/** Longer than the start of a process, so that a sample includes the job that started last. */
+const SAMPLE_MS = 1_500;
+/** Another job starts when at least this many cores were idle during a sample. */
+const IDLE_CORES = 0.5;
+
+/** The CPU time that the whole machine has used. */
+const busyMs = () =>
+	cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
+
+/**
+ * Calls `run` for each job, in order. One job runs for each core. Many tests mostly wait for
+ * timeouts and restarts, so more start while cores are idle, up to two for each core. `jobs` sets
+ * a fixed number instead.
+ */
+export async function runQueue(queue, run, options = {}) {
+	const { jobs, cores = availableParallelism(), busy = busyMs, sampleMs = SAMPLE_MS } = options;
+	const waiting = [...queue];
+	const running = new Set();
+	const startNext = () => {
+		const job = run(waiting.shift()).finally(() => running.delete(job));
+		running.add(job);
+	};
+	let sample = { atMs: performance.now(), busyMs: busy() };
+	while (waiting.length > 0) {
+		if (running.size < (jobs ?? cores)) {
+			startNext();
+			continue;
+		}
+		await settledOrElapsed(running, sample.atMs + sampleMs - performance.now());
+		const now = { atMs: performance.now(), busyMs: busy() };
+		if (now.atMs - sample.atMs < sampleMs) continue;
+		const idleCores = cores - (now.busyMs - sample.busyMs) / (now.atMs - sample.atMs);
+		if (idleCores >= IDLE_CORES && running.size < (jobs ?? 2 * cores)) startNext();
+		sample = now;
+	}
+	await Promise.all(running);
+}
+
+async function settledOrElapsed(promises, ms) {
+	const { promise: elapsed, resolve } = Promise.withResolvers();
+	const timer = setTimeout(resolve, Math.max(ms, 1));
+	await Promise.race([elapsed, ...promises]).finally(() => clearTimeout(timer));
+}

@@ -77,7 +77,7 @@ export class Attempts {
 		error: unknown,
 	): Promise<void> {
 		if (!isFlotillaError(error)) {
-			if (call.command !== undefined) call.command.transaction = 'none';
+			call.command?.adopt('none');
 			throw error;
 		}
 		const tries = failed.push({ target, error });
@@ -240,7 +240,7 @@ function finalError(
 ): FlotillaError {
 	const isUncertain = failed.some(({ error }) => error.effect !== 'none');
 	const effect = isUncertain && last.effect === 'none' ? 'unknown' : last.effect;
-	if (command !== undefined) command.transaction = transactionAfter[effect];
+	command?.adopt(effect);
 	const asked = isRetried(last.code) && !isNested(operation, last) ? describeAsked(failed) : '';
 	if (last.details.operation === operation.address && last.effect === effect && asked === '')
 		return last;
@@ -255,5 +255,3 @@ function describeAsked(failed: readonly Failed[]): string {
 	);
 	return asked.length === 0 ? '' : ` Attempts failed at ${[...new Set(asked)].join(', ')}.`;
 }
-
-const transactionAfter = { none: 'none', unknown: 'open', done: 'committed' } as const;

@@ -7,7 +7,8 @@ import type { Principal } from '../context/principal.ts';
 import type { TraceContext } from '../context/trace-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import type { Host } from '../host/host.ts';
-import type { AtomicCalls, Branch } from './atomic-calls.ts';
+import type { Branch } from './atomic-calls.ts';
+import { CommandLife } from './command-life.ts';
 import { type ErrorMakersByName, errorMakers } from './error-makers.ts';
 import { type InnerCommand, InnerCommands } from './inner-commands.ts';
 import type { Logger } from './logger.ts';
@@ -81,10 +82,10 @@ export class CallContext implements Context {
 	readonly branch: Branch | undefined;
 	/** The saga whose code this is, as `trips/ID`. */
 	readonly saga: string | undefined;
-	/** The progress of a command; `undefined` for queries. */
-	readonly command: CommandProgress | undefined;
-	/** The progress of the calling command, whose effects include those of the commands that it calls. */
-	readonly #above: CommandProgress | undefined;
+	/** The state of a command; `undefined` for queries. */
+	readonly command: CommandLife | undefined;
+	/** The state of the calling command, whose effects include those of the commands that it calls. */
+	readonly #above: CommandLife | undefined;
 	readonly #host: Host;
 	#idempotencyKey: string | undefined;
 	#commandId: string | undefined;
@@ -112,9 +113,9 @@ export class CallContext implements Context {
 		this.#idempotencyKey = parts.idempotencyKey ?? parts.inner?.idempotencyKey;
 		this.hasNewKey = this.#idempotencyKey === undefined;
 		if (parts.operation.kind === 'command') {
-			this.command = new CommandProgress();
+			this.command = new CommandLife(parts.saga === undefined ? 'running' : 'inSaga');
 			this.#above = parts.parent instanceof CallContext ? parts.parent.command : undefined;
-			if (this.#above !== undefined) this.#above.effectsElsewhere++;
+			if (this.#above !== undefined) this.#above.externalEffects++;
 		}
 		this.#host = parts.host;
 		this.saga = parts.saga;
@@ -123,7 +124,7 @@ export class CallContext implements Context {
 
 	/** Reports, at most once, that the command has failed without an effect. */
 	tookNoEffect(): void {
-		if (this.#above !== undefined) this.#above.effectsElsewhere--;
+		if (this.#above !== undefined) this.#above.externalEffects--;
 	}
 
 	get id(): string {
@@ -234,33 +235,4 @@ export interface CallContextParts {
 	readonly saga?: string;
 	readonly host: Host;
 	readonly logger: Logger;
-}
-
-/** The progress of a command, from which errors derive their effect. */
-export class CommandProgress {
-	/**
-	 * `none`: no transaction has started; `open`: one is running, or its connection broke during the
-	 * commit; `committed`: it has committed.
-	 */
-	transaction: 'none' | 'open' | 'committed' = 'none';
-	/** Settles with its latest transaction. */
-	committing: Promise<unknown> | undefined = undefined;
-	/** Set while `atomic` runs. */
-	atomic: AtomicCalls | undefined = undefined;
-	/** Whether the caller has an answer or an error. Later failures reach nobody. */
-	isAnswered = false;
-	/** The result of the transaction, which must be the answer. */
-	result: unknown;
-	/** The number of called commands and shared writes that took effect, may have, or are still in progress. */
-	effectsElsewhere = 0;
-	/** Whether the answer was recorded for an earlier try, perhaps by another version of the service. */
-	isReplayed = false;
-	/** Whether this call has begun the saga that answers it, so that the recorded answer is its own. */
-	isAnsweredBySaga = false;
-	/** Whether it is the code of a saga around its steps, which runs again for each attempt and may never end. */
-	isBetweenSteps = false;
-	/** Whether its handler has called `lock`. */
-	hasAskedForLock = false;
-	/** The answer as copied by its schema; `undefined` before there is one. */
-	checkedAnswer: { readonly value: unknown } | undefined;
 }

@@ -252,15 +252,15 @@ test('the error of a failed command tells its effect', async () => {
 	type Call = CallContext & { command: NonNullable<CallContext['command']> };
 	const busy = (effect: 'none' | 'unknown' | 'done') =>
 		new FlotillaError('FLOTILLA_UNAVAILABLE', 'Below.', { effect });
-	const failIn = ({ command }: Call, transaction: 'committed' | 'open'): never => {
-		command.transaction = transaction;
+	const failIn = ({ command }: Call, effect: 'done' | 'unknown'): never => {
+		command.adopt(effect);
 		return boom();
 	};
 	const cases: readonly [(call: Call) => unknown, string, string][] = [
 		[boom, 'none', 'unknown'],
 		[() => ({ id: 3 }), 'none', 'none'],
-		[(call) => failIn(call, 'committed'), 'done', 'done'],
-		[(call) => failIn(call, 'open'), 'unknown', 'unknown'],
+		[(call) => failIn(call, 'done'), 'done', 'done'],
+		[(call) => failIn(call, 'unknown'), 'unknown', 'unknown'],
 		[() => Promise.reject(busy('none')), 'none', 'unknown'],
 		[() => Promise.reject(busy('unknown')), 'unknown', 'unknown'],
 		[() => Promise.reject(busy('done')), 'unknown', 'unknown'],
@@ -333,11 +333,11 @@ test('a call ends at its deadline while its handler goes on, and the handler is 
 test('an interrupted command says unknown, and done once it has committed', async () => {
 	for (const [transaction, effect] of [
 		['none', 'unknown'],
-		['open', 'unknown'],
-		['committed', 'done'],
+		['unknown', 'unknown'],
+		['done', 'done'],
 	] as const) {
 		const { call, clock } = world(never, (_, { command }) => {
-			if (command !== undefined) command.transaction = transaction;
+			command?.adopt(transaction);
 			return never();
 		});
 		const failure = failureOf(call('change', { id: 'a' }));

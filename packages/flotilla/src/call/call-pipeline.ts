@@ -233,7 +233,7 @@ export class CallPipeline {
 			const message = `${operation.address} was called inside a transaction and did not run.`;
 			return new FlotillaError('FLOTILLA_CALL_IN_TX', message);
 		}
-		if (parent instanceof CallContext && parent.command?.isBetweenSteps) {
+		if (parent instanceof CallContext && parent.command?.state === 'betweenSteps') {
 			const message = `${operation.address} did not run: the saga of ${parent.operation.address} called it outside of a step.`;
 			return new FlotillaError('FLOTILLA_CALL_OUTSIDE_STEP', message);
 		}
@@ -371,7 +371,7 @@ export class CallPipeline {
 
 	#ended({ call, activity, release }: OpenedCall, startMs: number, error: unknown): void {
 		release?.();
-		if (call.command !== undefined) call.command.isAnswered = true;
+		if (call.command !== undefined) call.command.hasResponded = true;
 		if (error === undefined) activity.ended(call.trace, startMs, 'ok');
 		else this.#failed(activity, call, startMs, error as DeclaredError | FlotillaError);
 		this.#signalIdle();
@@ -603,10 +603,10 @@ class PendingCall implements Expiring {
 		if (this.#answered) return;
 		const { output } = this.#target.operation;
 		const { command } = this.#opened.call;
-		if (command?.isReplayed) this.#afterReplay(output, result);
+		if (command !== undefined && command.source !== 'handler') this.#afterReplay(output, result);
 		else if (output === undefined) this.#answer(undefined);
-		else if (command?.checkedAnswer !== undefined)
-			this.#afterOutput(output, result, command.checkedAnswer);
+		else if (command?.checkedOutput !== undefined)
+			this.#afterOutput(output, result, command.checkedOutput);
 		else this.#check(output, result, (checked) => this.#afterOutput(output, result, checked));
 	}
 
@@ -663,7 +663,7 @@ class PendingCall implements Expiring {
 
 	#tellReplay(): void {
 		const { call, onReplay } = this.#opened;
-		if (call.command?.isReplayed && !call.command.isAnsweredBySaga) onReplay?.();
+		if (call.command?.source === 'record') onReplay?.();
 	}
 }
 

@@ -5,7 +5,7 @@ import type { CallContext } from './call-context.ts';
 /** The possible effect of a call that is still running when its caller stops waiting. */
 export function effectWhileRunning({ command }: CallContext): Effect {
 	if (command === undefined) return 'none';
-	return command.transaction === 'committed' ? 'done' : 'unknown';
+	return command.effect === 'done' ? 'done' : 'unknown';
 }
 
 /** The error of a call that exceeded its deadline. */

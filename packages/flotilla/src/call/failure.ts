@@ -75,7 +75,7 @@ function checkedDeclaredError(
 		return new DeclaredError(operation.address, thrown.code, checked.value);
 	}
 	// The contract declared it when it was recorded.
-	if (call.command?.isReplayed) return thrown;
+	if (call.command !== undefined && call.command.source !== 'handler') return thrown;
 	if (checked === undefined) return handlerFailed(call, thrown);
 	const what = `The data of the error '${thrown.code}'`;
 	const effect = effectSoFar(call, undefined);
@@ -121,10 +121,10 @@ function withEffect(error: FlotillaError, call: CallContext): FlotillaError {
 export function effectSoFar(call: CallContext, thrown: unknown): Effect {
 	const { command, operation } = call;
 	if (command === undefined) return 'none';
-	if (command.transaction === 'committed') return 'done';
+	if (command.effect !== 'none') return command.effect;
 	const elsewhere =
-		command.effectsElsewhere > 0 || (isFlotillaError(thrown) && thrown.effect !== 'none');
-	if (elsewhere || command.transaction === 'open') return 'unknown';
+		command.externalEffects > 0 || (isFlotillaError(thrown) && thrown.effect !== 'none');
+	if (elsewhere) return 'unknown';
 	// Without a transaction, only the handler knows what it has done.
 	return operation.idempotent ? 'unknown' : 'none';
 }

@@ -29,12 +29,12 @@ export function remoteHandler(
 function answer(attempts: Attempts, call: CallContext): Promise<unknown> {
 	const { command } = call;
 	const answered = attempts.untilAnswered(call, (connection) => {
-		if (command !== undefined) command.transaction = 'open';
+		command?.on('begin');
 		return ask(connection, call);
 	});
 	if (command === undefined) return answered;
 	return answered.then((value) => {
-		command.transaction = 'committed';
+		command.adopt('done');
 		return value;
 	});
 }
@@ -88,7 +88,7 @@ function ask(connection: ClientConnection, call: CallContext): Promise<unknown> 
 			frame: (kind, body) => {
 				if (kind === frameKind.seen && call.seen?.merge(textOf(body))) return;
 				const isReplay = kind === frameKind.replay;
-				if (call.command !== undefined) call.command.isReplayed = isReplay;
+				if (call.command !== undefined) call.command.source = isReplay ? 'record' : 'handler';
 				if (kind === frameKind.reply || isReplay) {
 					resolve(body.length === 0 ? undefined : parseBody(body));
 				} else reject(errorOf(kind, body, call));
@@ -111,7 +111,7 @@ function ask(connection: ClientConnection, call: CallContext): Promise<unknown> 
 function errorOf(kind: FrameKind, body: Uint8Array, { operation, command }: CallContext): Error {
 	if (kind === frameKind.refusal) {
 		const { code, data, isReplayed } = decodeDeclaredError(body);
-		if (command !== undefined) command.isReplayed = isReplayed;
+		if (command !== undefined) command.source = isReplayed ? 'record' : 'handler';
 		return new DeclaredError(operation.address, code, data);
 	}
 	if (kind !== frameKind.error) throw malformed(`its kind ${kind} is not an answer`);

@@ -56,7 +56,7 @@ function answerBy({ operation, target, conversion, calls }: Route) {
 				(await calls.invoke(target, converted, { isOutside, consistency, ...own })) as never,
 			);
 			if (command === undefined || !isReplay) return answer;
-			command.isReplayed = true;
+			command.source = 'record';
 			// Nobody checks replayed answers, and this one is made anew.
 			const checked = await operation.output?.check(answer);
 			if (operation.output === undefined || checked?.issues !== undefined) return answer;

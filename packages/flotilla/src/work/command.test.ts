@@ -155,6 +155,6 @@ test('a transaction that returns no answer is refused with the cure, and changes
 		return { count: 1 };
 	});
 	const error = await book.write({ id: 'a' }).catch((thrown: FlotillaError) => thrown);
-	assert.match(String(error), /return the answer from the function that `tx` gets/);
+	assert.match(String(error), /return the result from the function that `tx` gets/);
 	assert.deepEqual(await book.entries(), { count: 0 });
 });

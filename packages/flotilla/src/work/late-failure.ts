@@ -11,7 +11,7 @@ import type { Host } from '../host/host.ts';
 export function logLateFailure<T>(host: Host, result: Promise<T>): Promise<T> {
 	const context = currentContext();
 	result.catch((error: unknown) => {
-		if (!(context instanceof CallContext) || context.command?.isAnswered !== true) return;
+		if (!(context instanceof CallContext) || context.command?.hasResponded !== true) return;
 		if (context.cancellation.reason !== undefined) return;
 		context.log.error('a transaction failed after its command had been answered', {
 			operation: context.operation.address,

@@ -50,7 +50,7 @@ export class ReplicaReads {
 			this.#observed(
 				call,
 				async () => run(input, call as never),
-				() => !call.operation.idempotent || call.command?.transaction !== 'none',
+				() => !call.operation.idempotent || call.command?.effect !== 'none',
 			);
 	}
 

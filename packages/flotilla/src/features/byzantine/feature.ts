@@ -106,7 +106,7 @@ function order(
 ): Promise<Outcome> {
 	const { signal, command } = call;
 	signal.throwIfAborted();
-	if (command !== undefined) command.effectsElsewhere++;
+	if (command !== undefined) command.externalEffects++;
 	return new Promise((answered, reject) => {
 		const waiting = { call: text, answered };
 		signal.addEventListener('abort', () => {

@@ -79,7 +79,7 @@ export class CrdtStore implements CrdtReplica {
 		const after = dotStore.merge(before, difference);
 		this.#checkRoom(path, before, after);
 		this.#shards.set(shard, after);
-		if (context instanceof CallContext && context.command) context.command.effectsElsewhere++;
+		if (context instanceof CallContext && context.command) context.command.externalEffects++;
 		try {
 			await this.#journal.append([[shard, difference]]);
 		} catch (cause) {

@@ -48,12 +48,12 @@ export class ServiceLocks {
 	async lock(context: Context, request: LockRequest): Promise<HeldLock> {
 		const { service, host, telemetry } = this.#parts;
 		const command = commandOf(context);
-		if (command?.isBetweenSteps) {
+		if (command?.state === 'betweenSteps') {
 			throw new TypeError(
 				`The lock '${partsOf(request.name).name}' was not taken: a saga can hold a lock only inside one step. Take it in a command that a step calls.`,
 			);
 		}
-		if (command !== undefined) command.hasAskedForLock = true;
+		if (command !== undefined) command.scopedResource = 'lock';
 		this.#waits ??= telemetry.activity({
 			name: `${service} lock`,
 			kind: 'internal',
@@ -95,7 +95,7 @@ export class ServiceLocks {
 			release,
 			// `return tx(…)` leaves the block of `await using` before the transaction has run.
 			[Symbol.asyncDispose]: () =>
-				commandOf(context)?.committing?.then(release, release) ?? release(),
+				commandOf(context)?.transaction?.then(release, release) ?? release(),
 		});
 		this.#ofHeld.set(held, claimant);
 		return held;
@@ -129,7 +129,7 @@ export class ServiceLocks {
 		const holds = [...ofCall].filter(({ isHolder }) => isHolder).map(({ claim }) => claim.id);
 		const claim = { name, id: uuidV7(clock, random), instance, ttlMs, holds };
 		const isAbandoned = (): boolean =>
-			clock.monotonicMs() > context.deadlineMs || commandOf(context)?.isAnswered === true;
+			clock.monotonicMs() > context.deadlineMs || commandOf(context)?.hasResponded === true;
 		const claimant = new Claimant({
 			service,
 			claim,

@@ -77,7 +77,7 @@ export class SagasFeature implements Feature {
 			const call = callingCommand(name);
 			const attempt = sagas?.runner.attemptOf(call);
 			if (attempt === undefined) return sagas?.runner.begin(call);
-			if (call.command !== undefined) call.command.isBetweenSteps = true;
+			call.command?.on('orchestrate');
 			return work(handleOf(attempt));
 		};
 		return {

@@ -13,7 +13,7 @@ import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import type { AnyHandler } from '../../service/service.ts';
 import type { SpanRing } from '../../telemetry/spans.ts';
-import { recordOfAnswer, recordOfRefusal } from '../../work/command.ts';
+import { recordOfError, recordOfResult } from '../../work/command-record.ts';
 import { commandKey } from '../../work/idempotency-key.ts';
 import type { IdempotencyRecord, RecordKey } from '../../work/idempotency-store.ts';
 import { answeredLater, compensated } from '../../work/later-answers.ts';
@@ -86,7 +86,7 @@ export class SagaCalls {
 		const { clock } = this.#host;
 		const startMs = clock.monotonicMs();
 		const ended = (failure?: { readonly error: unknown }): void => {
-			if (call.command !== undefined) call.command.isAnswered = true;
+			if (call.command !== undefined) call.command.hasResponded = true;
 			if (failure !== undefined && !isDeclaredError(failure.error)) {
 				this.#host.onHandlerError?.(
 					`${this.#saga.operation} in step '${partNameOf(part)}'`,
@@ -119,8 +119,8 @@ export class SagaCalls {
 
 	/** Whether a part that has failed changed nothing in the services that it called. */
 	readonly hadNoEffect = (part: string, error: unknown): boolean => {
-		const { effectsElsewhere = 0 } = this.#partCalls.get(part)?.command ?? {};
-		return effectsElsewhere === 0 && (!isFlotillaError(error) || error.effect === 'none');
+		const { externalEffects = 0 } = this.#partCalls.get(part)?.command ?? {};
+		return externalEffects === 0 && (!isFlotillaError(error) || error.effect === 'none');
 	};
 
 	/** The key of the record that has the answer of the command. */
@@ -130,7 +130,7 @@ export class SagaCalls {
 
 	/** @throws {FlotillaError} The answer does not match the contract. */
 	answer(result: unknown): Promise<IdempotencyRecord> {
-		return recordOfAnswer(this.call, this.#inputDigest, result);
+		return recordOfResult(this.call, this.#inputDigest, result);
 	}
 
 	/** @throws {FlotillaError} The data of the error does not match the contract. */
@@ -142,7 +142,7 @@ export class SagaCalls {
 		}
 		if ('reason' in refusal) return { inputDigest, outcome: compensated, value: refusal.reason };
 		const { code, data } = refusal;
-		return recordOfRefusal(
+		return recordOfError(
 			this.call,
 			inputDigest,
 			new DeclaredError(this.#saga.operation, code, data),
@@ -157,7 +157,7 @@ export class SagaCalls {
 	#callWith(input: unknown): CallContext {
 		const { context, depth, idempotencyKey, schemaVersion } = this.#saga;
 		const { trace = TraceContext.root(this.#host.random), principal } = readOrigin(context);
-		const call = new CallContext({
+		return new CallContext({
 			operation: this.#command.operation,
 			trace: trace.child(this.#host.random),
 			deadlineMs: Number.POSITIVE_INFINITY,
@@ -178,8 +178,5 @@ export class SagaCalls {
 			host: this.#host,
 			logger: this.#logger,
 		});
-		// Makes `tx` refuse: it would not be part of the journal.
-		if (call.command !== undefined) call.command.transaction = 'open';
-		return call;
 	}
 }

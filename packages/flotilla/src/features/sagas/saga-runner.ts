@@ -18,6 +18,7 @@ import { SagaCalls, type SagaCommand } from './saga-calls.ts';
 import type { SagaCount } from './saga-count.ts';
 import { SagaRecorder } from './saga-recorder.ts';
 import { insertSaga, type OwnedSaga, writeSaga } from './saga-store.ts';
+import { checkMayStartSaga } from './start-rules.ts';
 
 export interface SagaRunnerParts {
 	readonly unit: UnitOfWork;
@@ -95,6 +96,7 @@ export class SagaRunner {
 	/** Begins the saga of a command. Rejects always, because the handler must end: the saga answers. */
 	async begin(call: CallContext): Promise<never> {
 		const { operation, idempotencyKey, depth, commandId: id } = call;
+		checkMayStartSaga(call);
 		if (this.#parts.count.isFull) {
 			const message = `${operation.address} did not begin: this service has ${this.#limits.pendingSagas} unfinished sagas (limit 'pendingSagas').`;
 			throw new FlotillaError('FLOTILLA_OVERLOADED', message);
@@ -112,7 +114,7 @@ export class SagaRunner {
 		const saga = { ...begun, operation: operation.address, owner, epoch: 1 };
 		this.#beginning.add(id);
 		try {
-			await this.#commands?.beginSaga(call, (t) =>
+			await this.#commands?.delegate(call, (t) =>
 				insertSaga({ query: (statement) => t.run`${statement}` }, saga, {
 					owner,
 					now: this.#recorder.now,

@@ -8,6 +8,7 @@ import type { Host } from '../../host/host.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { Peers } from '../../transport/discovery/peers.ts';
 import type { CommandRunner } from '../../work/command.ts';
+import { checkMayBegin } from '../../work/command-rules.ts';
 import { AtomicRun } from './atomic-run.ts';
 import {
 	type Decision,
@@ -68,17 +69,17 @@ export class Coordinator {
 		commands: CommandRunner,
 		work: () => Promise<T> | T,
 	): Promise<T> {
-		const command = commands.begin(call);
+		const command = checkMayBegin(call);
 		const { service, host, peers } = this.#parts;
 		const transaction = `${service}/${uuidV7(host.clock, host.random)}`;
 		const run = new AtomicRun({ transaction, instance: peers.instance });
-		const effectsBefore = command.effectsElsewhere;
-		command.atomic = run;
+		const effectsBefore = command.externalEffects;
+		command.collect(run);
 		this.#underWay.add(transaction);
 		let outcome: Outcome | undefined = 'abort';
 		try {
 			const result = await run.collect(work);
-			command.atomic = undefined;
+			command.on('collected');
 			outcome = undefined;
 			const { participants } = run;
 			await this.#decide(call, commands, { transaction, participants }, result);
@@ -86,10 +87,10 @@ export class Coordinator {
 			return result;
 		} catch (error) {
 			outcome ??= await this.#outcomeAfter(transaction, error);
-			if (outcome === 'abort') command.effectsElsewhere = effectsBefore;
+			if (outcome === 'abort') command.externalEffects = effectsBefore;
 			throw error;
 		} finally {
-			command.atomic = undefined;
+			command.on('collected');
 			this.#underWay.delete(transaction);
 			if (outcome !== undefined) await this.#tellSoon(transaction, run.participants, outcome);
 		}

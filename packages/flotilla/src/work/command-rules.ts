@@ -1,0 +1,66 @@
+import type { CallContext } from '../call/call-context.ts';
+import type { CommandLife } from '../call/command-life.ts';
+import { sameJson } from '../call/input-digest.ts';
+import { isDeclaredError } from '../contract/declared-error.ts';
+import { type Effect, FlotillaError } from '../errors/flotilla-error.ts';
+
+/** The handler of a command. */
+export type Handler = (input: never, call: never) => unknown;
+
+/** Throws unless a call may begin its one transaction now. */
+export function checkMayBegin(call: CallContext): CommandLife {
+	const { command, operation } = call;
+	if (command === undefined) {
+		const message = `The query ${operation.address} called 'tx'.`;
+		throw new FlotillaError('FLOTILLA_TX_OUTSIDE_COMMAND', message);
+	}
+	if (command.state !== 'running') {
+		const message = `${operation.address} opened a second transaction.`;
+		const details = { operation: operation.address };
+		throw new FlotillaError('FLOTILLA_TX_SECOND', message, { effect: command.effect, details });
+	}
+	const stopped = call.cancellation.reason;
+	if (stopped !== undefined) {
+		const message = `${operation.address} was cancelled before its transaction began.`;
+		throw new FlotillaError(stopped.code, message, { effect: 'none', cause: stopped });
+	}
+	return command;
+}
+
+/** Runs the handler, and rejects a response that contradicts the outcome of its transaction. */
+export async function runHandler(
+	handler: Handler,
+	input: never,
+	call: CallContext,
+): Promise<unknown> {
+	const { command, operation } = call;
+	let problem: string;
+	try {
+		const result = await handler(input, call as never);
+		if (command?.effect !== 'unknown') return result;
+		problem = 'returned a result, but the outcome of its transaction is unknown';
+	} catch (error) {
+		const isResponse = isDeclaredError(error) && error.operation === operation.address;
+		if (!isResponse || command?.effect === 'none') throw error;
+		problem = `threw '${error.code}', but its transaction did not fail`;
+	}
+	throw mismatch(call, problem, command?.effect === 'done' ? 'done' : 'unknown');
+}
+
+/** Returns the result of a handler if it is the one that its transaction recorded. */
+export function checkSameResult(call: CallContext, returned: unknown, recorded: unknown): unknown {
+	if (call.operation.output === undefined || sameJson(returned, recorded)) return returned;
+	throw mismatch(call, 'returned something other than the result of its transaction', 'done');
+}
+
+function mismatch(
+	{ operation: { address } }: CallContext,
+	problem: string,
+	effect: Effect,
+): FlotillaError {
+	const details = { operation: address };
+	return new FlotillaError('FLOTILLA_TX_RESULT_MISMATCH', `${address} ${problem}.`, {
+		effect,
+		details,
+	});
+}

@@ -24,6 +24,19 @@ test('each feature is a layer', () => {
 	assert.equal(check('service/a.ts', "import '../features/jobs/b.ts';").length, 1);
 });
 
+test('an optional feature is imported only through its entry point', () => {
+	const text = "import type { HeldLock } from './features/locks/lock.ts';";
+	assert.deepEqual(check('locks.ts', text), []);
+	assert.match(
+		String(check('engine.ts', text)),
+		/engine.ts imports features\/locks, which is optional/,
+	);
+	assert.equal(check('run/a.ts', "import '../features/locks/b.ts';").length, 1);
+	assert.equal(check('features/sessions/a.ts', "import '../locks/b.ts';").length, 1);
+	assert.equal(check('service/a.ts', "import '@flotilla/protocols/crdt';").length, 1);
+	assert.deepEqual(check('features/replication/a.ts', "import '../consensus/b.ts';"), []);
+});
+
 test('the simulator has layers of its own', () => {
 	const path = 'packages/simulator/src/kernel/a.ts';
 	const complaints = (text: string): number => checkLayers(sample({ [path]: text })).length;

@@ -3,9 +3,24 @@ import type { Finding } from './finding.ts';
 import { importsOf, isRelative } from './imports.ts';
 import { isTest, type Repository, type SourceFile } from './repository.ts';
 
+const CORE = 'packages/flotilla/src/';
+
+/** The optional features of the core, each with the only other files and layers that may import it. */
+const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
+	'features/projections': ['projections.ts'],
+	'features/connectors': ['connectors.ts'],
+	'features/event-sourcing': ['event-sourcing.ts', 'testing'],
+	'features/locks': ['locks.ts'],
+	'features/crdt': ['crdt.ts'],
+	'features/sessions': ['sessions.ts'],
+	'features/consensus': ['features/byzantine', 'features/replication', 'replication.ts'],
+	'features/byzantine': ['byzantine.ts'],
+	'features/replication': ['replication.ts'],
+};
+
 /** The folders of a package from the bottom to the top: each imports itself and those before it. */
 export const LAYERS: Readonly<Record<string, readonly string[]>> = {
-	'packages/flotilla/src/': [
+	[CORE]: [
 		'errors',
 		'host',
 		'context',
@@ -17,21 +32,13 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 		'call',
 		'client',
 		'work',
-		'authentication',
 		'service',
 		'features/events',
 		'features/event-streaming',
-		'features/projections',
-		'features/connectors',
 		'features/jobs',
 		'features/two-phase-commit',
 		'features/sagas',
-		'features/crdt',
-		'features/event-sourcing',
-		'features/consensus',
-		'features/byzantine',
-		'features/replication',
-		'features/locks',
+		...Object.keys(OPTIONAL),
 		'testing',
 		'run',
 	],
@@ -74,8 +81,29 @@ export function checkLayers({ sources }: Repository): Finding[] {
 	return Object.entries(LAYERS).flatMap(([src, folders]) =>
 		sources
 			.filter(({ path }) => path.startsWith(src))
-			.flatMap((file) => checkFile(file, src, [LIMITS, ...folders])),
+			.flatMap((file) => [
+				...checkFile(file, src, [LIMITS, ...folders]),
+				...(src === CORE ? checkOptional(file) : []),
+			]),
 	);
+}
+
+/** An optional feature is loaded only through its entry point. Type imports count, so that its types stay out too. */
+function checkOptional(file: SourceFile): Finding[] {
+	const { path } = file;
+	if (isTest(path)) return [];
+	const own = layerOf(path.slice(CORE.length)) ?? path.slice(CORE.length);
+	return importsOf(file).flatMap(({ specifier, line }) => {
+		const target = isRelative(specifier)
+			? layerOf(posix.join(posix.dirname(path), specifier).slice(CORE.length))
+			: undefined;
+		const isForbidden = specifier.startsWith('@flotilla/protocols')
+			? !(own in OPTIONAL) && own !== 'crdt.ts'
+			: target !== undefined && target !== own && OPTIONAL[target]?.includes(own) === false;
+		if (!isForbidden) return [];
+		const problem = `${own} imports ${target ?? specifier}, which is optional`;
+		return { path, line, problem, remedy: 'let a value of the feature carry what is needed' };
+	});
 }
 
 function checkFile(file: SourceFile, src: string, layers: readonly string[]): Finding[] {

@@ -3,7 +3,9 @@ import { test } from 'node:test';
 import { openTelemetry } from '@flotilla/opentelemetry';
 import { app, contract, FlotillaError, service, sql } from 'flotilla';
 import { type Database, nodeHost } from 'flotilla/engine';
-import { replicated, run } from 'flotilla/run';
+import { locks } from 'flotilla/locks';
+import { replicated } from 'flotilla/replication';
+import { run } from 'flotilla/run';
 import { freeAddresses } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
 import { noBrowser, openBrowser } from '../browser/testing-browser.ts';
 import { Orders, outcome, policy, TestMesh } from '../mesh/testing-mesh.ts';
@@ -15,7 +17,7 @@ const migrations = [{ name: '0001', sql: 'create table reports (id bigint primar
 
 /** An app whose command does some work under a lock. */
 function office(work: () => unknown = () => {}) {
-	const reports = service(Reports, { migrations }, ({ lock }) => ({
+	const reports = service(Reports, { migrations, uses: [locks] }, ({ lock }) => ({
 		commands: {
 			write: async () => {
 				await using _ = await lock('annual report');

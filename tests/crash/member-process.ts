@@ -1,5 +1,6 @@
 // One member of `members.long.test.ts`: `node member-process.ts OPTIONS_AS_JSON`.
-import { replicated, run } from 'flotilla/run';
+import { replicated } from 'flotilla/replication';
+import { run } from 'flotilla/run';
 import registers from './registers.ts';
 
 process.on('disconnect', () => process.exit());

@@ -3,7 +3,9 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { aggregate, app, contract, projection, service } from 'flotilla';
+import { app, contract, service } from 'flotilla';
+import { aggregate } from 'flotilla/event-sourcing';
+import { projection } from 'flotilla/projections';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 

@@ -1,7 +1,9 @@
 // One member of a replicated fleet, with a gateway. A message from its parent cuts all its other connections, or heals them.
 import { gateway } from '@flotilla/gateway';
-import { app, counter, service } from 'flotilla';
-import { replicated, run } from 'flotilla/run';
+import { app, service } from 'flotilla';
+import { counter, crdts } from 'flotilla/crdt';
+import { replicated } from 'flotilla/replication';
+import { run } from 'flotilla/run';
 import { CUT_LASTS_MS, NetworkCut } from '../../packages/cli/src/up/network-cut.ts';
 import { Count, Votes } from './testing-votes.ts';
 
@@ -9,7 +11,7 @@ const [dataDir = '', member = '', members = ''] = process.argv.slice(2);
 process.on('disconnect', () => process.exit());
 
 const migrations = [{ name: '0001', sql: 'create table votes (id text not null primary key)' }];
-const votes = service(Votes, { migrations }, ({ read, tx, crdt }) => {
+const votes = service(Votes, { migrations, uses: [crdts] }, ({ read, tx, crdt }) => {
 	const cheers = crdt('cheers', counter);
 	return {
 		queries: {
@@ -24,7 +26,7 @@ const votes = service(Votes, { migrations }, ({ read, tx, crdt }) => {
 	};
 });
 
-const drill = new NetworkCut().feature().operations;
+const drill = new NetworkCut().instance.operations;
 const fleet = await run(app('poll', [votes]), {
 	dataDir,
 	logLevel: 'error',

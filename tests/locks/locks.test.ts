@@ -6,8 +6,9 @@ import { after, test } from 'node:test';
 import { lockSuite } from '@flotilla/conformance';
 import { etcd } from '@flotilla/etcd';
 import { zookeeper } from '@flotilla/zookeeper';
-import { app, contract, type HeldLock, service } from 'flotilla';
-import { nodeHost, SqlLocks } from 'flotilla/engine';
+import { app, contract, service } from 'flotilla';
+import { nodeHost } from 'flotilla/engine';
+import { type HeldLock, locks, SqlLocks } from 'flotilla/locks';
 import { run } from 'flotilla/run';
 import { startInstance } from './testing-instance.ts';
 import { insist } from './testing-servers.ts';
@@ -86,7 +87,7 @@ test('a fence refuses a copy, a foreign lock and a released one, even if its err
 test("a fence refuses a part of 'atomic', which would commit after the release", async () => {
 	const Part = contract('part', { version: 1, commands: { act: {} } });
 	const Whole = contract('whole', { version: 1, commands: { act: {} } });
-	const part = service(Part, { migrations: [] }, ({ lock, tx }) => ({
+	const part = service(Part, { migrations: [], uses: [locks] }, ({ lock, tx }) => ({
 		commands: {
 			act: async () => {
 				await using held = await lock('a');

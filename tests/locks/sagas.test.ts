@@ -4,15 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { app, contract, type Environment, service } from 'flotilla';
+import { locks } from 'flotilla/locks';
 import { run } from 'flotilla/run';
 import { insist } from './testing-servers.ts';
 
 const Trips = contract('trips', { version: 1, commands: { book: {} } });
 
 async function book(
-	handler: (tools: Environment<typeof Trips, Record<never, never>>) => Promise<void>,
+	handler: (tools: Environment<typeof Trips, Record<never, never>, typeof locks>) => Promise<void>,
 ): Promise<void> {
-	const trips = service(Trips, { migrations: [] }, (tools) => ({
+	const trips = service(Trips, { migrations: [], uses: [locks] }, (tools) => ({
 		commands: { book: () => handler(tools) },
 	}));
 	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-locks-'));

@@ -3,15 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { postgres } from '@flotilla/postgres';
-import {
-	app,
-	contract,
-	type Environment,
-	type HeldLock,
-	type Implementation,
-	service,
-} from 'flotilla';
-import { type ReplicatedOptions, type RunOptions, replicated, run } from 'flotilla/run';
+import { app, contract, type Environment, type Implementation, service } from 'flotilla';
+import { type HeldLock, locks } from 'flotilla/locks';
+import { type ReplicatedOptions, replicated } from 'flotilla/replication';
+import { type RunOptions, run } from 'flotilla/run';
 import { z } from 'zod';
 import { engines } from './testing-servers.ts';
 
@@ -21,8 +16,10 @@ const Notes = contract('notes', {
 });
 const migrations = [{ name: '0001-notes', sql: 'create table notes (note text primary key)' }];
 
-export type Tools = Environment<typeof Notes, Record<never, never>>;
-type Elections = NonNullable<Implementation<typeof Notes, Record<never, never>>['elect']>;
+export type Tools = Environment<typeof Notes, Record<never, never>, typeof locks>;
+type Elections = NonNullable<
+	Implementation<typeof Notes, Record<never, never>, typeof locks>['elect']
+>;
 
 /** The servers of an instance, as JSON for another process. */
 export interface Site {
@@ -56,7 +53,7 @@ export async function startInstance(
 	}: { readonly elect?: Elections; readonly hasDatabase?: boolean } = {},
 ) {
 	const acts: ((tools: Tools) => Promise<unknown>)[] = [];
-	const notes = service(Notes, hasDatabase ? { migrations } : {}, (tools) => ({
+	const notes = service(Notes, { uses: [locks], ...(hasDatabase && { migrations }) }, (tools) => ({
 		commands: { act: async ({ index }) => void (await acts[index]?.(tools)) },
 		elect,
 	}));

@@ -6,8 +6,8 @@ import { type AddressInfo, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { meshLimits, meshProxy, storedIdentity } from '@flotilla/mesh';
-import { inspectMembers } from 'flotilla/engine';
-import { replicated, staticRegistry } from 'flotilla/run';
+import { inspectMembers, replicated } from 'flotilla/replication';
+import { staticRegistry } from 'flotilla/run';
 import { freePorts } from '../../benchmarks/src/load/ports.ts';
 import {
 	newPrivateKey,

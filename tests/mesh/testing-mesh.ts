@@ -10,6 +10,7 @@ import {
 } from '@flotilla/mesh';
 import { app, type Call, contract, service, stream } from 'flotilla';
 import { type Host, type LogRecord, nodeHost } from 'flotilla/engine';
+import { feature } from 'flotilla/feature';
 import type { Fleet } from 'flotilla/run';
 import { z } from 'zod';
 import { joinMesh } from '../../packages/mesh/src/member/join.ts';
@@ -89,7 +90,9 @@ function appOf(name: string, heard: string[]) {
 		}),
 	);
 	const payments = service(Payments, () => ({ queries: { quote: who } }));
-	const features = [() => ({ handlers: { careless: () => 'secret' } })];
+	const features = [
+		feature({ name: 'careless', create: () => ({ handlers: { careless: () => 'secret' } }) }),
+	];
 	return app('shop', [products, orders, payments], { features });
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type Simulation, simulation, type World } from '@flotilla/simulator';
+import type { Projection } from 'flotilla/projections';
 import { Games, League } from './scores/contracts.ts';
 import { replay } from './scores/replay.ts';
 import { scores } from './scores/services.ts';
@@ -112,7 +113,8 @@ function checkProjections(world: World, service: string, lastVersion: number): v
 		},
 	);
 	world.eventually(`the projection of ${service} has all events`, () => {
-		const players = scores(lastVersion).services[0]?.projections?.[0]?.tables.players ?? null;
+		const totals = scores(lastVersion).services[0]?.projections?.[0] as Projection | undefined;
+		const players = totals?.tables.players ?? null;
 		assert.notEqual(world.rows(service)`select 1 from ${players}`.length, 0);
 		assert.equal(reached.get(String(lastVersion)), ROUNDS * TIMES * (service === 'games' ? 3 : 4));
 		assert.equal(

@@ -3,8 +3,10 @@ import { globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { app, contract, counter, service } from 'flotilla';
-import { type RunOptions, replicated, run, staticRegistry } from 'flotilla/run';
+import { app, contract, service } from 'flotilla';
+import { counter, crdts } from 'flotilla/crdt';
+import { replicated } from 'flotilla/replication';
+import { type RunOptions, run, staticRegistry } from 'flotilla/run';
 import { z } from 'zod';
 import { freeAddresses } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
 
@@ -23,7 +25,7 @@ const contractOf = (name: string) =>
 
 /** Counts its calls twice: in its database, and in a CRDT. */
 function counting(name: string) {
-	return service(contractOf(name), { migrations }, ({ tx, crdt }) => {
+	return service(contractOf(name), { migrations, uses: [crdts] }, ({ tx, crdt }) => {
 		const calls = crdt('calls', counter);
 		return {
 			commands: {

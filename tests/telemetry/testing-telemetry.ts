@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { app, contract, service } from 'flotilla';
 import { type LogRecord, nodeHost } from 'flotilla/engine';
-import { type FeatureFactory, run } from 'flotilla/run';
+import type { FeatureFactory } from 'flotilla/feature';
+import { run } from 'flotilla/run';
 import { z } from 'zod';
 
 /** Polls for a value. Gives up after a minute, so that a failing test stops its processes. */

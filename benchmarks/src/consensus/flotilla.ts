@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { inspectMembers, nodeHost } from 'flotilla/engine';
+import { nodeHost } from 'flotilla/engine';
+import { inspectMembers } from 'flotilla/replication';
 import { run, staticRegistry } from 'flotilla/run';
 import connect from 'postgres';
 import type * as TestingServer from '../../../packages/engines/postgres/src/testing-server.ts';

@@ -1,6 +1,7 @@
 import { postgres } from '@flotilla/postgres';
 import { type App, app, contract, service } from 'flotilla';
-import { replicated, run, staticRegistry } from 'flotilla/run';
+import { replicated } from 'flotilla/replication';
+import { run, staticRegistry } from 'flotilla/run';
 import { z } from 'zod';
 import type { MeasuredServer } from '../load/measured-server.ts';
 

@@ -1,16 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import {
-	aggregate,
-	app,
-	contract,
-	type Environment,
-	projection,
-	type Sql,
-	service,
-	sql,
-} from 'flotilla';
+import { app, contract, type Environment, type Sql, service, sql } from 'flotilla';
+import { aggregate } from 'flotilla/event-sourcing';
+import { projection } from 'flotilla/projections';
 import { z } from 'zod';
 import { runWithScratch, timeoutMs } from '../load/run-with-scratch.ts';
 import type { EventStore, StoreOptions } from './event-store.ts';
@@ -58,7 +51,7 @@ export async function open({ use, ...scratch }: StoreOptions): Promise<FlotillaS
 	const options = {
 		migrations: [],
 		aggregates: [Order],
-		projections: use === 'projections' ? [sales] : [],
+		...(use === 'projections' && { projections: [sales] }),
 	};
 	const orders = service(Orders, options, (environment) => ({
 		commands: {

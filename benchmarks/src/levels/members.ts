@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Consistency } from 'flotilla';
-import { replicated, run } from 'flotilla/run';
+import { replicated } from 'flotilla/replication';
+import { run } from 'flotilla/run';
 import type { Subject } from '../harness/subject.ts';
 import { freePorts } from '../load/ports.ts';
 import sums, { Sums } from './app.ts';

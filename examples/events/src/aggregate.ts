@@ -1,5 +1,6 @@
 // An account is the sum of its events, so it knows its past too.
-import { aggregate, contract, service } from 'flotilla';
+import { contract, service } from 'flotilla';
+import { aggregate } from 'flotilla/event-sourcing';
 import { z } from 'zod';
 import { withFleet } from './with-fleet.ts';
 

@@ -1,5 +1,6 @@
 // One service takes votes. Another one derives a table from them, and lets voters read their own writes.
-import { contract, projection, service } from 'flotilla';
+import { contract, service } from 'flotilla';
+import { projection } from 'flotilla/projections';
 import { z } from 'zod';
 import { withFleet } from './with-fleet.ts';
 

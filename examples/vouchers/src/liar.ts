@@ -1,5 +1,5 @@
 import { type PbftMessage, pbft } from '@flotilla/protocols';
-import type { StateMachineSettings } from 'flotilla';
+import type { StateMachineSettings } from 'flotilla/byzantine';
 import { type Host, nodeHost } from 'flotilla/engine';
 
 /** Calls spent vouchers good. As the primary, it also sends the others a false batch. */

@@ -1,4 +1,5 @@
-import { contract, replicatedStateMachine } from 'flotilla';
+import { contract } from 'flotilla';
+import { replicatedStateMachine } from 'flotilla/byzantine';
 import { z } from 'zod';
 
 const Code = z.object({ code: z.string().max(20) });

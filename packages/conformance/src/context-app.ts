@@ -7,12 +7,13 @@ import {
 	type Contract,
 	contract,
 	type Principal,
-	projection,
 	type Service,
 	service,
 	stream,
 } from 'flotilla';
-import type { Feature } from 'flotilla/run';
+import { feature } from 'flotilla/feature';
+import { locks } from 'flotilla/locks';
+import { projection } from 'flotilla/projections';
 import { z } from 'zod';
 
 /** Stands for the store of a logger, a tracer or an error reporter. It holds the path of nested scopes. */
@@ -100,7 +101,7 @@ function observer(): Service {
 	});
 
 	const options = { needs: { observer: Observer }, migrations: [], projections: [written] };
-	return service(Observer, options, (environment) => {
+	return service(Observer, { ...options, uses: [locks] }, (environment) => {
 		const { tx, read, live, events, saga, lock, resilient } = environment;
 		currentTenant = environment.currentTenant;
 		return {
@@ -177,8 +178,11 @@ function observer(): Service {
 	});
 }
 
-const tenantScopes = (): Feature => ({
-	middleware: ({ principal }, next) => inScope(principal?.tenant ?? 'nobody', next),
+const tenantScopes = feature({
+	name: 'tenantScopes',
+	create: () => ({
+		middleware: ({ principal }, next) => inScope(principal?.tenant ?? 'nobody', next),
+	}),
 });
 
 /** Makes clients of the app: `fleet` or `world`. */

@@ -30,9 +30,6 @@ export {
 export { sqliteError } from './database/sqlite/sqlite-errors.ts';
 export { StatementCache } from './database/sqlite/statement-cache.ts';
 export { withCauses } from './errors/error-text.ts';
-// Locks in the database of a service.
-export { SqlLocks } from './features/locks/sql-locks.ts';
-export { projectionsNamed, replacePlaceholders } from './features/projections/table-names.ts';
 // The interfaces of the host.
 export type { Broker, BrokerClient, BrokerMessage, PublishedEvent } from './host/broker.ts';
 export type { Clock, Timer } from './host/clock.ts';
@@ -102,6 +99,8 @@ export { alternativeNames } from './node/peer-identity.ts';
 export { NodeSqliteConnection } from './node/sqlite-connection.ts';
 export { connectingTls, listeningTls } from './node/tls-options.ts';
 export { makeDataFolder } from './run/data-folder.ts';
+// The token of a fleet, for the tools of operators.
+export { withToken } from './run/fleet-token.ts';
 // For exporters of telemetry.
 export { bucketBoundsSeconds } from './telemetry/histogram.ts';
 // The wire.
@@ -116,15 +115,3 @@ export type {
 	RateStore,
 	SharedRates,
 } from './transport/resilience/rate-store.ts';
-
-// The members of replicated databases, for the tools of operators.
-
-export {
-	type GroupAccess,
-	inspectMembers,
-	type MemberReplacement,
-	type MemberState,
-	replaceMember,
-} from './features/consensus/administration.ts';
-export { parseMembers } from './features/replication/replicated.ts';
-export { withToken } from './run/fleet-token.ts';

@@ -45,7 +45,6 @@ export {
 export { wireForm } from './contract/wire-form.ts';
 export { isErrorCode } from './errors/error-table.ts';
 export { nearest } from './errors/nearest.ts';
-export { lockAggregates } from './features/event-sourcing/lock-aggregates.ts';
 export type { SpanShape } from './telemetry/spans.ts';
 export { Ejections } from './transport/resilience/ejections.ts';
 export { type Rate, RateLimiter } from './transport/resilience/rate-limiter.ts';

@@ -30,14 +30,6 @@ export type { InputOf, OutputOf, Schema } from './contract/schema.ts';
 
 // Services and apps.
 
-export { sessionTables } from './authentication/session-tables.ts';
-export type {
-	KeySet,
-	SessionOptions,
-	Sessions,
-	SessionTokens,
-	VerificationKey,
-} from './authentication/sessions.ts';
 export type { Logger } from './call/logger.ts';
 export type { ResilienceOptions, ResilientCaller } from './call/resilient.ts';
 export type { Principal } from './context/principal.ts';
@@ -53,69 +45,15 @@ export {
 export type { Cryptography, KeyPair, PrivateKey, PublicKey } from './host/cryptography.ts';
 export { type App, app } from './service/app.ts';
 export type { Call, Delivery, Environment, Implementation } from './service/environment.ts';
-export type { HeldLock, LockOptions } from './service/lock.ts';
 export { type OlderVersion, olderVersion } from './service/older-version.ts';
 export type { Saga, SagaTimeline } from './service/saga.ts';
 export { type Service, type ServiceOptions, service } from './service/service.ts';
-export type { Leadership, Needs, Transaction } from './service/transaction.ts';
+export type { Needs, Transaction } from './service/transaction.ts';
+export type { Feature } from './service/uses.ts';
 
-// Projections and streams.
+// Event streams.
 
-export { projection } from './features/projections/projection.ts';
 export type { EventStreamOptions, StreamedEvent, StreamStart } from './service/event-stream.ts';
-export type {
-	Projecting,
-	Projection,
-	ProjectionDefinition,
-	ProjectionTable,
-} from './service/projection.ts';
-// Event sourcing.
-
-export type { Cause } from './context/cause.ts';
-export { aggregate } from './features/event-sourcing/aggregate.ts';
-export type {
-	Aggregate,
-	AggregateDefinition,
-	AggregateEvent,
-	HistoryEntry,
-	NewEvent,
-	Versioned,
-} from './features/event-sourcing/definition.ts';
-
-// CRDTs.
-
-export {
-	type Crdt,
-	type CrdtCounter,
-	type CrdtMap,
-	type CrdtRegister,
-	type CrdtSet,
-	counter,
-	mapOf,
-	register,
-	set,
-} from '@flotilla/protocols/crdt';
-
-// State machines for parties that do not trust each other.
-
-export type {
-	StateMachineHandlers,
-	StateMachineOptions,
-	StateMachineSettings,
-} from './features/byzantine/definition.ts';
-export { replicatedStateMachine } from './features/byzantine/machine.ts';
-
-// The way to and from other systems.
-
-export {
-	type ExternalEvent,
-	type InboundConnectorOptions,
-	inboundConnector,
-} from './features/connectors/inbound.ts';
-export {
-	type OutboundConnectorOptions,
-	outboundConnector,
-} from './features/connectors/outbound.ts';
 
 // Errors of the platform.
 

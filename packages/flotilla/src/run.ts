@@ -1,18 +1,6 @@
 // Runs apps, and the programs around them.
 
-export { type TaskLeaseParts, taskLease } from './database/lease.ts';
 export type { PendingMigration } from './database/migrate.ts';
-export {
-	type Replicated,
-	type ReplicatedOptions,
-	replicated,
-} from './features/replication/replicated.ts';
-export {
-	BackgroundTask,
-	type BackgroundTaskOptions,
-	type TaskLease,
-} from './host/background-task.ts';
-export { backoffMs } from './host/backoff.ts';
 export type { Address, TlsOptions } from './host/network.ts';
 export { type Endpoint, type Registry, staticRegistry } from './host/registry.ts';
 export { readWhole, writeWhole } from './host/whole-file.ts';
@@ -39,13 +27,4 @@ export { type MigrateOptions, migrateApp } from './run/migrate-app.ts';
 export { resolveLimits, resolveLimitTable, shutdownTimeoutMs } from './run/resolve-limits.ts';
 export { checkData, checkOptions, run } from './run/run.ts';
 export type { RunOptions } from './run/run-options.ts';
-export type {
-	Feature,
-	FeatureFactory,
-	FeatureParts,
-	OperationsHandler,
-	OperationsRequest,
-	ServedCall,
-} from './service/feature.ts';
 export type { PeerAddress, Peers, TransportOptions } from './transport/discovery/peers.ts';
-export { checkingPeer } from './transport/handlers.ts';

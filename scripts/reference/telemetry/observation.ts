@@ -2,8 +2,9 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gateway } from '@flotilla/gateway';
-import { app, contract, projection, service, stream } from 'flotilla';
+import { app, contract, service, stream } from 'flotilla';
 import { type LogRecord, nodeHost } from 'flotilla/engine';
+import { projection } from 'flotilla/projections';
 import { type Endpoint, type Fleet, run, staticRegistry } from 'flotilla/run';
 import { z } from 'zod';
 

@@ -1,4 +1,6 @@
-import { app, contract, projection, service, stream } from 'flotilla';
+import { app, contract, service, stream } from 'flotilla';
+import { locks } from 'flotilla/locks';
+import { projection } from 'flotilla/projections';
 import { z } from 'zod';
 
 /** Names the place where something goes wrong. */
@@ -74,7 +76,7 @@ const runs = projection('runs', {
 
 const back = service(
 	Back,
-	{ needs: { front: Front }, migrations: [], projections: [runs] },
+	{ needs: { front: Front }, migrations: [], projections: [runs], uses: [locks] },
 	({ tx }) => {
 		let lastBug = '';
 		return {

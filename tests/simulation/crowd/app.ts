@@ -1,22 +1,25 @@
 import { hostname } from 'node:os';
 import { app, service } from 'flotilla';
-import type { FeatureFactory, FeatureParts } from 'flotilla/run';
+import { feature } from 'flotilla/feature';
 import { Desk, Greeter } from './contracts.ts';
 
 const greeter = service(Greeter, () => ({ queries: { greet: () => ({ by: hostname() }) } }));
 
-type Peers = Pick<FeatureParts, 'peers'>;
-const peers: FeatureFactory = ({ peers }) => ({ environmentOf: (): Peers => ({ peers }) });
+const withPeers = feature({
+	name: 'peers',
+	create: ({ peers }) => ({ environmentOf: () => ({ peers }) }),
+});
 
-const desk = service(Desk, { needs: { greeter: Greeter } }, (environment) => {
-	const { call, peers } = environment as typeof environment & Peers;
-	return {
+const desk = service(
+	Desk,
+	{ needs: { greeter: Greeter }, uses: [withPeers] },
+	({ call, peers }) => ({
 		queries: {
 			greet: () => call.greeter.greet(),
 			greeters: () => [...(peers.instances?.links ?? [])],
 		},
-	};
-});
+	}),
+);
 
-const crowd = app('crowd', [greeter, desk], { features: [peers] });
+const crowd = app('crowd', [greeter, desk]);
 export default crowd;

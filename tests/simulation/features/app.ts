@@ -1,5 +1,5 @@
 import { app, contract, service } from 'flotilla';
-import type { FeatureFactory } from 'flotilla/run';
+import { feature } from 'flotilla/feature';
 import { z } from 'zod';
 
 interface ClickCounter {
@@ -9,14 +9,18 @@ interface ClickCounter {
 }
 
 /** Counts in the memory of each instance. */
-const counter: FeatureFactory = ({ peers }) => {
-	let count = 0;
-	const clicks: ClickCounter = {
-		add: () => void count++,
-		of: async (instance) => (await peers.ask({ service: 'clicks', instance }, 'count', ''))[0] ?? 0,
-	};
-	return { handlers: { count: () => Uint8Array.of(count) }, environmentOf: () => ({ clicks }) };
-};
+const counter = feature({
+	name: 'counter',
+	create({ peers }) {
+		let count = 0;
+		const clicks: ClickCounter = {
+			add: () => void count++,
+			of: async (instance) =>
+				(await peers.ask({ service: 'clicks', instance }, 'count', ''))[0] ?? 0,
+		};
+		return { handlers: { count: () => Uint8Array.of(count) }, environmentOf: () => ({ clicks }) };
+	},
+});
 
 export const Clicks = contract('clicks', {
 	version: 1,
@@ -24,12 +28,9 @@ export const Clicks = contract('clicks', {
 	commands: { click: { idempotent: true } },
 });
 
-const clicks = service(Clicks, (environment) => {
-	const { clicks } = environment as typeof environment & { readonly clicks: ClickCounter };
-	return {
-		queries: { of: ({ instance }) => clicks.of(instance) },
-		commands: { click: () => clicks.add() },
-	};
-});
+const clicks = service(Clicks, { uses: [counter] }, ({ clicks }) => ({
+	queries: { of: ({ instance }) => clicks.of(instance) },
+	commands: { click: () => clicks.add() },
+}));
 
-export default app('counting', [clicks], { features: [counter] });
+export default app('counting', [clicks]);

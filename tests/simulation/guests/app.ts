@@ -1,7 +1,8 @@
-import { app, counter, service, set } from 'flotilla';
+import { app, service } from 'flotilla';
+import { counter, crdts, set } from 'flotilla/crdt';
 import { Guests } from './contracts.ts';
 
-const guests = service(Guests, ({ crdt }) => {
+const guests = service(Guests, { uses: [crdts] }, ({ crdt }) => {
 	const process = crypto.randomUUID();
 	const [present, arrivals] = [crdt('present', set), crdt('arrivals', counter)];
 	return {

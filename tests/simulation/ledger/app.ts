@@ -1,5 +1,6 @@
 // A ledger that reads outside of its transactions, so only locks keep the numbers of its entries apart.
-import { app, type HeldLock, service } from 'flotilla';
+import { app, service } from 'flotilla';
+import { type HeldLock, locks } from 'flotilla/locks';
 import { z } from 'zod';
 import { Ledger, TTL_MS } from './contracts.ts';
 
@@ -15,7 +16,7 @@ const migrations = [
 const Count = z.object({ count: z.int() });
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-const ledger = service(Ledger, { migrations }, ({ lock, read, tx }) => ({
+const ledger = service(Ledger, { migrations, uses: [locks] }, ({ lock, read, tx }) => ({
 	commands: {
 		enter: async ({ books, workMs, waitMs, clerk }, { commandId }) => {
 			await using locks = new AsyncDisposableStack();

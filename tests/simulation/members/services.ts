@@ -1,4 +1,5 @@
-import { type App, aggregate, app, service, type Versioned } from 'flotilla';
+import { type App, app, service } from 'flotilla';
+import { aggregate, type Versioned } from 'flotilla/event-sourcing';
 import { z } from 'zod';
 import { CardState, Letters, Members, Signed } from './contracts.ts';
 

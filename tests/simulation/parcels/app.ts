@@ -1,11 +1,5 @@
-import {
-	app,
-	inboundConnector,
-	type OutputOf,
-	outboundConnector,
-	service,
-	type Transaction,
-} from 'flotilla';
+import { app, type OutputOf, service, type Transaction } from 'flotilla';
+import { inboundConnector, outboundConnector } from 'flotilla/connectors';
 import { Carrier, Scan, Tracking } from './contracts.ts';
 
 const migrations = [

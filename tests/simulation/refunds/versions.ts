@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
-import { type App, app, contract, projection, service, type Transaction } from 'flotilla';
+import { type App, app, contract, service, type Transaction } from 'flotilla';
+import { projection } from 'flotilla/projections';
 import { z } from 'zod';
 
 const Id = z.object({ id: z.string() });

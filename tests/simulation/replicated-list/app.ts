@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { type App, app, FlotillaError, service } from 'flotilla';
 import type { Host, LogRecord } from 'flotilla/engine';
-import { type FeatureFactory, readWhole, writeWhole } from 'flotilla/run';
+import { type FeatureFactory, feature } from 'flotilla/feature';
+import { readWhole, writeWhole } from 'flotilla/run';
 import { z } from 'zod';
 import { replaceMember } from '../../../packages/flotilla/src/features/consensus/administration.ts';
 import { MemberNetwork } from '../../../packages/flotilla/src/features/consensus/member-network.ts';
@@ -122,5 +123,7 @@ const member: FeatureFactory = ({ host, peers: { instance } }) => ({
 	},
 });
 
-const listApp: App = app('lists', [lists], { features: [member] });
+const listApp: App = app('lists', [lists], {
+	features: [feature({ name: 'member', create: member })],
+});
 export default listApp;

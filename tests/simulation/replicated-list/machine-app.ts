@@ -1,6 +1,7 @@
 // The same list as a machine of four honest members.
-import { type App, app, type Cryptography, replicatedStateMachine, type Service } from 'flotilla';
-import type { FeatureFactory } from 'flotilla/run';
+import { type App, app, type Cryptography, type Service } from 'flotilla';
+import { replicatedStateMachine } from 'flotilla/byzantine';
+import { type FeatureFactory, feature } from 'flotilla/feature';
 import { Lists } from './contract.ts';
 
 const list = replicatedStateMachine(
@@ -37,5 +38,7 @@ const settings: FeatureFactory = ({ host, peers: { instance: member } }) => {
 };
 
 const unconfigured: Service = { ...list, settings: undefined };
-const machineApp: App = app('lists', [unconfigured], { features: [settings] });
+const machineApp: App = app('lists', [unconfigured], {
+	features: [feature({ name: 'settings', create: settings })],
+});
 export default machineApp;

@@ -1,12 +1,5 @@
-import {
-	type App,
-	app,
-	type Environment,
-	type Projecting,
-	type Projection,
-	projection,
-	service,
-} from 'flotilla';
+import { type App, app, type Environment, service } from 'flotilla';
+import { type Projecting, type Projection, projection } from 'flotilla/projections';
 import { Games, League, Total } from './contracts.ts';
 import type { Score } from './replay.ts';
 

@@ -1,4 +1,5 @@
-import { type App, aggregate, app, contract, service } from 'flotilla';
+import { type App, app, contract, service } from 'flotilla';
+import { aggregate } from 'flotilla/event-sourcing';
 import { z } from 'zod';
 
 const Sale = z.object({ id: z.string(), amount: z.int() });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { compareLocks, lockAggregates, lockContracts } from 'flotilla/gateway';
+import { lockAggregates } from 'flotilla/event-sourcing';
+import { compareLocks, lockContracts } from 'flotilla/gateway';
 import shop from './app.ts';
 
 const lock = JSON.parse(readFileSync(new URL('../contracts.lock.json', import.meta.url), 'utf8'));

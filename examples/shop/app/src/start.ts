@@ -6,7 +6,8 @@ import { type EmbeddedCollector, embeddedCollector } from '@flotilla/opentelemet
 import { fallback, folder as storefront } from '@shop/storefront';
 import { tokenIssuer } from '@shop/users';
 import { FlotillaError, isFlotillaError } from 'flotilla';
-import { type RunOptions, replicated, run, writeWhole } from 'flotilla/run';
+import { replicated } from 'flotilla/replication';
+import { type RunOptions, run, writeWhole } from 'flotilla/run';
 import { configuredShop } from './app.ts';
 import { customerTokens } from './customer-tokens.ts';
 import { links } from './links.ts';

@@ -1,5 +1,6 @@
 import type { Mailer, Payments } from '@shop/contracts';
 import type { Environment, Migration } from 'flotilla';
+import type { locks } from 'flotilla/locks';
 import { z } from 'zod';
 
 export const migrations: readonly Migration[] = [
@@ -21,7 +22,7 @@ export async function reportCash({
 	lock,
 	call,
 	tx,
-}: Environment<typeof Mailer, Needs>): Promise<void> {
+}: Environment<typeof Mailer, Needs, typeof locks>): Promise<void> {
 	await using held = await lock('cash report');
 	const { accounts } = await call.payments.ledger();
 	const cashMinor = accounts.find(({ name }) => name === 'cash')?.balance.amountMinor ?? 0;

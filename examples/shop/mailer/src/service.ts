@@ -1,5 +1,6 @@
 import { Mailer, type Order, Orders, Payments, Users } from '@shop/contracts';
 import { FlotillaError, type Service, service } from 'flotilla';
+import { locks } from 'flotilla/locks';
 import { migrations, reportCash } from './cash-report.ts';
 
 export interface MailerOptions {
@@ -25,7 +26,7 @@ export function mailer({ mailUrl }: MailerOptions): Service {
 		if (!response.ok) throw new Error(`the mail server answered ${response.status}`);
 	};
 
-	return service(Mailer, { needs, migrations }, (environment) => ({
+	return service(Mailer, { needs, migrations, uses: [locks] }, (environment) => ({
 		commands: {
 			receipt: async ({ orderId }, { principal, signal }) => {
 				if (principal === undefined) {

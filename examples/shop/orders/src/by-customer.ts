@@ -1,5 +1,6 @@
 import { type Order, Orders } from '@shop/contracts';
-import { json, projection, type Reader, sql } from 'flotilla';
+import { json, type Reader, sql } from 'flotilla';
+import { projection } from 'flotilla/projections';
 import { cursorBehind, type Place } from './cursor.ts';
 import { columns, OrderRow, toOrder } from './order-rows.ts';
 

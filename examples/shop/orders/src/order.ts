@@ -1,5 +1,6 @@
 import { Order, type OrderStatus, Orders } from '@shop/contracts';
-import { aggregate, type NewEvent, type Reader, type Writer } from 'flotilla';
+import type { Reader, Writer } from 'flotilla';
+import { aggregate, type NewEvent } from 'flotilla/event-sourcing';
 import { z } from 'zod';
 import { findOldOrder } from './order-rows.ts';
 import { type CheckoutResult, isFinal, statusAfter } from './status.ts';

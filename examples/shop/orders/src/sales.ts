@@ -1,5 +1,6 @@
 import { euros, Order, Orders, SoldProduct } from '@shop/contracts';
-import { json, type Projecting, projection } from 'flotilla';
+import { json } from 'flotilla';
+import { type Projecting, projection } from 'flotilla/projections';
 import { z } from 'zod';
 import type { Handlers, OrdersEnvironment } from './needs.ts';
 

@@ -1,4 +1,4 @@
-import { type Migration, sessionTables } from 'flotilla';
+import type { Migration } from 'flotilla';
 
 export const migrations: readonly Migration[] = [
 	{
@@ -26,5 +26,4 @@ export const migrations: readonly Migration[] = [
 			);
 		`,
 	},
-	sessionTables,
 ];

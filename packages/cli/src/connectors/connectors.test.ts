@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { app, contract, inboundConnector } from 'flotilla';
+import { app, contract } from 'flotilla';
+import { inboundConnector } from 'flotilla/connectors';
 import type { BrokerClient, BrokerMessage } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import { z } from 'zod';

@@ -63,7 +63,8 @@ test('a changed contract is judged against the lock, and locked anew', async () 
 });
 
 const bankWith = (event: string): string => `
-import { aggregate, app, contract, service } from 'flotilla';
+import { app, contract, service } from 'flotilla';
+import { aggregate } from 'flotilla/event-sourcing';
 import { z } from 'zod';
 const events = { booked: ${event} };
 const Account = aggregate('account', { state: z.int(), initial: 0, events, evolve: { booked: (sum) => sum } });

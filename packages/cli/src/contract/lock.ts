@@ -1,10 +1,10 @@
 import { text } from 'node:stream/consumers';
 import { lockPath, parseLock, readLock } from '@flotilla/server/project';
+import { lockAggregates } from 'flotilla/event-sourcing';
 import {
 	type ContractChange,
 	type ContractsLock,
 	compareLocks,
-	lockAggregates,
 	lockContracts,
 	type Party,
 	parties,

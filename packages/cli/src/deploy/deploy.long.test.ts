@@ -3,7 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { app, contract, counter, service } from 'flotilla';
+import { app, contract, service } from 'flotilla';
+import { counter, crdts } from 'flotilla/crdt';
 import { parse } from 'yaml';
 import { flotilla, inFolder } from '../sim/testing-command.ts';
 import { argumentsOf } from './arguments.ts';
@@ -144,7 +145,7 @@ test('on PostgreSQL, nothing starts before the migrations and checks have passed
 });
 
 test('each instance with CRDTs gets a lasting volume, also on PostgreSQL', () => {
-	const visits = service(contract('visits', { version: 1 }), ({ crdt }) => {
+	const visits = service(contract('visits', { version: 1 }), { uses: [crdts] }, ({ crdt }) => {
 		crdt('views', counter);
 		return {};
 	});

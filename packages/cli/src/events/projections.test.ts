@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { app, contract, projection, service } from 'flotilla';
+import { app, contract, service } from 'flotilla';
+import { projection } from 'flotilla/projections';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { flotilla, inFolder } from '../sim/testing-command.ts';

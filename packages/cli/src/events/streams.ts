@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
-import type { HistoryEntry, Versioned } from 'flotilla';
+import type { HistoryEntry, Versioned } from 'flotilla/event-sourcing';
 import {
 	type AskedProcesses,
 	askOperations,

@@ -6,14 +6,13 @@ import {
 	typedSettings,
 } from '@flotilla/server/cli';
 import { readSettings } from '@flotilla/server/project';
+import { nodeHost, withToken } from 'flotilla/engine';
 import {
 	type GroupAccess,
 	inspectMembers,
-	nodeHost,
 	parseMembers,
 	replaceMember,
-	withToken,
-} from 'flotilla/engine';
+} from 'flotilla/replication';
 import { findContracts } from '../contract/find-contracts.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { printRows } from '../terminal/print-rows.ts';

@@ -76,6 +76,8 @@ export async function askOperations<Row>(
 			throw new UsageError(`The process on ${shownPath(data)} does not answer: ${reason}.`);
 		}
 		const answer = (await response.json()) as readonly Row[] & { readonly error: string };
+		// The process does not use the feature that serves this route.
+		if (response.status === 404) return [];
 		if (!response.ok) throw new UsageError(answer.error);
 		return answer;
 	});

@@ -1,11 +1,14 @@
 import { setTimeout } from 'node:timers/promises';
-import type { Feature } from 'flotilla/run';
+import type { Feature } from 'flotilla';
+import { type FeatureInstance, feature } from 'flotilla/feature';
 import { CUT_LASTS_MS } from './network-cut.ts';
 
 const DELAY_MS = 500;
 
 /** Lets the fault `delay` hold back each call that runs in this process. Like a cut, it ends unless it is renewed. */
-export function callDelay(): Feature {
+export const callDelay: Feature = feature({ name: 'callDelay', create });
+
+function create(): FeatureInstance {
 	let untilMs = 0;
 	const delayFor = (ms: number) => async () => {
 		untilMs = performance.now() + ms;

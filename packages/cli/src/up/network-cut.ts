@@ -1,6 +1,7 @@
 import { subscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
-import type { Feature } from 'flotilla/run';
+import type { Feature } from 'flotilla';
+import { type FeatureInstance, feature } from 'flotilla/feature';
 
 /** A cut ends by itself unless it is renewed in this time, because the drill may be killed. */
 export const CUT_LASTS_MS = 2_000;
@@ -24,7 +25,9 @@ export class NetworkCut {
 		}
 	}
 
-	readonly feature = (): Feature => ({
+	readonly feature: Feature = feature({ name: 'networkCut', create: () => this.instance });
+
+	readonly instance: FeatureInstance = {
 		operations: {
 			'POST /drill/cut': async ({ query }) => {
 				this.#sparedPort = Number(query.get('spare'));
@@ -37,7 +40,7 @@ export class NetworkCut {
 				return [];
 			},
 		},
-	});
+	};
 
 	#opened(socket: Socket): void {
 		this.#sockets.add(socket);

@@ -1,4 +1,4 @@
-import { backoffMs } from 'flotilla/run';
+import { backoffMs } from 'flotilla/feature';
 
 const PAUSE_FIRST_MS = 100;
 const PAUSE_MAX_MS = 10_000;

@@ -2,14 +2,14 @@ import { hex } from '../context/hex.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Cryptography } from '../host/cryptography.ts';
-import type { Database, ScriptSession, SqlSession } from '../host/database.ts';
+import type { Database, ScriptSession, SqlRow, SqlSession } from '../host/database.ts';
 import { incompatibleStatement } from './compatible-sql.ts';
 import type { Migration } from './migration.ts';
 import { portabilityProblem, transactionStatement } from './portable-sql.ts';
 import { sql } from './sql.ts';
 
-/** The owner of a migration: the platform or the service. */
-type Owner = 'flotilla' | 'service';
+/** The owner of a migration: the platform with its built-in features, the service, or a user's feature. */
+type Owner = 'flotilla' | 'service' | `feature:${string}`;
 
 interface Step {
 	readonly owner: Owner;
@@ -36,8 +36,11 @@ export interface PendingMigration {
 export interface MigrationPlan {
 	readonly platform: readonly Migration[];
 	readonly service: readonly Migration[];
-	/** Migrations of the platform that change tables which those of the service create. */
-	readonly afterService?: readonly Migration[];
+	/** The optional features that the service uses. They are migrated after the platform, and before the service. */
+	readonly features?: readonly {
+		readonly name: string;
+		readonly migrations?: readonly Migration[];
+	}[];
 }
 
 /**
@@ -59,7 +62,7 @@ export async function checkMigrations(
 		name: step.name,
 		isCompatible: isCompatibleStep(step),
 	}));
-	if (isOnServer || !pending.some(({ owner }) => owner === 'service')) return told;
+	if (isOnServer || !pending.some(({ owner }) => owner !== 'flotilla')) return told;
 	const [inDoubt] = await database.prepared();
 	if (inDoubt === undefined) return told;
 	const message = `The migrations of '${database.name}' did not run: the transaction ${inDoubt.id} is in doubt. Start the previous version until its coordinator has ended it.`;
@@ -91,7 +94,7 @@ export async function migrate(
 			await session.script('alter table flotilla_migrations add column compatible bigint');
 		}
 		const pending = (await missing(session, database, steps)) ?? steps;
-		for (const step of pending) await apply(session, database, step, steps, clock.wallMs());
+		for (const step of pending) await apply(session, database, step, clock.wallMs());
 		if (beforeCommit !== undefined) await beforeCommit();
 	});
 }
@@ -99,8 +102,11 @@ export async function migrate(
 function stepsOfPlan(database: Database, plan: MigrationPlan, crypto: Cryptography): Step[] {
 	return [
 		...stepsOf('flotilla', plan.platform, database, crypto),
+		...(plan.features ?? []).flatMap(({ name, migrations = [] }) => {
+			const isBuiltIn = migrations.every((one) => one.name.startsWith('flotilla-'));
+			return stepsOf(isBuiltIn ? 'flotilla' : `feature:${name}`, migrations, database, crypto);
+		}),
 		...stepsOf('service', plan.service, database, crypto),
-		...stepsOf('flotilla', plan.afterService ?? [], database, crypto),
 	];
 }
 
@@ -170,20 +176,33 @@ async function missing(
 			? sql`select owner, name, checksum, compatible from flotilla_migrations order by ordinal`
 			: sql`select owner, name, checksum, 0 as compatible from flotilla_migrations order by ordinal`,
 	);
-	for (const owner of ['flotilla', 'service'] as const) {
-		const applied = rows.filter((row) => row.owner === owner);
+	const recorded = rows.map((row): SqlRow => ({ ...row, owner: presentOwner(row, steps) }));
+	// The migrations of a feature that the service no longer uses stay recorded, and are not compared.
+	for (const owner of new Set<Owner>(['flotilla', 'service', ...steps.map((step) => step.owner)])) {
+		const applied = recorded.filter((row) => row.owner === owner);
 		const wanted = steps.filter((step) => step.owner === owner);
 		for (const [index, row] of applied.entries()) {
 			// Each feature has its own list, so a new migration of the platform may stand between old ones.
 			const step =
-				owner === 'flotilla' ? wanted.find(({ name }) => name === row.name) : wanted[index];
-			// A newer version has run this migration, which is compatible with this version.
+				owner === 'service' ? wanted[index] : wanted.find(({ name }) => name === row.name);
+			// A newer version or an unused feature has run this migration, which is compatible with this version.
 			if (step === undefined && row.compatible === 1) continue;
 			refuseChanged(database, owner, row.name, row.checksum, step);
 		}
 	}
-	const known = new Set(rows.map((row) => `${row.owner}/${row.name}`));
+	const known = new Set(recorded.map((row) => `${row.owner}/${row.name}`));
 	return steps.filter((step) => !known.has(`${step.owner}/${step.name}`));
+}
+
+/** Earlier releases recorded some migrations under another owner. Their rows stay as they are, for a rollback. */
+function presentOwner({ owner, name, checksum }: SqlRow, steps: readonly Step[]): string {
+	if (name === 'flotilla-sessions-0001') return 'flotilla';
+	if (owner !== 'flotilla') return String(owner);
+	// The features of an app shared the platform's list.
+	const same = steps.find(
+		(step) => step.owner !== 'service' && step.name === name && step.checksum === checksum,
+	);
+	return same?.owner ?? owner;
 }
 
 /** Returns the columns of the table of migrations; empty if the table does not exist. */
@@ -225,7 +244,6 @@ async function apply(
 	session: ScriptSession,
 	database: Database,
 	step: Step,
-	steps: readonly Step[],
 	nowMs: number,
 ): Promise<void> {
 	try {
@@ -235,9 +253,11 @@ async function apply(
 		const message = `The migration '${step.name}' of '${database.name}' was refused: ${cause.message}`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause });
 	}
+	// The place in the plan would not do: it moves back when the service stops using a feature.
+	const ordinal = sql`select coalesce(max(ordinal) + 1, 0) from flotilla_migrations where owner = ${step.owner}`;
 	await session.query(sql`
 		insert into flotilla_migrations (owner, name, ordinal, checksum, applied_at_ms, compatible)
-		values (${step.owner}, ${step.name}, ${steps.indexOf(step)}, ${step.checksum}, ${nowMs},
+		values (${step.owner}, ${step.name}, (${ordinal}), ${step.checksum}, ${nowMs},
 			${isCompatibleStep(step) ? 1 : 0})`);
 }
 

@@ -12,34 +12,30 @@ import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { type Endpoint, staticRegistry } from '../host/registry.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { app } from '../service/app.ts';
-import type { FeatureFactory } from '../service/feature.ts';
+import { type FeatureFactory, feature } from '../service/feature.ts';
 import { service } from '../service/service.ts';
 import { listenRaw, rawToken } from '../transport/testing-raw-peer.ts';
 import { run } from './run.ts';
 
-interface CounterEnvironment {
-	readonly counter: {
-		add(): void;
-		of(instance: string): Promise<number>;
-	};
-}
-
 /** A counter in each instance, which every other instance can read. */
-const counter: FeatureFactory = ({ peers }) => {
-	let count = 0;
-	return {
-		handlers: { counter: () => Uint8Array.of(count) },
-		environmentOf: ({ contract: { name } }): CounterEnvironment => ({
-			counter: {
-				add: () => void count++,
-				of: async (instance) => {
-					const [other = 0] = await peers.ask({ service: name, instance }, 'counter', '');
-					return other;
+const counter = feature({
+	name: 'counter',
+	create({ peers }) {
+		let count = 0;
+		return {
+			handlers: { counter: () => Uint8Array.of(count) },
+			environmentOf: ({ contract: { name } }) => ({
+				counter: {
+					add: () => void count++,
+					of: async (instance: string) => {
+						const [other = 0] = await peers.ask({ service: name, instance }, 'counter', '');
+						return other;
+					},
 				},
-			},
-		}),
-	};
-};
+			}),
+		};
+	},
+});
 
 const Clicks = contract('clicks', {
 	version: 1,
@@ -47,13 +43,10 @@ const Clicks = contract('clicks', {
 	commands: { click: { idempotent: true } },
 });
 
-const clicks = service(Clicks, (environment) => {
-	const { counter } = environment as typeof environment & CounterEnvironment;
-	return {
-		queries: { of: ({ instance }) => counter.of(instance) },
-		commands: { click: () => counter.add() },
-	};
-});
+const clicks = service(Clicks, { uses: [counter] }, ({ counter }) => ({
+	queries: { of: ({ instance }) => counter.of(instance) },
+	commands: { click: () => counter.add() },
+}));
 
 test('a feature brings members of the environment and answers other instances', async () => {
 	await using opened = new AsyncDisposableStack();
@@ -61,7 +54,7 @@ test('a feature brings members of the environment and answers other instances', 
 	opened.defer(() => rm(folder, { recursive: true, force: true }));
 	const clicksAt: Endpoint[] = [];
 	const open = async (instance: string) => {
-		const fleet = await run(app('tested', [clicks], { features: [counter] }), {
+		const fleet = await run(app('tested', [clicks]), {
 			dataDir: join(folder, instance),
 			logLevel: 'error',
 			transport: {
@@ -112,7 +105,12 @@ test('features surround the calls that are served here, the first one outermost'
 	const cache: FeatureFactory = () => ({
 		middleware: async (_call, next) => `${await next()}, and ${await next()}`,
 	});
-	const tested = app('tested', [notes], { features: [audit, cache] });
+	const tested = app('tested', [notes], {
+		features: [
+			feature({ name: 'audit', create: audit }),
+			feature({ name: 'cache', create: cache }),
+		],
+	});
 	const fleet = opened.use(await run(tested, { dataDir: folder, logLevel: 'error' }));
 	const { read, write } = fleet.client(Notes);
 	assert.equal(await read({ id: 'a' }), 'note a, and note a');
@@ -163,7 +161,12 @@ test('an instance keeps its name over restarts', async () => {
 	};
 	for (const dataDir of ['one', 'one', 'two']) {
 		const options = { dataDir: join(folder, dataDir), logLevel: 'error' } as const;
-		await (await run(app('tested', [clicks], { features: [named] }), options)).close();
+		await (
+			await run(
+				app('tested', [clicks], { features: [feature({ name: 'named', create: named })] }),
+				options,
+			)
+		).close();
 	}
 	assert.match(names[0] ?? '', /^tested-/);
 	assert.equal(names[1], names[0]);

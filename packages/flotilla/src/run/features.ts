@@ -1,33 +1,127 @@
-import { machines } from '../features/byzantine/feature.ts';
-import { Brokers } from '../features/connectors/feature.ts';
-import { crdtFeature } from '../features/crdt/feature.ts';
-import { EventSourcing } from '../features/event-sourcing/feature.ts';
-import { Streams } from '../features/event-streaming/feature.ts';
-import { Messaging } from '../features/events/feature.ts';
-import { Jobs } from '../features/jobs/feature.ts';
-import { Coordination } from '../features/locks/feature.ts';
-import { projections } from '../features/projections/feature.ts';
-import { SagasFeature } from '../features/sagas/feature.ts';
-import { TwoPhaseCommit } from '../features/two-phase-commit/feature.ts';
-import type { FeatureFactory } from '../service/feature.ts';
+import type { MigrationPlan } from '../database/migrate.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import { eventStreaming } from '../features/event-streaming/feature.ts';
+import { events } from '../features/events/feature.ts';
+import { jobs } from '../features/jobs/feature.ts';
+import { sagas } from '../features/sagas/feature.ts';
+import { twoPhaseCommit } from '../features/two-phase-commit/feature.ts';
+import type { Database } from '../host/database.ts';
+import type { App } from '../service/app.ts';
+import {
+	type FeatureFactory,
+	type FeatureInstance,
+	type FeatureParts,
+	feature,
+} from '../service/feature.ts';
 import { Lifecycle } from '../service/lifecycle.ts';
+import type { Service } from '../service/service.ts';
+import type { Feature } from '../service/uses.ts';
+import { idempotencyMigrations } from '../work/idempotency-store.ts';
 import { RecordSweeper } from '../work/record-sweeper.ts';
 import { processStatus } from './process-status.ts';
 
-/** The features of every process, in the order in which they start. */
-export const builtInFeatures: readonly FeatureFactory[] = [
-	crdtFeature,
-	machines,
-	(parts) => new Lifecycle(parts),
-	(parts) => new RecordSweeper(parts),
-	(parts) => new TwoPhaseCommit(parts),
-	(parts) => new Messaging(parts),
-	(parts) => new Streams(parts),
-	projections,
-	(parts) => new Brokers(parts),
-	(parts) => new EventSourcing(parts),
-	(parts) => new Jobs(parts),
-	(parts) => new SagasFeature(parts),
-	(parts) => new Coordination(parts),
-	processStatus,
+/**
+ * The built-in features in the order in which they start; they close in reverse. A value is always on. A name is the
+ * place of an optional feature, which a service brings along. All other features start after these.
+ */
+const builtIn: readonly (Feature | string)[] = [
+	'crdts',
+	'byzantine',
+	feature({ name: 'lifecycle', create: (parts) => new Lifecycle(parts) }),
+	feature({
+		name: 'idempotency',
+		migrations: idempotencyMigrations,
+		create: (parts) => new RecordSweeper(parts),
+	}),
+	twoPhaseCommit,
+	events,
+	eventStreaming,
+	'projections',
+	'connectors',
+	'eventSourcing',
+	jobs,
+	sagas,
+	'locks',
+	feature({ name: 'processStatus', create: processStatus }),
 ];
+
+/** The features that apply to some services of an app, in the order of their start. */
+function featuresOf(app: App, services: readonly Service[]) {
+	const chosen = [...new Set([...app.features, ...services.flatMap(({ uses }) => uses)])];
+	const reserved = chosen.find(({ name }) =>
+		builtIn.some((one) => typeof one !== 'string' && one.name === name),
+	);
+	if (reserved !== undefined) {
+		const message = `The feature name '${reserved.name}' belongs to a built-in feature. Choose another one.`;
+		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
+	}
+	return {
+		first: builtIn.flatMap((one) =>
+			typeof one === 'string' ? chosen.filter(({ name }) => name === one) : [one],
+		),
+		last: chosen.filter(({ name }) => !builtIn.includes(name)),
+	};
+}
+
+/** The parts of a process that are not features, but follow its life cycle or wrap its calls. */
+export interface ProcessHooks {
+	/** They start first and close last, so that they see all features. */
+	readonly observers: readonly FeatureFactory[];
+	/** The member of a group of replicated databases. */
+	readonly member: FeatureFactory | undefined;
+	readonly middleware: FeatureInstance['middleware'];
+}
+
+/** A feature in this process, and the services to which it applies. */
+export interface CreatedFeature {
+	readonly instance: FeatureInstance;
+	readonly services: readonly Service[];
+}
+
+/** Creates the features of a process, in the order of their start. Each sees only the services that use it. */
+export function createFeatures(
+	parts: FeatureParts,
+	{ observers, member, middleware }: ProcessHooks,
+): readonly CreatedFeature[] {
+	const { app, services: all } = parts;
+	const forAll = (create: FeatureFactory) => ({ instance: create(parts), services: all });
+	const forUsers = (one: Feature): CreatedFeature => {
+		const isForAll = builtIn.includes(one) || app.features.includes(one);
+		const services = isForAll ? all : all.filter(({ uses }) => uses.includes(one));
+		const units = new Map(
+			[...parts.units].filter(([name]) => services.some(({ contract }) => contract.name === name)),
+		);
+		// `Feature` hides the type of the parts from browser code.
+		return { instance: one.create({ ...parts, services, units } as never), services };
+	};
+	const { first, last } = featuresOf(app, all);
+	return [
+		...observers.map(forAll),
+		...first.map(forUsers),
+		...(member ? [forAll(member)] : []),
+		...(middleware ? [forAll(() => ({ middleware }))] : []),
+		...last.map(forUsers),
+	];
+}
+
+/**
+ * The migrations of a service's database; nothing if it has no database.
+ *
+ * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`
+ */
+export function planOf(
+	app: App,
+	service: Service,
+	databases: ReadonlyMap<string, Database>,
+): readonly { readonly database: Database; readonly plan: MigrationPlan }[] {
+	const database = databases.get(service.contract.name);
+	if (database === undefined) return [];
+	const { first, last } = featuresOf(app, [service]);
+	const platform = first.filter((one) => builtIn.includes(one));
+	const plan = {
+		platform: platform.flatMap(({ migrations = [] }) => migrations),
+		features: [...first, ...last].filter((one) => !platform.includes(one)),
+		service: service.migrations ?? [],
+	};
+	return [{ database, plan }];
+}

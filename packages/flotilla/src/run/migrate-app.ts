@@ -2,12 +2,11 @@ import { checkMigrations, migrate, type PendingMigration } from '../database/mig
 import type { Databases } from '../host/database.ts';
 import { nodeHost } from '../node/node-host.ts';
 import type { App } from '../service/app.ts';
-import { Telemetry } from '../telemetry/telemetry.ts';
+import { planOf } from './features.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
 import { resolveLimits } from './resolve-limits.ts';
-import { planOf, servedServices } from './run.ts';
+import { servedServices } from './run.ts';
 import type { RunOptions } from './run-options.ts';
-import { RunningFleet } from './running-fleet.ts';
 import { Storage } from './storage.ts';
 
 /** The databases to migrate. */
@@ -42,25 +41,6 @@ export async function migrateApp(
 	const storage = await Storage.find(app, { ...options, services, host, startsNothing: true });
 	const folder = await storage.openFolder();
 	opened.defer(() => folder.release());
-	// Features know their tables. Those of a fleet without services, which never starts, do nothing else.
-	const { migrations } = new RunningFleet({
-		app,
-		host,
-		folder,
-		telemetry: new Telemetry(host),
-		services: [],
-		settings: new Map(),
-		databases: new Map(),
-		policies: {},
-		limits,
-		observers: [],
-		transport: undefined,
-		broker: undefined,
-		registry: undefined,
-		member: undefined,
-		lockStore: undefined,
-		otherDirectories: [],
-	});
 	const databases = await openDatabases(services, {
 		databases: options.databases ?? host.databases,
 		storage,
@@ -68,7 +48,7 @@ export async function migrateApp(
 		limits,
 	});
 	opened.defer(() => closeDatabases(databases));
-	const plans = services.flatMap((service) => planOf(service, databases, migrations));
+	const plans = services.flatMap((service) => planOf(app, service, databases));
 	const pending: PendingMigration[] = [];
 	for (const { database, plan } of plans)
 		pending.push(...(await checkMigrations(database, plan, host.crypto)));

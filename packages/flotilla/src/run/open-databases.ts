@@ -1,6 +1,6 @@
-import type { Member } from '../features/replication/member.ts';
 import type { Database, Databases } from '../host/database.ts';
 import type { Limits } from '../limits.ts';
+import type { GroupMember } from '../service/database-group.ts';
 import type { Service } from '../service/service.ts';
 import type { DataFolder } from './data-folder.ts';
 import type { Storage } from './storage.ts';
@@ -50,7 +50,10 @@ export async function openDatabases(
  */
 export async function closeDatabases(
 	databases: ReadonlyMap<string, Database>,
-	{ folder, member }: { readonly folder?: DataFolder; readonly member?: Member | undefined } = {},
+	{
+		folder,
+		member,
+	}: { readonly folder?: DataFolder; readonly member?: GroupMember | undefined } = {},
 ): Promise<void> {
 	const closing = [...databases.values()].map((database) => database.close());
 	const closed = await Promise.allSettled(closing);

@@ -8,13 +8,14 @@ import { test } from 'node:test';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nodeLimits } from '../node/limits.ts';
 import { app } from '../service/app.ts';
-import type { FeatureFactory } from '../service/feature.ts';
+import { type FeatureFactory, feature } from '../service/feature.ts';
+import type { Feature } from '../service/uses.ts';
 import { HealthCheck } from './health.ts';
 import { runLimits } from './limits.ts';
 import { run } from './run.ts';
 import type { RunOptions } from './run-options.ts';
 
-async function open(options: Partial<RunOptions> = {}, features: readonly FeatureFactory[] = []) {
+async function open(options: Partial<RunOptions> = {}, features: readonly Feature[] = []) {
 	const opened = new AsyncDisposableStack();
 	const dataDir = await mkdtemp(join(tmpdir(), 'operations-'));
 	opened.defer(() => rm(dataDir, { recursive: true, force: true }));
@@ -66,7 +67,7 @@ const mailbox: FeatureFactory = () => {
 };
 
 test('a feature serves operators who can read the data folder, and nobody else', async () => {
-	await using post = await open({}, [mailbox]);
+	await using post = await open({}, [feature({ name: 'mailbox', create: mailbox })]);
 	const file = join(post.dataDir, 'operations.json');
 	assert.equal((await stat(file)).mode & 0o777, 0o600);
 	const { url, token, processId } = JSON.parse(await readFile(file, 'utf8'));
@@ -86,7 +87,7 @@ test('a feature serves operators who can read the data folder, and nobody else',
 });
 
 test('only the loopback address reaches the port, and no other spelling of a route skips the token', async () => {
-	await using post = await open({}, [mailbox]);
+	await using post = await open({}, [feature({ name: 'mailbox', create: mailbox })]);
 	const { port } = new URL(post.fleet.operationsUrl ?? '');
 	const signal = AbortSignal.timeout(2_000);
 	await assert.rejects(fetch(`http://127.0.0.2:${port}/metrics`, { signal }));

@@ -4,7 +4,7 @@ import { currentContext } from '../context/current.ts';
 import type { Host } from '../host/host.ts';
 import { readWhole } from '../host/whole-file.ts';
 import { onFailedExit, writeNote } from '../node/end-process.ts';
-import type { Feature } from '../service/feature.ts';
+import type { FeatureInstance } from '../service/feature.ts';
 import type { AnyHandler, Service } from '../service/service.ts';
 import { runLimits } from './limits.ts';
 import { Suspects } from './suspects.ts';
@@ -20,13 +20,13 @@ export async function avoidPoison(
 	services: readonly Service[],
 	host: Host,
 	folder: string,
-): Promise<{ readonly services: readonly Service[]; readonly feature: Feature }> {
+): Promise<{ readonly services: readonly Service[]; readonly feature: FeatureInstance }> {
 	const { disk } = host;
 	const suspects = await Suspects.read(host, folder);
 	const crashes = (await readWhole(disk, folder, fileName))?.split('\n') ?? [];
 	const poisoned = new Set(crashes.filter((work, index) => crashes.indexOf(work) < index));
 	let stop: (() => void) | undefined;
-	const feature: Feature = {
+	const feature: FeatureInstance = {
 		start: async () => {
 			if (crashes.length > 0) await disk.remove(`${folder}/${fileName}`);
 			suspects.start();

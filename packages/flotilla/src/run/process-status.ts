@@ -1,9 +1,9 @@
 import { processUsage, thisProcess } from '../node/process.ts';
 import { addressesServed } from '../service/app.ts';
-import type { Feature, FeatureParts } from '../service/feature.ts';
+import type { FeatureInstance, FeatureParts } from '../service/feature.ts';
 
 /** A feature: `GET /process` describes this process and its ways to others, for `flotilla status`. */
-export function processStatus({ app, services, peers, host }: FeatureParts): Feature {
+export function processStatus({ app, services, peers, host }: FeatureParts): FeatureInstance {
 	const startedAtMs = host.clock.wallMs();
 	const status = async (): Promise<readonly object[]> => [
 		{

@@ -1,5 +1,4 @@
 import { type OptionNames, rejectUnknownOptions } from '../errors/unknown-options.ts';
-import type { Replicated } from '../features/replication/replicated.ts';
 import type { Broker } from '../host/broker.ts';
 import type { Databases } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
@@ -7,7 +6,8 @@ import type { LockStore } from '../host/lock-store.ts';
 import type { LogLevel } from '../host/logs.ts';
 import type { Address, TlsOptions } from '../host/network.ts';
 import type { Limits } from '../limits.ts';
-import type { Feature, FeatureFactory } from '../service/feature.ts';
+import type { DatabaseGroup } from '../service/database-group.ts';
+import type { FeatureFactory, FeatureInstance } from '../service/feature.ts';
 import type { TransportOptions } from '../transport/discovery/peers.ts';
 import type { Policy } from '../transport/discovery/policy.ts';
 
@@ -36,14 +36,14 @@ export interface RunOptions {
 	 * Wraps each call that is served here, outside of the features of the app: `(call, next) => next()`. For tenants,
 	 * audits and caches. Simulations run only the features of the app.
 	 */
-	readonly middleware?: NonNullable<Feature['middleware']>;
+	readonly middleware?: NonNullable<FeatureInstance['middleware']>;
 	/**
 	 * The settings of services, by name of the service: `{ notifier: { smsKey } }`. Environment variables override them:
 	 * `NOTIFIER_SMS_KEY`.
 	 */
 	readonly settings?: Readonly<Record<string, object>>;
-	/** Another database than embedded SQLite: `postgres({ url })`, or `replicated({ member, members })`. */
-	readonly databases?: Databases | Replicated;
+	/** Another database than embedded SQLite: `postgres({ url })`, or `replicated({ member, members })` from `flotilla/replication`. */
+	readonly databases?: Databases | DatabaseGroup;
 	/** The broker of the connectors of the app, such as `nats({ servers })`. Without one they wait, and warn. */
 	readonly broker?: Broker;
 	/** A server for locks and elections, such as `etcd({ endpoints })`. When absent, each service keeps them in its database. */

@@ -1,19 +1,17 @@
-import { hasSessionTables, sessionTableChanges } from '../authentication/session-tables.ts';
-import { checkMigrations, type MigrationPlan, migrate } from '../database/migrate.ts';
+import { checkMigrations, migrate } from '../database/migrate.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
-import { Member, transportOfMember } from '../features/replication/member.ts';
-import { isReplicated } from '../features/replication/replicated.ts';
-import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { observeProcess } from '../node/process-gauges.ts';
 import { type App, addressesServed, contractsOf } from '../service/app.ts';
+import { isDatabaseGroup } from '../service/database-group.ts';
 import type { FeatureFactory } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
 import { telemetryLimits } from '../telemetry/limits.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
 import { checkPolicies } from '../transport/discovery/policy.ts';
+import { planOf } from './features.ts';
 import type { Fleet } from './fleet.ts';
 import { withToken } from './fleet-token.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
@@ -25,6 +23,7 @@ import { RunningFleet } from './running-fleet.ts';
 import { readSettings } from './service-settings.ts';
 import { startChecks } from './start-checks.ts';
 import { Storage } from './storage.ts';
+import { warnOfUnusedFeatures } from './unused-features.ts';
 
 /**
  * Runs an app in this process: locks its data folder, migrates the database of each service, starts
@@ -45,11 +44,11 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> {
 	const { services, settings, rerunShare, limits } = await checked(app, options, host);
 	const { policies = {}, middleware } = options;
-	const [group, engine] = isReplicated(options.databases)
+	const [group, engine] = isDatabaseGroup(options.databases)
 		? [options.databases]
 		: [undefined, options.databases];
 	const transport = await withToken(
-		group ? transportOfMember(group, options.transport) : options.transport,
+		group ? group.transportOf(options.transport) : options.transport,
 		host,
 		app.name,
 	);
@@ -66,7 +65,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		const isEmbedded = options.databases === undefined;
 		const member =
 			group &&
-			(await Member.listen(group, {
+			(await group.listen({
 				host,
 				telemetry,
 				transport: transport ?? {},
@@ -102,7 +101,8 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			observers: [...observersOf(options), () => poison?.feature ?? {}],
 			lockStore: options.lockStore,
 			otherDirectories: storage.otherDirectories,
-			app: middleware ? { ...app, features: [() => ({ middleware }), ...app.features] } : app,
+			app,
+			middleware,
 			services: poison?.services ?? services,
 			settings,
 			transport,
@@ -121,11 +121,12 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		if (operations !== false && options.host === undefined) await fleet.openOperations(operations);
 		if (member !== undefined) await member.join();
 		// Check all databases before changing the first.
-		const plans = services.flatMap((service) => planOf(service, databases, fleet.migrations));
+		const plans = services.flatMap((service) => planOf(app, service, databases));
 		for (const { database, plan } of plans) await checkMigrations(database, plan, host.crypto);
 		for (const { database, plan } of plans) await migrate(database, plan, host);
 		await storage.record(folder);
 		storage.warnOfUnused(telemetry);
+		await warnOfUnusedFeatures({ app, services, databases, storage, telemetry });
 		await fleet.start();
 		return fleet;
 	} catch (error) {
@@ -162,7 +163,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	const limits = resolveLimits(options.limits);
 	const services = servedServices(app, options);
 	if (options.transport === undefined) checkNeeds(app.name, services);
-	if (!isReplicated(options.databases))
+	if (!isDatabaseGroup(options.databases))
 		checkRegistry(options.transport, options.databases === undefined);
 	if (options.middleware !== undefined && typeof options.middleware !== 'function') {
 		throw new FlotillaError(
@@ -224,15 +225,4 @@ function checkNeeds(app: string, services: readonly Service[]): void {
 			);
 		}
 	}
-}
-
-export function planOf(
-	{ contract, migrations = [] }: Service,
-	databases: ReadonlyMap<string, Database>,
-	platform: MigrationPlan['platform'],
-): readonly { readonly database: Database; readonly plan: MigrationPlan }[] {
-	const database = databases.get(contract.name);
-	if (database === undefined) return [];
-	const afterService = hasSessionTables(migrations) ? sessionTableChanges : [];
-	return [{ database, plan: { platform, service: migrations, afterService } }];
 }

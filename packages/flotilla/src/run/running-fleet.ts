@@ -7,8 +7,6 @@ import { Seen } from '../context/consistency.ts';
 import type { Client } from '../contract/client.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import type { Contract } from '../contract/contract.ts';
-import type { Migration } from '../database/migration.ts';
-import type { Member } from '../features/replication/member.ts';
 import type { Broker } from '../host/broker.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
@@ -17,7 +15,9 @@ import type { Address } from '../host/network.ts';
 import { eitherRegistry } from '../host/registry.ts';
 import type { Limits } from '../limits.ts';
 import { type App, addressesServed, contractsOf, contractsServed } from '../service/app.ts';
-import type { Feature, FeatureFactory } from '../service/feature.ts';
+import type { GroupMember } from '../service/database-group.ts';
+import type { FeatureFactory, FeatureInstance } from '../service/feature.ts';
+import { missingTransactionMembers } from '../service/feature-members.ts';
 import { loggerOf, startService } from '../service/running-service.ts';
 import type { Service } from '../service/service.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
@@ -28,7 +28,7 @@ import { checkingPeer } from '../transport/handlers.ts';
 import type { IncomingRequest } from '../transport/incoming-request.ts';
 import { UnitOfWork } from '../work/unit-of-work.ts';
 import type { DataFolder } from './data-folder.ts';
-import { builtInFeatures } from './features.ts';
+import { createFeatures } from './features.ts';
 import type { CallOrigin, Fleet, Health } from './fleet.ts';
 import { HealthCheck } from './health.ts';
 import { closeDatabases } from './open-databases.ts';
@@ -45,10 +45,12 @@ interface RunningFleetParts {
 	/** Features that start first and close last, so that they see all others. */
 	readonly observers: readonly FeatureFactory[];
 	readonly lockStore: LockStore | undefined;
+	/** Surrounds each call, outside of the features of the app and its services. */
+	readonly middleware: FeatureInstance['middleware'];
 	/** The registry on the database server, if there is one. The fleet closes it. */
 	readonly registry: DatabaseRegistry | undefined;
 	/** Present if the databases are replicated. The fleet closes it. */
-	readonly member: Member | undefined;
+	readonly member: GroupMember | undefined;
 	readonly policies: Readonly<Record<string, Partial<Policy>>>;
 	readonly host: Host;
 	readonly telemetry: Telemetry;
@@ -71,8 +73,8 @@ export class RunningFleet implements Fleet {
 	readonly #calls: CallPipeline;
 	readonly #peers: Peers;
 	readonly #registry: DatabaseRegistry | undefined;
-	readonly #member: Member | undefined;
-	readonly #features: readonly Feature[];
+	readonly #member: GroupMember | undefined;
+	readonly #features: readonly FeatureInstance[];
 	readonly #health: HealthCheck;
 	/** The session of all clients. */
 	readonly #seen = new Seen();
@@ -119,37 +121,22 @@ export class RunningFleet implements Fleet {
 		const calls = this.#calls;
 		const { broker, lockStore, otherDirectories } = parts;
 		const given = { app, services, units, host, telemetry, peers: this.#peers, broker, calls };
-		this.#features = [
-			...parts.observers,
-			...builtInFeatures,
-			...(parts.member ? [parts.member.feature] : []),
-			...app.features,
-		].map(
-			(make): Feature =>
-				make({ ...given, limits, lockStore, folder: folder.path, otherDirectories } as never),
+		const features = createFeatures(
+			{ ...given, limits, lockStore, folder: folder.path, otherDirectories },
+			{ observers: parts.observers, member: parts.member?.feature, middleware: parts.middleware },
 		);
+		this.#features = features.map(({ instance }) => instance);
 		for (const { handlers = {} } of this.#features) {
 			for (const [name, handler] of Object.entries(handlers)) this.#peers.handle(name, handler);
 		}
 		for (const service of services) {
 			const unit = units.get(service.contract.name);
 			const settings = parts.settings.get(service.contract.name);
-			startService({
-				service,
-				settings,
-				unit,
-				features: this.#features,
-				host,
-				telemetry,
-				calls,
-				limits,
-			});
+			const own = features
+				.filter((one) => one.services.includes(service))
+				.map(({ instance }) => instance);
+			startService({ service, settings, unit, features: own, host, telemetry, calls, limits });
 		}
-	}
-
-	/** The migrations that the features need in every database. */
-	get migrations(): readonly Migration[] {
-		return this.#features.flatMap(({ migrations = [] }) => migrations);
 	}
 
 	/** Opens the operations port; the process is not ready yet. */
@@ -241,11 +228,15 @@ export class RunningFleet implements Fleet {
 		}));
 	}
 
-	#unitOf({ contract }: Service): readonly (readonly [string, UnitOfWork])[] {
+	#unitOf(service: Service): readonly (readonly [string, UnitOfWork])[] {
+		const { contract } = service;
 		const database = this.#databases.get(contract.name);
 		if (database === undefined) return [];
 		const { host, telemetry, limits } = this;
-		return [[contract.name, new UnitOfWork({ contract, database, host, telemetry, limits })]];
+		const unit = new UnitOfWork({ contract, database, host, telemetry, limits });
+		const missing = missingTransactionMembers(service);
+		if (missing !== undefined) unit.join(missing);
+		return [[contract.name, unit]];
 	}
 
 	async #close(): Promise<void> {

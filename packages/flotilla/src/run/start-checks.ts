@@ -5,10 +5,10 @@ import { sql } from '../database/sql.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { FollowedLog } from '../features/event-streaming/followed-log.ts';
 import { retryWhileAway } from '../features/event-streaming/insist.ts';
-import type { Feature, FeatureParts } from '../service/feature.ts';
+import type { FeatureInstance, FeatureParts } from '../service/feature.ts';
 
 /** Tells of accidents that happened while no process ran. Each has a harmless cause too, so the process goes on. */
-export function startChecks(parts: FeatureParts): Feature {
+export function startChecks(parts: FeatureParts): FeatureInstance {
 	const cancellation = new Cancellation();
 	const checks: (() => Promise<void>)[] = [];
 	return {

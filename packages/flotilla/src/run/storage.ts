@@ -1,10 +1,10 @@
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
-import { isReplicated, type Replicated } from '../features/replication/replicated.ts';
 import type { Databases } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { writeWhole } from '../host/whole-file.ts';
 import { relative } from '../node/paths.ts';
 import type { App } from '../service/app.ts';
+import { type DatabaseGroup, isDatabaseGroup } from '../service/database-group.ts';
 import type { Service } from '../service/service.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import {
@@ -35,7 +35,7 @@ import {
 export interface StorageOptions {
 	readonly dataDir: string;
 	readonly appDir?: string | undefined;
-	readonly databases?: Databases | Replicated | undefined;
+	readonly databases?: Databases | DatabaseGroup | undefined;
 	/** The services of this process. */
 	readonly services: readonly Service[];
 	readonly host: Host;
@@ -92,6 +92,11 @@ export class Storage {
 	get otherDirectories(): readonly string[] {
 		const { all, own } = this.#start.directories;
 		return all.filter((one) => one !== own).map(({ path }) => path);
+	}
+
+	/** The existing data of the app on this machine. */
+	get stored(): readonly StoredData[] {
+		return this.#start.stored;
 	}
 
 	/** The directory for the files of a service's database. An existing file stays where it is. */
@@ -231,12 +236,12 @@ async function targetOf(
 ): Promise<Target | undefined> {
 	if (options.databases === undefined)
 		return { engine: 'sqlite', location: `${main.path}/${service}.sqlite` };
-	if (isReplicated(options.databases))
+	if (isDatabaseGroup(options.databases))
 		return { engine: 'replicated', location: `the replicated databases in ${own.path}` };
 	const found = await inspect(service, options);
 	return found && { engine: 'server', ...found };
 }
 
 async function inspect(service: string, { databases }: StorageOptions) {
-	return isReplicated(databases) ? undefined : databases?.inspect?.(service);
+	return isDatabaseGroup(databases) ? undefined : databases?.inspect?.(service);
 }

@@ -2,6 +2,7 @@ import type { Contract } from '../contract/contract.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { OlderVersion } from './older-version.ts';
 import type { Service } from './service.ts';
+import { checkFeatures, type Feature } from './uses.ts';
 
 /** A group of services that runs in one process, as a fleet, or in the simulator. */
 export interface App {
@@ -10,11 +11,8 @@ export interface App {
 	readonly services: readonly Service[];
 	/** The contracts of services that other programs run, such as one in another language. */
 	readonly elsewhere: readonly Contract[];
-	/**
-	 * The features of each process, in addition to those of the platform. Each is a `FeatureFactory` of
-	 * `flotilla/run`; apps share their types with pages, which have no processes.
-	 */
-	readonly features: readonly ((parts: never) => object)[];
+	/** The features that apply to all services, and run in every process. */
+	readonly features: readonly Feature[];
 }
 
 /**
@@ -24,8 +22,8 @@ export interface App {
  * @param services Services, and the older versions of their contracts that they serve too.
  * @param options.elsewhere The contracts of services that other programs run, also in several versions. Processes with
  *   a `transport` find their instances in its registry, and the gateway serves their routes.
- * @param options.features Capabilities of each process, such as messaging: each a `FeatureFactory` of
- *   `flotilla/run`. They start in this order, after those of the platform.
+ * @param options.features Features for all services, such as middleware: results of `feature()` from `flotilla/feature`.
+ *   They start in this order, after the built-in ones. A service gets the types of a feature's members only from `uses`.
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: an entry is no service, two have the same name, or nothing
  *   serves an older version.
  * @example
@@ -70,6 +68,14 @@ export function app(
 	const addresses = contractsOf({ services: all, elsewhere }).map(addressOf);
 	const same = firstTwice(addresses);
 	if (same !== undefined) refuse(`The app '${name}' has ${same} twice.`);
+	checkFeatures(`\`features\` of the app '${name}'`, features);
+	const used = new Set([...features, ...own.flatMap(({ uses }) => uses)]);
+	const ambiguous = firstTwice([...used].map((one) => one.name));
+	if (ambiguous !== undefined) {
+		refuse(
+			`The app '${name}' has two different features named '${ambiguous}'. Share one value, or rename one.`,
+		);
+	}
 	return { '~flotilla': 'app', name, services: all, elsewhere, features };
 }
 

@@ -1,5 +1,3 @@
-import type { Crdt } from '@flotilla/protocols/crdt';
-import type { SessionOptions, Sessions } from '../authentication/sessions.ts';
 import type { Logger } from '../call/logger.ts';
 import type { ResilienceOptions, ResilientCaller } from '../call/resilient.ts';
 import type { Consistency } from '../context/consistency.ts';
@@ -16,14 +14,24 @@ import type { InputOf, OutputOf, Schema } from '../contract/schema.ts';
 import type { Reader } from '../database/session.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import type { EventSource } from './event-stream.ts';
-import type { HeldLock, LockOptions } from './lock.ts';
 import type { Saga, SagaTimeline } from './saga.ts';
-import type { Leadership, Needs, Transaction } from './transaction.ts';
+import type { Needs, Transaction } from './transaction.ts';
+import type { AddedBy } from './uses.ts';
 
-/** The environment of a service, and its only access to anything outside. It lives as long as the service. */
-export interface Environment<C, N extends Needs> extends EventSource<C> {
+/**
+ * The environment of a service, and its only access to anything outside. It lives as long as the service.
+ *
+ * @typeParam U The features in `uses`, as a union: `typeof locks`.
+ */
+export type Environment<C, N extends Needs, U = never> = BaseEnvironment<C, N, U> &
+	AddedBy<U, 'environment'>;
+
+/** The members that every environment has. Features in `uses` add others. */
+export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C> {
 	/** Clients of the needed services. They cannot be used inside a transaction. */
-	readonly call: { readonly [Name in keyof N]: Client<N[Name]> & EventSource<N[Name]> };
+	readonly call: {
+		readonly [Name in keyof N]: Client<N[Name]> & EventSource<N[Name]> & AddedBy<U, 'client'>;
+	};
 
 	/**
 	 * Runs `work` in the only transaction of a command. Commits its writes, its events, the idempotency
@@ -32,7 +40,7 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 	 * `work` may run more than once, so it must change nothing but `t`, and may await nothing else
 	 * (`FLOTILLA_TX_FOREIGN_AWAIT`). If it throws, nothing is written.
 	 */
-	tx<T>(work: (t: Transaction<C, N>) => Promise<T> | T): Promise<T>;
+	tx<T>(work: (t: Transaction<C, N, U>) => Promise<T> | T): Promise<T>;
 
 	/**
 	 * Runs `work`, and commits the changes of all commands that it calls, or none: two-phase commit. The result
@@ -54,7 +62,7 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 	 *
 	 * @param work Its result is the answer.
 	 */
-	saga<T>(work: (s: Saga<C, N>) => Promise<T>): Promise<T>;
+	saga<T>(work: (s: Saga<C, N, U>) => Promise<T>): Promise<T>;
 
 	/**
 	 * Runs `work` on one consistent snapshot; its `t` can neither write nor emit events.
@@ -91,32 +99,6 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 	resilient(name: string, options?: ResilienceOptions): ResilientCaller;
 
 	/**
-	 * Declares a value that each instance of this service keeps, reads and writes on its own, also during a partition:
-	 * `const views = crdt('views', mapOf(counter))`. The instances converge when they reach each other.
-	 *
-	 * A write resolves when it is on the disk of this instance. It belongs to no transaction, so a retried command
-	 * repeats it. It rejects with `FLOTILLA_CRDT_FULL` beyond 64 KiB, which each key of a map has for itself.
-	 *
-	 * @param name 1 to 255 characters. Another type under the same name is another value.
-	 * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the name or type is invalid, or the service has started.
-	 */
-	crdt<Handle>(name: string, type: Crdt<Handle>): Handle;
-
-	/**
-	 * Takes a lock among all instances of this service; waiters get it in order. **A holder that stood still can overlap
-	 * with its successor**: only `t.fence(held)`, or a check of `held.token`, keeps its writes out. The lock is not
-	 * reentrant, and cannot be taken inside a transaction.
-	 *
-	 * @param name 1 to 255 characters.
-	 * @throws {FlotillaError} `FLOTILLA_LOCK_BUSY`, `FLOTILLA_DEADLOCK`, `FLOTILLA_LOCK_LOST`, `FLOTILLA_OVERLOADED`,
-	 *   `FLOTILLA_DEADLINE_EXCEEDED`, `FLOTILLA_UNAVAILABLE` or an error of the database: all with `effect: 'none'`.
-	 * @example
-	 * await using held = await lock(`report ${month}`);
-	 * return tx(async (t) => { await t.fence(held); … });
-	 */
-	lock(name: string, options?: LockOptions): Promise<HeldLock>;
-
-	/**
 	 * Returns the tenant for which the running code works: that of the caller in a handler, and that of the command
 	 * that caused the work in a subscriber, a job, a saga or a projection. Returns `undefined` for a caller without a
 	 * tenant, and in schedules, elections, `start` and `stop`.
@@ -125,12 +107,6 @@ export interface Environment<C, N extends Needs> extends EventSource<C> {
 
 	/** Keys, signatures and password hashes. */
 	readonly crypto: Cryptography;
-
-	/**
-	 * The sessions of users that this service signs in, with signed tokens. Needs `sessionTables` in the migrations of
-	 * the service: `const signedIn = sessions({ issuer: 'shop' })`.
-	 */
-	sessions(options: SessionOptions): Sessions;
 
 	/** Writes log lines with the name of the service and the ids of the current trace. */
 	readonly log: Logger;
@@ -169,7 +145,7 @@ export interface Call<D extends OperationDefinition = OperationDefinition> {
 }
 
 /** The delivery of an event: the second argument of a subscriber. */
-export interface Delivery<C, N extends Needs = Readonly<Record<never, never>>> {
+export interface Delivery<C, N extends Needs = Readonly<Record<never, never>>, U = never> {
 	/** The id of the event, the same for each delivery. */
 	readonly id: string;
 	/** The time of emission, in milliseconds since 1970. */
@@ -180,27 +156,23 @@ export interface Delivery<C, N extends Needs = Readonly<Record<never, never>>> {
 	 * The transaction that also records the event as seen, so that its effects happen exactly once. An event with
 	 * `reach: 'every instance'` has none: its subscriber may `read` and `call` instead.
 	 */
-	readonly t: Transaction<C, N>;
+	readonly t: Transaction<C, N, U>;
 	readonly log: Logger;
 }
 
 /** The handlers that a service must provide for its contract. */
-export type Implementation<C, N extends Needs> =
+export type Implementation<C, N extends Needs, U = never> =
 	C extends Contract<string, infer D>
 		? Queries<D> &
-				Commands<D> & {
+				Commands<D> &
+				AddedBy<U, 'implementation', Transaction<C, N, U>> & {
 					/** Subscribers, by the name of the emitting service in `needs`. */
-					readonly on?: { readonly [Name in keyof N]?: Subscribers<N[Name], C, N> };
+					readonly on?: { readonly [Name in keyof N]?: Subscribers<N[Name], C, N, U> };
 					/**
 					 * Runs commands of this service at certain times, by their names: those without an input. A due
 					 * command runs in one of all instances. If none was there at the time, it runs once afterwards.
 					 */
 					readonly schedules?: Timings<NonNullable<D['commands']>>;
-					/**
-					 * Functions that run in one of all instances, until their `signal` aborts; then another instance runs them.
-					 * One that returns stays the leader. One that throws resigns, and stands again a second later.
-					 */
-					readonly elect?: Readonly<Record<string, (leadership: Leadership<C, N>) => unknown>>;
 					/**
 					 * Called in each process that runs this service, before its first call. It may `read` and call
 					 * services of other processes. If it fails, the process does not start.
@@ -255,7 +227,7 @@ type HandlerResult<D> = D extends { readonly output: StreamOf<infer Item> }
 		? Promise<InputOf<S>> | InputOf<S>
 		: Promise<void> | void;
 
-type Subscribers<Emitter, C, N extends Needs> =
+type Subscribers<Emitter, C, N extends Needs, U> =
 	Emitter extends Contract<string, infer D>
 		? {
 				readonly [Name in keyof NonNullable<D['events']>]?: NonNullable<
@@ -264,8 +236,8 @@ type Subscribers<Emitter, C, N extends Needs> =
 					? (
 							data: OutputOf<E['data']>,
 							delivery: E['reach'] extends 'every instance'
-								? Omit<Delivery<C, N>, 't'>
-								: Delivery<C, N>,
+								? Omit<Delivery<C, N, U>, 't'>
+								: Delivery<C, N, U>,
 						) => Promise<unknown> | unknown
 					: never;
 			}

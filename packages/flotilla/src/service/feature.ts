@@ -1,6 +1,8 @@
 import type { CallPipeline } from '../call/call-pipeline.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { Migration } from '../database/migration.ts';
+import type { Writer } from '../database/session.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Broker } from '../host/broker.ts';
 import type { Host } from '../host/host.ts';
 import type { LockStore } from '../host/lock-store.ts';
@@ -13,14 +15,62 @@ import type { UnitOfWork } from '../work/unit-of-work.ts';
 import type { App } from './app.ts';
 import type { Call } from './environment.ts';
 import type { AnyImplementation, Service } from './service.ts';
+import type { Feature } from './uses.ts';
+
+/** The argument of `feature()`. */
+export interface FeatureDefinition<Instance> {
+	/** 1 to 40 letters, digits and `-`, starting with a letter. Unique within an app, and never changed. */
+	readonly name: string;
+	/**
+	 * Applied to the database of each service that uses the feature, before the service's own migrations. Never change
+	 * their names or texts after a release.
+	 */
+	readonly migrations?: readonly Migration[];
+	/** Called once in each process that runs a service with the feature. It must not use a database before `start`. */
+	readonly create: (parts: FeatureParts) => Instance;
+}
 
 /**
- * A capability of a running process, such as messaging. `run()` composes the features and calls their
- * members in the order of this interface. All members are optional.
+ * Defines a feature. A service that lists it in `uses` gets its tables, its members and their types. An app that lists it
+ * in `features` applies it to all services, and runs it in every process.
+ *
+ * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the name is invalid.
+ * @example
+ * const stopwatch = feature({
+ *   name: 'stopwatch',
+ *   create: ({ host }) => ({ environmentOf: () => ({ nowMs: () => host.clock.monotonicMs() }) }),
+ * });
+ * service(Race, { uses: [stopwatch] }, ({ nowMs }) => ({ queries: { time: () => nowMs() } }));
  */
-export interface Feature {
-	/** Migrations for the database of each service. Never change their names or texts after a release. */
-	readonly migrations?: readonly Migration[];
+export function feature<
+	Environment extends object = object,
+	Transaction extends object = object,
+	Client extends object = object,
+	Implementation = unknown,
+>(
+	definition: FeatureDefinition<FeatureInstance<Environment, Transaction, Client, Implementation>>,
+): Feature<{
+	readonly environment: Environment;
+	readonly transaction: Transaction;
+	readonly client: Client;
+	readonly implementation: Partial<Implementation>;
+}> {
+	const { name } = definition;
+	if (typeof name === 'string' && /^[a-z][a-z0-9-]{0,39}$/i.test(name)) return definition;
+	const message = `The feature name '${name}' must be 1 to 40 letters, digits and -, starting with a letter.`;
+	throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
+}
+
+/**
+ * A feature in a running process. `run()` calls its members in the order of this interface, and only for the services
+ * that use the feature. All members are optional.
+ */
+export interface FeatureInstance<
+	Environment extends object = object,
+	Transaction extends object = object,
+	Client extends object = object,
+	Implementation = unknown,
+> {
 	/** Handlers for requests of other instances, by name: `peers.ask(to, name, body)`. For a mesh, see `checkingPeer`. */
 	readonly handlers?: Readonly<Record<string, PeerHandler>>;
 	/**
@@ -33,9 +83,21 @@ export interface Feature {
 	 *
 	 * @param commands Runs its commands; `undefined` when it has no database.
 	 */
-	environmentOf?(service: Service, commands: CommandRunner | undefined): object;
+	environmentOf?(service: Service, commands: CommandRunner | undefined): Environment;
 	/** Adds members to a service's client of a needed one. An operation with the same name comes first. */
-	clientOf?(service: Service, needed: Contract): object;
+	clientOf?(service: Service, needed: Contract): Client;
+	/** Adds members to the handle `t`. Called for each run of each transaction, so keep it cheap. */
+	transactionOf?(service: Service, t: FeatureTransaction): Transaction;
+	/**
+	 * Lets a service return further members beside `queries` and `commands`. Each function gets the member with its name,
+	 * if the service returns one.
+	 */
+	readonly implementationMembers?: {
+		readonly [Name in keyof Implementation]: (
+			service: Service,
+			member: Implementation[Name],
+		) => void;
+	};
 	/**
 	 * Registers the feature's part of an implementation, such as the subscribers.
 	 *
@@ -59,6 +121,12 @@ export interface Feature {
 	drain?(): Promise<void>;
 	/** Stops the rest. All calls have ended; the databases are still open. */
 	close?(): Promise<void>;
+}
+
+/** The transaction to which a feature adds members. */
+export interface FeatureTransaction extends Writer {
+	/** Runs `callback` in this process after the commit, for example to wake a background task. A crash can skip it. */
+	afterCommit(callback: () => unknown): void;
 }
 
 /** A call of an operation that runs in this process. */
@@ -90,14 +158,14 @@ export interface OperationsRequest {
 }
 
 /** Creates a feature for one process. It must not use a database before `start`. */
-export type FeatureFactory = (parts: FeatureParts) => Feature;
+export type FeatureFactory = (parts: FeatureParts) => FeatureInstance;
 
 /** The process to which a feature belongs. */
 export interface FeatureParts {
 	readonly app: App;
-	/** The services of the app that run here. */
+	/** The services that run here and use the feature. */
 	readonly services: readonly Service[];
-	/** The transactions of the services with a database, by name of the service. */
+	/** The transactions of those services that have a database, by name of the service. */
 	readonly units: ReadonlyMap<string, UnitOfWork>;
 	/** The path of the data folder. */
 	readonly folder: string;

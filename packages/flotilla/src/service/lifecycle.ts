@@ -5,7 +5,7 @@ import { stringOf } from '../errors/error-text.ts';
 import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
-import type { Feature } from './feature.ts';
+import type { FeatureInstance } from './feature.ts';
 import type { AnyImplementation, Service } from './service.ts';
 
 export interface LifecycleParts {
@@ -20,7 +20,7 @@ interface Started {
 }
 
 /** Calls `start` and `stop` of the services. The first feature: it starts before the others and closes after them. */
-export class Lifecycle implements Feature {
+export class Lifecycle implements FeatureInstance {
 	readonly #parts: LifecycleParts;
 	readonly #implementations = new Map<string, AnyImplementation>();
 	readonly #needs = new Map<string, readonly string[]>();

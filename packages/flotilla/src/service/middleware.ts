@@ -3,12 +3,16 @@ import { bindIterable, captureAsyncContext } from '../context/async-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { bareMessage } from '../transport/error-body.ts';
-import type { Feature } from './feature.ts';
+import type { FeatureInstance } from './feature.ts';
 
 type Run = (input: never, call: never) => unknown;
 
 /** Wraps a handler in the `middleware` of all features. The first feature's is outermost. */
-export function applyMiddleware(features: readonly Feature[], operation: Operation, run: Run): Run {
+export function applyMiddleware(
+	features: readonly FeatureInstance[],
+	operation: Operation,
+	run: Run,
+): Run {
 	return features.reduceRight(
 		(inner, feature) =>
 			feature.middleware === undefined ? inner : wrap(feature, operation, inner),
@@ -16,7 +20,7 @@ export function applyMiddleware(features: readonly Feature[], operation: Operati
 	);
 }
 
-function wrap(feature: Feature, operation: Operation, inner: Run): Run {
+function wrap(feature: FeatureInstance, operation: Operation, inner: Run): Run {
 	const run = operation.streaming ? streamingInContext(inner) : inner;
 	return async (input, call: CallContext) => {
 		let answer: Promise<unknown> | undefined;

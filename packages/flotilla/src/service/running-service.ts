@@ -1,6 +1,3 @@
-import { hasSessionTables } from '../authentication/session-tables.ts';
-import type { SessionOptions } from '../authentication/sessions.ts';
-import { StoredSessions } from '../authentication/stored-sessions.ts';
 import type { CallPipeline } from '../call/call-pipeline.ts';
 import { createClient, type Invoker } from '../call/client.ts';
 import type { Logger } from '../call/logger.ts';
@@ -17,8 +14,10 @@ import { logLateFailure } from '../work/late-failure.ts';
 import type { SnapshotRequest, UnitOfWork } from '../work/unit-of-work.ts';
 import { cryptographyOfCalls } from './cryptography-of-calls.ts';
 import { countedIfDeprecated } from './deprecated-calls.ts';
-import type { Feature } from './feature.ts';
+import type { FeatureInstance } from './feature.ts';
+import { extendEnvironment, transactionMembers } from './feature-members.ts';
 import { applyMiddleware } from './middleware.ts';
+import { missingFeature, optionalMembers } from './optional-features.ts';
 import { serveOlderVersion } from './serve-older-version.ts';
 import type { AnyHandler, AnyImplementation, Service } from './service.ts';
 
@@ -28,7 +27,8 @@ export interface StartServiceParts {
 	readonly settings: unknown;
 	/** The transactions of the service; `undefined` when it has no database. */
 	readonly unit: UnitOfWork | undefined;
-	readonly features: readonly Feature[];
+	/** The features that apply to the service. */
+	readonly features: readonly FeatureInstance[];
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly calls: CallPipeline;
@@ -45,8 +45,13 @@ export function startService(parts: StartServiceParts): void {
 	const { contract } = service;
 	const logger = loggerOf(telemetry, contract.name);
 	const commands = unit && new CommandRunner(unit, host);
+	for (const feature of features) {
+		if (feature.transactionOf)
+			unit?.join(transactionMembers(service, feature, { limits: parts.limits, log: logger }));
+	}
 	const environment = environmentOf(parts, commands, logger);
 	const implementation = service.implement(environment as never);
+	checkMembers(service, implementation, features);
 	checkComplete(service, implementation);
 	for (const operation of contract.operations.values()) {
 		const handlers = operation.kind === 'query' ? implementation.queries : implementation.commands;
@@ -69,11 +74,24 @@ export function startService(parts: StartServiceParts): void {
 	}
 	for (const older of service.olderVersions ?? [])
 		serveOlderVersion(older, { calls, logger, telemetry });
-	for (const feature of features) feature.implemented?.(service, implementation);
+	for (const feature of features) register(feature, service, implementation);
+}
+
+function register(
+	feature: FeatureInstance,
+	service: Service,
+	implementation: AnyImplementation,
+): void {
+	const takers: Readonly<Record<string, (service: Service, member: unknown) => void>> =
+		feature.implementationMembers ?? {};
+	for (const [name, member] of Object.entries(implementation)) {
+		if (member !== undefined) takers[name]?.(service, member);
+	}
+	feature.implemented?.(service, implementation);
 }
 
 function environmentOf(
-	{ service, settings, unit, features, host, telemetry, calls, limits }: StartServiceParts,
+	{ service, settings, unit, features, host, telemetry, calls }: StartServiceParts,
 	commands: CommandRunner | undefined,
 	log: Logger,
 ): object {
@@ -101,18 +119,13 @@ function environmentOf(
 		crypto: cryptographyOfCalls(host.crypto),
 		currentTenant,
 		resilient: resilientCallers.resilient,
-		sessions: (options: SessionOptions) => {
-			if (!hasSessionTables(service.migrations))
-				refuse(`'${name}' has sessions, but its migrations lack \`sessionTables\``);
-			return new StoredSessions(options, { host, log, limits });
-		},
 		log,
 		tx: (work: never) => logLateFailure(host, transact(work)),
 		read: (work: never, options?: Pick<SnapshotRequest, 'after'>) =>
 			logLateFailure(host, readOne(work, options?.after)),
 	};
 	const added = features.map((one) => one.environmentOf?.(service, commands));
-	return Object.assign(environment, ...added);
+	return extendEnvironment(name, environment, added);
 }
 
 /** A mesh must know the caller also where no call is running, as in a subscriber. */
@@ -124,18 +137,27 @@ function invokerOf(peer: string, calls: CallPipeline): Invoker {
 	};
 }
 
-const MEMBERS = ['queries', 'commands', 'on', 'schedules', 'elect', 'start', 'stop'];
+const MEMBERS = ['queries', 'commands', 'on', 'schedules', 'start', 'stop'];
+
+/** The compiler allows further members in the result of a function. */
+function checkMembers(
+	{ contract, outbound }: Service,
+	implementation: AnyImplementation,
+	features: readonly FeatureInstance[],
+): void {
+	const added = features.flatMap(({ implementationMembers = {} }) =>
+		Object.keys(implementationMembers),
+	);
+	const known = [...MEMBERS, ...added];
+	const stray = Object.keys(implementation).find((name) => !known.includes(name));
+	if (stray === undefined || outbound !== undefined) return;
+	const feature = optionalMembers('implementation').get(stray);
+	if (feature !== undefined) throw missingFeature(contract.name, stray, feature);
+	refuse(`'${contract.name}' returns the unknown member '${stray}'; known are ${known.join(', ')}`);
+}
 
 /** Finds missing handlers in plain JavaScript, where the compiler does not. */
-function checkComplete(service: Service, implementation: AnyImplementation): void {
-	const { contract, needs, outbound } = service;
-	// The compiler allows further members in the result of a function.
-	const stray = Object.keys(implementation).find((name) => !MEMBERS.includes(name));
-	if (stray !== undefined && outbound === undefined) {
-		refuse(
-			`'${contract.name}' returns the unknown member '${stray}'; known are ${MEMBERS.join(', ')}`,
-		);
-	}
+function checkComplete({ contract, needs }: Service, implementation: AnyImplementation): void {
 	for (const { kind, name, address } of contract.operations.values()) {
 		const handlers = kind === 'query' ? implementation.queries : implementation.commands;
 		if (typeof handlers?.[name] !== 'function') refuse(`${address} has no handler`);

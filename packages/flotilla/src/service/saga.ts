@@ -8,7 +8,7 @@ import type { Needs, Transaction } from './transaction.ts';
  * A name identifies a step, and sleeps are numbered. After an update, the new code replays the journals of sagas in
  * flight, so most changes to their steps are unsafe: put such a change into a new command.
  */
-export interface Saga<C, N extends Needs> {
+export interface Saga<C, N extends Needs, U = never> {
 	/**
 	 * Runs `run`, which may call services and the outside. Calls of services take effect once. Other effects may
 	 * happen again after a crash, unless the other side knows a key such as `call.commandId`.
@@ -33,9 +33,9 @@ export interface Saga<C, N extends Needs> {
 	 */
 	tx<T>(
 		name: string,
-		work: (t: Transaction<C, N>) => Promise<T> | T,
+		work: (t: Transaction<C, N, U>) => Promise<T> | T,
 		options?: {
-			readonly compensate?: (result: T, t: Transaction<C, N>) => Promise<unknown> | unknown;
+			readonly compensate?: (result: T, t: Transaction<C, N, U>) => Promise<unknown> | unknown;
 		},
 	): Promise<T>;
 

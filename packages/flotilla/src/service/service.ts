@@ -2,22 +2,26 @@ import type { EventType } from '../contract/compile-events.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { OutputOf, Schema } from '../contract/schema.ts';
 import type { Migration } from '../database/migration.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
 import { checkUpcasters } from './check-upcasters.ts';
 import type { Environment, Implementation, Timing } from './environment.ts';
 import type { OlderVersion } from './older-version.ts';
-import type { Projection } from './projection.ts';
+import { missingFeature, optionalFeatures } from './optional-features.ts';
 import type { Needs } from './transaction.ts';
+import { checkFeatures, type Feature, type FeatureValue } from './uses.ts';
 
 /** An implementation of a contract, to be used in an app. */
 export interface Service {
 	readonly '~flotilla': 'service';
 	readonly contract: Contract;
 	readonly needs: Needs;
+	/** Its features: those in `uses`, and those of its aggregates and projections. */
+	readonly uses: readonly Feature[];
 	/** The migrations of its database; `undefined` when the service has none. */
 	readonly migrations: readonly Migration[] | undefined;
 	/** The schema of its settings; `undefined` when it has none. */
 	readonly settings: Schema | undefined;
-	readonly projections?: readonly Projection[] | undefined;
+	readonly projections?: readonly AnyProjection[] | undefined;
 	readonly eventRetentionMs?: number | undefined;
 	readonly aggregates?: readonly AnyAggregate[];
 	/** The older versions of the contract that this service serves too; `app()` adds them. */
@@ -31,10 +35,16 @@ export interface Service {
 }
 
 /** A result of `aggregate()`, without its types. */
-export interface AnyAggregate {
+export interface AnyAggregate extends FeatureValue {
 	readonly '~flotilla': 'aggregate';
 	/** The names of its events, without the retired ones. */
 	readonly '~events': readonly string[];
+	readonly name: string;
+}
+
+/** A result of `projection()`, without its types. */
+export interface AnyProjection extends FeatureValue {
+	readonly '~flotilla': 'projection';
 	readonly name: string;
 }
 
@@ -44,7 +54,6 @@ export interface AnyImplementation {
 	readonly commands?: Readonly<Record<string, AnyHandler>>;
 	readonly on?: Readonly<Record<string, Readonly<Record<string, AnySubscriber>> | undefined>>;
 	readonly schedules?: Readonly<Record<string, Timing | undefined>>;
-	readonly elect?: Readonly<Record<string, (leadership: never) => unknown>>;
 	/** Takes the events of an outbound connector as they are stored. */
 	readonly publish?: (event: never) => Promise<void>;
 	readonly start?: () => unknown;
@@ -55,9 +64,18 @@ export type AnyHandler = (input: never, call: never) => unknown;
 export type AnySubscriber = (data: never, delivery: never) => unknown;
 
 /** The dependencies of a service, its database and its settings. */
-export interface ServiceOptions<N extends Needs, S extends Schema = Schema> {
+export interface ServiceOptions<
+	N extends Needs,
+	S extends Schema = Schema,
+	U extends readonly Feature[] = readonly Feature[],
+> {
 	/** The services that this one calls or subscribes to. */
 	readonly needs?: N;
+	/**
+	 * The optional features of the service, such as `locks` from `flotilla/locks`. Each adds its members, their types and its
+	 * tables. Aggregates and projections bring their features along.
+	 */
+	readonly uses?: U;
 	/** The migrations of the service's own database; may be empty. Without them it has no database. */
 	readonly migrations?: readonly Migration[];
 	/** The aggregates whose events the log of this service keeps. They need a database. */
@@ -69,7 +87,7 @@ export interface ServiceOptions<N extends Needs, S extends Schema = Schema> {
 	 */
 	readonly settings?: S;
 	/** The projections in the service's database. Tables of a projection that leaves this list are dropped an hour later. */
-	readonly projections?: readonly Projection[];
+	readonly projections?: readonly AnyProjection[];
 	/**
 	 * How long its log keeps events that every subscriber has seen, in whole milliseconds or `Infinity`; 7 days when
 	 * absent. A log from which a projection is derived keeps all events.
@@ -93,12 +111,17 @@ export function service<C extends Contract>(
 		environment: Environment<C, Readonly<Record<never, never>>>,
 	) => Implementation<C, Readonly<Record<never, never>>>,
 ): Service;
-export function service<C extends Contract, const N extends Needs, S extends Schema = never>(
+export function service<
+	C extends Contract,
+	const N extends Needs,
+	S extends Schema = never,
+	const U extends readonly Feature[] = [],
+>(
 	contract: C,
-	options: ServiceOptions<N, S>,
+	options: ServiceOptions<N, S, U>,
 	implement: (
-		environment: Environment<C, N> & { readonly settings: OutputOf<S> },
-	) => Implementation<C, N>,
+		environment: Environment<C, N, U[number]> & { readonly settings: OutputOf<S> },
+	) => Implementation<C, N, U[number]>,
 ): Service;
 export function service(
 	contract: Contract,
@@ -121,6 +144,7 @@ export function service(
 		'~flotilla': 'service',
 		contract,
 		needs: options.needs ?? {},
+		uses: featuresOf(contract.name, options),
 		migrations: options.migrations,
 		settings: options.settings,
 		projections: options.projections,
@@ -128,4 +152,23 @@ export function service(
 		aggregates: options.aggregates ?? [],
 		implement: implement as Service['implement'],
 	};
+}
+
+function featuresOf(
+	name: string,
+	{ uses = [], aggregates = [], projections }: ServiceOptions<Needs>,
+): readonly Feature[] {
+	checkFeatures(`\`uses\` of '${name}'`, uses);
+	const brought = [...aggregates, ...(projections ?? [])].map((value) => value?.['~feature']);
+	if (brought.some((one) => one === undefined)) {
+		const message = `\`aggregates\` and \`projections\` of '${name}' must list results of aggregate() from 'flotilla/event-sourcing' and of projection() from 'flotilla/projections'.`;
+		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
+	}
+	const features = [...new Set([...uses, ...brought])];
+	// An empty list drops the tables of former projections, but has no value that could bring the feature.
+	const needed = optionalFeatures.projections;
+	if (projections !== undefined && !features.some((one) => one.name === needed.name)) {
+		throw missingFeature(name, 'projections: []', needed);
+	}
+	return features;
 }

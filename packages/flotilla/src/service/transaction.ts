@@ -2,13 +2,24 @@ import type { CallArguments } from '../contract/client.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { InputOf, Schema } from '../contract/schema.ts';
 import type { Writer } from '../database/session.ts';
-import type { HeldLock } from './lock.ts';
+import type { AddedBy } from './uses.ts';
 
 /** The contracts of the services that a service calls or subscribes to, by names of its choice. */
 export type Needs = Readonly<Record<string, Contract>>;
 
-/** The handle of a transaction, for reads, writes, events and jobs. */
-export interface Transaction<C, N extends Needs = Readonly<Record<never, never>>> extends Writer {
+/**
+ * The handle of a transaction, for reads, writes, events and jobs.
+ *
+ * @typeParam U The features in `uses`, as a union: `typeof locks`.
+ */
+export type Transaction<
+	C,
+	N extends Needs = Readonly<Record<never, never>>,
+	U = never,
+> = BaseTransaction<C, N> & AddedBy<U, 'transaction'>;
+
+/** The members that every transaction has. Features in `uses` add others. */
+export interface BaseTransaction<C, N extends Needs> extends Writer {
 	/** Emits an event. Subscribers get it if and only if the transaction commits. */
 	readonly emit: C extends Contract<string, infer D> ? Emitters<NonNullable<D['events']>> : never;
 	/**
@@ -30,29 +41,6 @@ export interface Transaction<C, N extends Needs = Readonly<Record<never, never>>
 	 * @param data JSON, at most 256 KiB.
 	 */
 	signal(id: string, name: string, data?: unknown): void;
-	/**
-	 * Lets this transaction commit only if no successor has got the lock, and keeps successors out until the commit. A
-	 * failure rolls the transaction back, even if it is caught.
-	 *
-	 * @throws {FlotillaError} `FLOTILLA_LOCK_LOST`
-	 * @throws {TypeError} The lock was released or belongs to another service, or the command takes part in `atomic`.
-	 */
-	fence(held: HeldLock): Promise<void>;
-}
-
-/** One term of an elected instance: the argument of a function in `elect`. */
-export interface Leadership<C, N extends Needs = Readonly<Record<never, never>>> {
-	/** The fencing token of this term: a safe integer above that of every earlier term. */
-	readonly token: number;
-	/** Aborts when the term ends. From then on, the calls, reads and transactions of the leader fail. */
-	readonly signal: AbortSignal;
-	/**
-	 * Runs `work` in a fenced transaction, under the rules of `tx`. A leader may run any number of them. They have no
-	 * idempotency key: keep the progress in the same transaction.
-	 *
-	 * @throws {FlotillaError} `FLOTILLA_LOCK_LOST` after the end of the term. Nothing was written.
-	 */
-	tx<T>(work: (t: Transaction<C, N>) => Promise<T> | T): Promise<T>;
 }
 
 export type Emitters<Events> = {

@@ -5,6 +5,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Environment, Handler, Implementation } from '../service/environment.ts';
 import type { AnyHandler, AnyImplementation, Service } from '../service/service.ts';
 import type { Needs } from '../service/transaction.ts';
+import { checkFeatures, type Feature } from '../service/uses.ts';
 import { testingLimits } from './limits.ts';
 
 /** A stand-in for a service in tests, which records its calls. */
@@ -22,11 +23,15 @@ export type DoubledOperations<C> = {
 };
 
 /** The dependencies of a double. */
-export interface DoubleOptions<C, N extends Needs> {
+export interface DoubleOptions<C, N extends Needs, U extends readonly Feature[] = []> {
 	/** The services that the double calls or subscribes to. */
 	readonly needs?: N;
+	/** The optional features of the double, as in a service. With any, the double has a database. */
+	readonly uses?: U;
 	/** Subscribers for events of the needed services, as in a service. */
-	readonly on?: NonNullable<Implementation<C, N>['on' & keyof Implementation<C, N>]>;
+	readonly on?: NonNullable<
+		Implementation<C, N, U[number]>['on' & keyof Implementation<C, N, U[number]>]
+	>;
 }
 
 type OperationsOf<C> =
@@ -60,12 +65,19 @@ type InputSeen<C, Name extends keyof OperationsOf<C>> = OperationsOf<C>[Name] ex
  * await fleet.client(Orders).place({ sku: 'tea', quantity: 2 });
  * assert.deepEqual(products.calls.reserve, [{ sku: 'tea', quantity: 2 }]);
  */
-export function double<C extends Contract, const N extends Needs = Readonly<Record<never, never>>>(
+export function double<
+	C extends Contract,
+	const N extends Needs = Readonly<Record<never, never>>,
+	const U extends readonly Feature[] = [],
+>(
 	contract: C,
-	operations: DoubledOperations<C> | ((environment: Environment<C, N>) => DoubledOperations<C>),
-	options: DoubleOptions<C, N> = {},
+	operations:
+		| DoubledOperations<C>
+		| ((environment: Environment<C, N, U[number]>) => DoubledOperations<C>),
+	options: DoubleOptions<C, N, U> = {},
 ): Double<C> {
-	const { needs = {}, on } = options;
+	const { needs = {}, uses = [], on } = options;
+	checkFeatures(`\`uses\` of the double '${contract.name}'`, uses);
 	const calls: Record<string, unknown[]> = {};
 	for (const name of contract.operations.keys()) calls[name] = [];
 	if (typeof operations !== 'function') refuseUnknown(contract, operations);
@@ -81,8 +93,9 @@ export function double<C extends Contract, const N extends Needs = Readonly<Reco
 		'~flotilla': 'service',
 		contract,
 		needs,
+		uses,
 		settings: undefined,
-		migrations: needsDatabase(contract, on !== undefined) ? [] : undefined,
+		migrations: uses.length > 0 || needsDatabase(contract, on !== undefined) ? [] : undefined,
 		implement,
 		calls: calls as Double<C>['calls'],
 	};

@@ -1,7 +1,6 @@
 import { sameJson } from '../call/input-digest.ts';
 import { storedJson } from '../contract/stored-json.ts';
 import { schemaVersionOf } from '../contract/upcast.ts';
-import { modelOf } from '../features/event-sourcing/aggregate.ts';
 import type {
 	Aggregate,
 	AggregateEvents,
@@ -14,6 +13,7 @@ import {
 	readEvent,
 	stateJson,
 } from '../features/event-sourcing/fold.ts';
+import { modelOf } from '../features/event-sourcing/model.ts';
 import { defaultLimits } from '../limits.ts';
 
 /** A stream with a past. */

@@ -9,7 +9,7 @@ import type { Priority } from '../context/context.ts';
 import { contract } from '../contract/contract.ts';
 import { run } from '../run/run.ts';
 import { app } from '../service/app.ts';
-import type { FeatureParts } from '../service/feature.ts';
+import { type FeatureParts, feature } from '../service/feature.ts';
 import { service } from '../service/service.ts';
 
 const Month = z.object({ month: z.string() });
@@ -39,10 +39,13 @@ async function openBooks() {
 	const data = opened.use(await mkdtempDisposable(join(tmpdir(), 'keys-')));
 	let calls: FeatureParts['calls'] | undefined;
 	const features = [
-		(parts: FeatureParts) => {
-			calls = parts.calls;
-			return {};
-		},
+		feature({
+			name: 'spy',
+			create(parts) {
+				calls = parts.calls;
+				return {};
+			},
+		}),
 	];
 	const fleet = opened.use(
 		await run(app('books', [books], { features }), { dataDir: data.path, logLevel: 'error' }),

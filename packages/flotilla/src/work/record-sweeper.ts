@@ -1,10 +1,9 @@
 import { databaseLimits } from '../database/limits.ts';
-import type { Migration } from '../database/migration.ts';
 import { BackgroundTask } from '../host/background-task.ts';
 import type { Host } from '../host/host.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { Peers } from '../transport/discovery/peers.ts';
-import { idempotencyMigrations, sweepRecords } from './idempotency-store.ts';
+import { sweepRecords } from './idempotency-store.ts';
 import { workLimits } from './limits.ts';
 import { sweepSagaRecords } from './saga-records.ts';
 import type { UnitOfWork } from './unit-of-work.ts';
@@ -19,7 +18,6 @@ export interface RecordSweeperParts {
 
 /** Deletes the expired idempotency records of all services. */
 export class RecordSweeper {
-	readonly migrations: readonly Migration[] = idempotencyMigrations;
 	readonly #parts: RecordSweeperParts;
 	readonly #task: BackgroundTask;
 

@@ -1,7 +1,8 @@
 import { gateway, listen } from '@flotilla/gateway';
 import { app, type Contract, FlotillaError } from 'flotilla';
 import { makeDataFolder, nodeHost } from 'flotilla/engine';
-import { type Address, type Feature, type RunOptions, run } from 'flotilla/run';
+import { type FeatureInstance, feature } from 'flotilla/feature';
+import { type Address, type RunOptions, run } from 'flotilla/run';
 import { certifiedClients } from '../identity/certified-clients.ts';
 import { meshLimits } from '../limits.ts';
 import { checkedServices } from '../policy/names.ts';
@@ -56,7 +57,9 @@ export async function serveMesh(
 	await makeDataFolder(parts.host.disk, dataDir);
 	const store = opened.use(await ControlStore.open(`${dataDir}/authority`, parts));
 	const actions = actionsOf(store);
-	const features = [(): Feature => ({ operations: operationsOf(actions) })];
+	const features = [
+		feature({ name: 'meshControl', create: () => ({ operations: operationsOf(actions) }) }),
+	];
 	const own = app('mesh', [controlService(store, kubernetes)], { features });
 	// Each process reports every ten seconds, which must not fill the log.
 	const fleet = opened.use(
@@ -128,7 +131,7 @@ function operationsOf({
 	token,
 	rotate,
 	remove,
-}: Actions): NonNullable<Feature['operations']> {
+}: Actions): NonNullable<FeatureInstance['operations']> {
 	return {
 		'GET /mesh': async () => status(),
 		'POST /mesh/tokens': async ({ query }) => ({

@@ -1,16 +1,9 @@
 import type { Gateway } from '@flotilla/gateway';
 import type { App } from 'flotilla';
 import { makeDataFolder, nodeHost } from 'flotilla/engine';
+import { type FeatureInstance, type FeatureParts, feature } from 'flotilla/feature';
 import type { ContractsLock } from 'flotilla/gateway';
-import {
-	checkOptions,
-	type Feature,
-	type FeatureParts,
-	type Fleet,
-	type RunOptions,
-	run,
-	staticRegistry,
-} from 'flotilla/run';
+import { checkOptions, type Fleet, type RunOptions, run, staticRegistry } from 'flotilla/run';
 import { gatewayName } from '../policy/policy.ts';
 import type { DataPlane } from './data-plane.ts';
 import { serveGrpc } from './grpc-server.ts';
@@ -52,7 +45,7 @@ export async function runInMesh(app: App, { mesh, ...options }: MeshRunOptions):
 	const member = opened.use(await joinMesh({ ...mesh, folder: `${dataDir}/mesh`, services, host }));
 	const { plane } = member;
 	let grpc: Gateway | undefined;
-	const feature = (parts: FeatureParts): Feature => {
+	const create = (parts: FeatureParts): FeatureInstance => {
 		measure(plane, parts);
 		return {
 			operations: { 'GET /mesh': () => member.status() },
@@ -63,7 +56,7 @@ export async function runInMesh(app: App, { mesh, ...options }: MeshRunOptions):
 	const registry = meshRegistry(plane, transport.registry);
 	const fleet = opened.use(
 		await run(
-			{ ...app, features: [...app.features, feature] },
+			{ ...app, features: [...app.features, feature({ name: 'mesh', create })] },
 			{ ...options, transport: { ...transport, registry, mesh: plane } },
 		),
 	);

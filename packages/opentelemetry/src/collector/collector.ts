@@ -2,7 +2,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type GatewayListener, listen } from '@flotilla/gateway';
 import { isFlotillaError } from 'flotilla';
-import type { FeatureFactory } from 'flotilla/run';
+import type { FeatureFactory } from 'flotilla/feature';
 import { type Batch, bytesOf } from '../batch.ts';
 import type { ExportBatch } from '../export/export-queue.ts';
 import { exporter } from '../export/exporter.ts';

@@ -1,4 +1,4 @@
-import type { Feature, FeatureFactory } from 'flotilla/run';
+import type { FeatureFactory, FeatureInstance } from 'flotilla/feature';
 import { type Collector, type CollectorOptions, openCollector } from './collector.ts';
 
 /** A collector that opens and closes with an app. */
@@ -23,7 +23,7 @@ export function embeddedCollector(
 	let collector: Collector | undefined;
 	const feature: FeatureFactory = (parts) => {
 		const warn = (warning: string): void => parts.telemetry.log('warn', warning);
-		let exporter: Feature | undefined;
+		let exporter: FeatureInstance | undefined;
 		return {
 			start: async () => {
 				collector = await openCollector({ ...options, orFreePort: true, warn }).catch(

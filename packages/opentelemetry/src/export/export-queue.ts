@@ -1,5 +1,5 @@
 import type { Clock } from 'flotilla/engine';
-import { backoffMs } from 'flotilla/run';
+import { backoffMs } from 'flotilla/feature';
 import { limits } from '../limits.ts';
 
 /** Telemetry that is sent at once. */

@@ -1,4 +1,4 @@
-import type { Feature, FeatureParts } from 'flotilla/run';
+import type { FeatureInstance, FeatureParts } from 'flotilla/feature';
 import type { Batch } from '../batch.ts';
 import { limits } from '../limits.ts';
 import { type ExportBatch, ExportQueue } from './export-queue.ts';
@@ -9,7 +9,7 @@ export function exporter(
 	parts: FeatureParts,
 	identity: RunIdentity,
 	pack: (batch: Batch) => readonly ExportBatch[],
-): Required<Pick<Feature, 'start' | 'close'>> {
+): Required<Pick<FeatureInstance, 'start' | 'close'>> {
 	const { clock } = parts.host;
 	const recording = new Recording(parts, identity);
 	const queue = new ExportQueue({

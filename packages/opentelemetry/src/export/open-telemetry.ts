@@ -1,5 +1,5 @@
 import { FlotillaError } from 'flotilla';
-import type { FeatureFactory } from 'flotilla/run';
+import type { FeatureFactory } from 'flotilla/feature';
 import { limits } from '../limits.ts';
 import { waitedHeader } from '../otlp/messages.ts';
 import { type WrittenRequest, writeRequests } from '../otlp/write-requests.ts';

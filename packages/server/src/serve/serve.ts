@@ -11,7 +11,7 @@ import {
 } from '@flotilla/gateway';
 import type { Collector } from '@flotilla/opentelemetry/collector';
 import { type App, FlotillaError } from 'flotilla';
-import { type Fleet, type RunOptions, replicated, run, writeWhole } from 'flotilla/run';
+import { type Fleet, type RunOptions, run, writeWhole } from 'flotilla/run';
 import type { TypedSettings } from '../config/flags.ts';
 import { addressOf, type Settings, trustedProxiesOf } from '../config/schema.ts';
 import { lockPath, readLock, requireLocked } from '../project/lock-file.ts';
@@ -204,7 +204,10 @@ export async function databasesOf(
 	{ folder }: Project,
 ): Promise<RunOptions['databases']> {
 	if (member || members || protocol) {
-		if (database === undefined) return replicated({ member, members, protocol });
+		if (database === undefined) {
+			const { replicated } = await import('flotilla/replication');
+			return replicated({ member, members, protocol });
+		}
 		const message = "Members keep the data themselves. Set either 'members' or 'database'.";
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}

@@ -1,6 +1,7 @@
 import type { App } from 'flotilla';
 import type { Broker, Host } from 'flotilla/engine';
-import type { Fleet, ReplicatedOptions, RunOptions } from 'flotilla/run';
+import type { ReplicatedOptions } from 'flotilla/replication';
+import type { Fleet, RunOptions } from 'flotilla/run';
 import type { OwnEngine } from '../database/embedded-storage.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { type LoadOptions, loadIncarnation } from '../modules/incarnation.ts';
@@ -40,7 +41,12 @@ export async function start(program: Program): Promise<Fleet> {
 		program;
 	const incarnation = ++lastIncarnation;
 	const own = (url: string) => loadIncarnation(url, incarnation, load);
-	const { run, replicated } = (await own(runUrl)) as typeof import('flotilla/run');
+	const { run } = (await own(runUrl)) as typeof import('flotilla/run');
+	const databases =
+		program.group &&
+		((await own(replicationUrl)) as typeof import('flotilla/replication')).replicated(
+			program.group,
+		);
 	const host = hostWith((await own(engineUrl)) as unknown as OwnEngine);
 	return run(watched(appOf(appUrl, await own(appUrl))), {
 		dataDir: DATA_FOLDER,
@@ -50,7 +56,7 @@ export async function start(program: Program): Promise<Fleet> {
 		logLevel: 'warn',
 		rerunTransactions: RERUN_SHARE,
 		...(isStateless && { databases: host.databases }),
-		...(program.group && { databases: replicated(program.group) }),
+		...(databases && { databases }),
 		...(serve !== undefined && { serve }),
 		...(settings !== undefined && { settings }),
 		...(limits !== undefined && { limits }),
@@ -58,6 +64,7 @@ export async function start(program: Program): Promise<Fleet> {
 }
 
 const runUrl = import.meta.resolve('flotilla/run');
+const replicationUrl = import.meta.resolve('flotilla/replication');
 const engineUrl = import.meta.resolve('flotilla/engine');
 
 /** Loads an app to read its list of services, without running it. */

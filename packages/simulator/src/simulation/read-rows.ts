@@ -1,10 +1,6 @@
 import { sql } from 'flotilla';
-import {
-	projectionsNamed,
-	replacePlaceholders,
-	type SqliteValue,
-	type SqlRow,
-} from 'flotilla/engine';
+import type { SqliteValue, SqlRow } from 'flotilla/engine';
+import { projectionsNamed, replacePlaceholders } from 'flotilla/projections';
 import type { ReadRows } from '../kernel/assertions.ts';
 
 type Query = (text: string, values: readonly SqliteValue[]) => readonly SqlRow[];

@@ -1,13 +1,7 @@
-import type { App, Client, Contract } from 'flotilla';
-import { type ErrorCode, isFlotillaError } from 'flotilla';
+import { type App, type Client, type Contract, type ErrorCode, isFlotillaError } from 'flotilla';
 import { describeFrames } from 'flotilla/engine';
-import {
-	type Endpoint,
-	type Fleet,
-	type Registry,
-	type ReplicatedOptions,
-	staticRegistry,
-} from 'flotilla/run';
+import type { ReplicatedOptions } from 'flotilla/replication';
+import { type Endpoint, type Fleet, type Registry, staticRegistry } from 'flotilla/run';
 import {
 	type FailureKind,
 	type Invariant,
@@ -16,8 +10,7 @@ import {
 	violationOf,
 } from '../kernel/assertions.ts';
 import { faultScope } from '../kernel/fault-decisions.ts';
-import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
-import { runAs } from '../kernel/kernel.ts';
+import { type Kernel, runAs, type SimulatedProcess } from '../kernel/kernel.ts';
 import { type MachineClock, MachineProcess, traced } from '../kernel/process.ts';
 import { FleetOfMachines } from '../machine/fleet-of-machines.ts';
 import { LogBook } from '../machine/logs.ts';

@@ -1,4 +1,5 @@
-import { type App, app, type Contract, contract, counter, type Schema, service } from 'flotilla';
+import { type App, app, type Contract, contract, type Schema, service } from 'flotilla';
+import { counter, crdts } from 'flotilla/crdt';
 
 type Amount = Schema<{ readonly amount: number }>;
 
@@ -48,7 +49,7 @@ const migrations = [
 	},
 ];
 
-const stall = service(Stall, { migrations }, ({ read, tx, crdt }) => {
+const stall = service(Stall, { migrations, uses: [crdts] }, ({ read, tx, crdt }) => {
 	const likes = crdt('likes', counter);
 	return {
 		queries: {

@@ -2,6 +2,7 @@ import type { ErrorMakers } from '../../contract/client.ts';
 import type { Contract } from '../../contract/contract.ts';
 import type { CommandDefinition } from '../../contract/definition.ts';
 import type { Handler } from '../../service/environment.ts';
+import type { AnyHandler } from '../../service/service.ts';
 
 /** The protocol and the first state of a machine. */
 export interface StateMachineOptions<State> {
@@ -56,4 +57,10 @@ export interface MachineDefinition {
 	readonly contract: Contract;
 	readonly initial: object;
 	readonly handlers: Readonly<Record<string, (state: never, input: never, call: never) => unknown>>;
+}
+
+/** The part of the environment that `feature.ts` adds. */
+export interface MachineEnvironment {
+	/** Makes this process a member, and returns the handler of all operations. */
+	readonly join: (definition: MachineDefinition, settings: StateMachineSettings) => AnyHandler;
 }

@@ -3,12 +3,12 @@ import { DeclaredError } from '../../contract/declared-error.ts';
 import type { ErrorCode } from '../../errors/error-table.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { DiskLock } from '../../host/disk.ts';
-import type { FeatureFactory, FeatureParts } from '../../service/feature.ts';
+import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
+import type { Feature } from '../../service/uses.ts';
 import { utf8 } from '../consensus/bytes.ts';
-import type { MachineDefinition, StateMachineSettings } from './definition.ts';
+import type { MachineDefinition, MachineEnvironment, StateMachineSettings } from './definition.ts';
 import type { Failure, MachineCall, Outcome } from './executor.ts';
 import { byzantineLimits } from './limits.ts';
-import type { MachineEnvironment } from './machine.ts';
 import { MachineMember } from './machine-member.ts';
 import type { Requests } from './requests.ts';
 
@@ -27,7 +27,9 @@ const failures: Readonly<Record<Failure, readonly [ErrorCode, string]>> = {
 };
 
 /** Runs a member for each `replicatedStateMachine()` of this process, and hands its calls to the group. */
-export const machines: FeatureFactory = (parts) => {
+export const byzantine: Feature = feature({ name: 'byzantine', create });
+
+function create(parts: FeatureParts): FeatureInstance<MachineEnvironment> {
 	const { host, telemetry } = parts;
 	const locks: DiskLock[] = [];
 	const joined: (MachineDefinition & StateMachineSettings)[] = [];
@@ -38,7 +40,7 @@ export const machines: FeatureFactory = (parts) => {
 			answer(call, (members.get(call.service) as MachineMember).requests);
 	};
 	return {
-		environmentOf: ({ isMachine }) => (isMachine ? { join } : {}),
+		environmentOf: () => ({ join }),
 		async start() {
 			for (const options of joined) {
 				const { name } = options.contract;
@@ -52,7 +54,7 @@ export const machines: FeatureFactory = (parts) => {
 			for (const lock of locks) await lock.release();
 		},
 	};
-};
+}
 
 /** Finds the state of a machine. It stays in the directory of the process that ran the machine first. */
 async function lockState(

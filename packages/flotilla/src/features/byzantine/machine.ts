@@ -1,20 +1,15 @@
 import type { Contract } from '../../contract/contract.ts';
 import { copyJson, NotJson } from '../../contract/json-value.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { AnyHandler, Service } from '../../service/service.ts';
+import type { Service } from '../../service/service.ts';
 import type {
-	MachineDefinition,
+	MachineEnvironment,
 	StateMachineHandlers,
 	StateMachineOptions,
 	StateMachineSettings,
 } from './definition.ts';
+import { byzantine } from './feature.ts';
 import { settingsSchema } from './settings.ts';
-
-/** The part of the environment that `feature.ts` adds. */
-export interface MachineEnvironment {
-	/** Makes this process a member, and returns the handler of all operations. */
-	readonly join: (definition: MachineDefinition, settings: StateMachineSettings) => AnyHandler;
-}
 
 /**
  * Implements a contract as a deterministic state machine that 4 or 7 parties run together, of which 1 or 2
@@ -54,6 +49,7 @@ export function replicatedStateMachine<C extends Contract, State extends object>
 		'~flotilla': 'service',
 		contract,
 		needs: {},
+		uses: [byzantine],
 		migrations: undefined,
 		settings: settingsSchema(),
 		isMachine: true,

@@ -1,17 +1,28 @@
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerClient } from '../../host/broker.ts';
-import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import {
+	type FeatureInstance,
+	type FeatureParts,
+	feature,
+	type OperationsHandler,
+} from '../../service/feature.ts';
 import type { Service } from '../../service/service.ts';
+import type { Feature } from '../../service/uses.ts';
 import { requireDatabase } from '../../work/calling-context.ts';
 import type { LogEvent } from '../events/log.ts';
 import { toCloudEvent } from './cloud-event.ts';
-import type { InboundService } from './inbound.ts';
+import type { InboundService } from './definition.ts';
 import { InboundReader } from './inbound-reader.ts';
 import { connectorLimits } from './limits.ts';
 import { Outage } from './outage.ts';
 
 /** The feature that runs connectors. They share one client of the broker. */
-export class Brokers implements Feature {
+export const connectors: Feature = feature({
+	name: 'connectors',
+	create: (parts) => new Brokers(parts),
+});
+
+class Brokers implements FeatureInstance {
 	readonly operations: Readonly<Record<string, OperationsHandler>> = {
 		'GET /connectors/rejected': async () => {
 			const lists = [...this.#readers].map(async ([service, { inbox }]) =>

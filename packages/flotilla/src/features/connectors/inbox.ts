@@ -10,7 +10,7 @@ import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { workLimits } from '../../work/limits.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Emission } from '../events/emission.ts';
-import type { Inbound } from './inbound.ts';
+import type { Inbound } from './definition.ts';
 import { judge, type Verdict } from './judge.ts';
 import { connectorLimits } from './limits.ts';
 

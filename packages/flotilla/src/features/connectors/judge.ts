@@ -7,7 +7,7 @@ import { formatLimits } from '../../host/format-limits.ts';
 import type { Limits } from '../../limits.ts';
 import { upcastUnversioned } from '../events/unversioned.ts';
 import { fromCloudEvent } from './cloud-event.ts';
-import type { ExternalEvent, Inbound } from './inbound.ts';
+import type { ExternalEvent, Inbound } from './definition.ts';
 
 /** The fate of a message. `t.emit` and every database take an accepted one, so no invalid message can block its inbound connector. */
 export type Verdict =

@@ -3,9 +3,8 @@ import { type Contract, contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import type { Needs } from '../../service/transaction.ts';
-
-export type EventName<C> =
-	C extends Contract<string, infer D> ? keyof NonNullable<D['events']> & string : never;
+import type { EventName } from './definition.ts';
+import { connectors } from './feature.ts';
 
 /** The events that an outbound connector publishes, and their topic. */
 export interface OutboundConnectorOptions<N extends Needs> {
@@ -43,6 +42,7 @@ export function outboundConnector<const N extends Needs>(
 		'~flotilla': 'service',
 		contract: contract(name, { version: 1 }),
 		needs: from,
+		uses: [connectors],
 		migrations: undefined,
 		settings: undefined,
 		outbound: { topic, events },

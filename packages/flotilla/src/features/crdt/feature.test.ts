@@ -14,11 +14,12 @@ import { app } from '../../service/app.ts';
 import type { Environment } from '../../service/environment.ts';
 import { service } from '../../service/service.ts';
 import { rawToken } from '../../transport/testing-raw-peer.ts';
+import { crdts } from './feature.ts';
 import { crdtLimits } from './limits.ts';
 import { shardOf } from './shard.ts';
 
 const Board = contract('board', { version: 1, commands: { countInTx: {}, countAndFail: {} } });
-type CrdtFactory = Environment<typeof Board, Record<never, never>>['crdt'];
+type CrdtFactory = Environment<typeof Board, Record<never, never>, typeof crdts>['crdt'];
 const full = { code: 'FLOTILLA_CRDT_FULL', effect: 'none' };
 
 function valuesOf(crdt: CrdtFactory, name: string) {
@@ -36,7 +37,7 @@ async function boards() {
 	let addresses: readonly Endpoint[] = [];
 	const start = async (instance: string, name = 'clicks') => {
 		const declared = Promise.withResolvers<ReturnType<typeof valuesOf>>();
-		const board = service(Board, { migrations: [] }, ({ crdt, tx }) => {
+		const board = service(Board, { migrations: [], uses: [crdts] }, ({ crdt, tx }) => {
 			const values = valuesOf(crdt, name);
 			declared.resolve(values);
 			return {

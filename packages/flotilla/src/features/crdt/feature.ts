@@ -1,6 +1,7 @@
 import type { Crdt } from '@flotilla/protocols/crdt';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Feature, FeatureParts } from '../../service/feature.ts';
+import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
+import type { Feature } from '../../service/uses.ts';
 import { checkServes } from '../../transport/discovery/check-serves.ts';
 import { type Fields, fieldsOf, text } from '../../transport/fields.ts';
 import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
@@ -8,12 +9,37 @@ import type { Peer } from '../../transport/incoming-request.ts';
 import { differenceHandler, digestsHandler, Exchange } from './exchange.ts';
 import { crdtLimits } from './limits.ts';
 
-/** Gives each service `crdt`. A service that declares no value has no file, no timer and no messages. */
-export function crdtFeature(parts: FeatureParts): Feature {
+/** The member that `crdts` adds to the environment. */
+export interface CrdtEnvironment {
+	/**
+	 * Declares a value that each instance of this service keeps, reads and writes on its own, also during a partition:
+	 * `const views = crdt('views', mapOf(counter))`. The instances converge when they reach each other.
+	 *
+	 * A write resolves when it is on the disk of this instance. It belongs to no transaction, so a retried command
+	 * repeats it. It rejects with `FLOTILLA_CRDT_FULL` beyond 64 KiB, which each key of a map has for itself.
+	 *
+	 * @param name 1 to 255 characters. Another type under the same name is another value.
+	 * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the name or type is invalid, or the service has started.
+	 */
+	crdt<Handle>(name: string, type: Crdt<Handle>): Handle;
+}
+
+/**
+ * Adds `crdt` to a service. A service that declares no value has no file, no timer and no messages.
+ *
+ * @example
+ * service(Pages, { uses: [crdts] }, ({ crdt }) => …);
+ */
+export const crdts: Feature<{ readonly environment: CrdtEnvironment }> = feature({
+	name: 'crdts',
+	create,
+});
+
+function create(parts: FeatureParts): FeatureInstance<CrdtEnvironment> {
 	const exchanges = new Map<string, Exchange>();
 	let hasStarted = false;
 
-	const declare = (service: string, name: string, type: Crdt<unknown>): unknown => {
+	const declare = <Handle>(service: string, name: string, type: Crdt<Handle>): Handle => {
 		const problem = hasStarted
 			? 'must be declared before its handlers, not in one'
 			: problemOf(name, type);
@@ -51,7 +77,7 @@ export function crdtFeature(parts: FeatureParts): Feature {
 			}),
 		},
 		environmentOf: ({ contract }) => ({
-			crdt: (name: string, type: Crdt<unknown>) => declare(contract.name, name, type),
+			crdt: (name, type) => declare(contract.name, name, type),
 		}),
 		async start() {
 			hasStarted = true;

@@ -2,7 +2,6 @@ import type { LoggedType } from '../../contract/compile-events.ts';
 import { isMemberName, memberNameRule } from '../../contract/naming.ts';
 import { type OutputOf, type Schema, wireSchema } from '../../contract/schema.ts';
 import { problemOfUpcasters, upcastersOf } from '../../contract/upcast.ts';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { AnyAggregate } from '../../service/service.ts';
 import type {
 	Aggregate,
@@ -10,10 +9,9 @@ import type {
 	AggregateEvent,
 	AggregateEvents,
 } from './definition.ts';
+import { eventSourcing } from './feature.ts';
 import { type Model, stateJson } from './fold.ts';
-
-/** The hidden member of a handle `t` with the repositories of its service, by aggregate. */
-export const repositoriesMember = '~repositories';
+import { refuseAggregate, repositoriesMember } from './model.ts';
 
 /**
  * Defines an aggregate. List it in the options of its service: `service(Orders, { migrations, aggregates: [Order] }, …)`.
@@ -43,6 +41,7 @@ export function aggregate<S extends Schema, E extends AggregateEvents>(
 	};
 	const made: Aggregate<OutputOf<S>, E> & { readonly '~model': Model } = {
 		'~flotilla': 'aggregate',
+		'~feature': eventSourcing,
 		'~model': compile(name, definition as never),
 		'~events': Object.keys(definition.events),
 		name,
@@ -51,17 +50,6 @@ export function aggregate<S extends Schema, E extends AggregateEvents>(
 		history: (t, id, page) => repositoryOf(t).history(t, id, page),
 	};
 	return made;
-}
-
-export function modelOf(made: AnyAggregate): Model {
-	return (made as AnyAggregate & { readonly '~model': Model })['~model'];
-}
-
-export function refuseAggregate(name: string, reason: string): never {
-	throw new FlotillaError(
-		'FLOTILLA_SERVICE_INVALID',
-		`The aggregate '${name}' is invalid: ${reason}.`,
-	);
 }
 
 function compile(name: string, definition: AggregateDefinition<Schema, AggregateEvents>): Model {

@@ -1,24 +1,34 @@
 import { sameJson } from '../../call/input-digest.ts';
 import type { LoggedType } from '../../contract/compile-events.ts';
 import type { Contract } from '../../contract/contract.ts';
-import type { Migration } from '../../database/migration.ts';
-import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import {
+	type FeatureInstance,
+	type FeatureParts,
+	feature,
+	type OperationsHandler,
+} from '../../service/feature.ts';
 import type { AnyAggregate, Service } from '../../service/service.ts';
+import type { Feature } from '../../service/uses.ts';
 import type { TransactionPart } from '../../work/transaction-part.ts';
 import { checkPersonal } from '../events/erasure-rules.ts';
 import { checkSchemaVersions } from '../events/schema-versions.ts';
 import { aggregateOperations, type EventStore } from './administration.ts';
-import { modelOf, refuseAggregate, repositoriesMember } from './aggregate.ts';
 import { checkRenamed, findDeletedEvent } from './event-names.ts';
 import type { Model } from './fold.ts';
 import { aggregatesMigration } from './migration.ts';
+import { modelOf, refuseAggregate, repositoriesMember } from './model.ts';
 import { Repository } from './repository.ts';
 import { Sealer } from './sealer.ts';
 import { codeHashOf, SnapshotCache } from './snapshots.ts';
 
-/** The event sourcing feature. It adds nothing to the transactions of a service without aggregates. */
-export class EventSourcing implements Feature {
-	readonly migrations: readonly Migration[] = [aggregatesMigration];
+/** Stores the aggregates of a service. Each aggregate brings this feature along. */
+export const eventSourcing: Feature = feature({
+	name: 'eventSourcing',
+	migrations: [aggregatesMigration],
+	create: (parts) => new EventSourcing(parts),
+});
+
+class EventSourcing implements FeatureInstance {
 	readonly operations: Readonly<Record<string, OperationsHandler>>;
 	readonly #parts: FeatureParts;
 	readonly #stores: EventStore[] = [];

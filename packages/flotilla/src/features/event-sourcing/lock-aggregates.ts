@@ -2,9 +2,9 @@ import { type LockedAggregate, lockSchemas } from '../../contract/compatibility/
 import { lockUpcasters } from '../../contract/compatibility/upcasters.ts';
 import { compareText } from '../../contract/order.ts';
 import type { Service } from '../../service/service.ts';
-import { modelOf } from './aggregate.ts';
 import { withContract } from './feature.ts';
 import type { Model } from './fold.ts';
+import { modelOf } from './model.ts';
 
 /**
  * Locks the events that the aggregates of services store: the member `aggregates` of a lock.

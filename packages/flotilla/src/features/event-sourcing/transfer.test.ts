@@ -4,8 +4,9 @@ import { z } from 'zod';
 import { formatLimits } from '../../host/format-limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { type LogWriter, logOf } from '../events/log-writer.ts';
-import { aggregate, modelOf } from './aggregate.ts';
+import { aggregate } from './aggregate.ts';
 import { eventHash } from './hash-chain.ts';
+import { modelOf } from './model.ts';
 import { openBank, type RunningBank } from './testing-bank.ts';
 import { exportEvents, importEvent } from './transfer.ts';
 

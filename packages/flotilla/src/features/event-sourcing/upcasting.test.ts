@@ -5,7 +5,8 @@ import type { Upcaster } from '../../contract/definition.ts';
 import { defaultLimits } from '../../limits.ts';
 import { given } from '../../testing/given.ts';
 import { type LogWriter, logOf } from '../events/log-writer.ts';
-import { aggregate, modelOf } from './aggregate.ts';
+import { aggregate } from './aggregate.ts';
+import { modelOf } from './model.ts';
 import { openBank, type RunningBank } from './testing-bank.ts';
 import { exportEvents, importEvent } from './transfer.ts';
 

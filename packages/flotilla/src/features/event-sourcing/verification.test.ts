@@ -3,8 +3,9 @@ import { test } from 'node:test';
 import { z } from 'zod';
 import { deleteOldEvents } from '../events/log.ts';
 import { logOf } from '../events/log-writer.ts';
-import { aggregate, repositoriesMember } from './aggregate.ts';
+import { aggregate } from './aggregate.ts';
 import { aggregateLimits } from './limits.ts';
+import { repositoriesMember } from './model.ts';
 import { openBank, type RunningBank } from './testing-bank.ts';
 import { type Verification, verifyNext } from './verification.ts';
 

@@ -3,8 +3,9 @@ import { currentContext } from '../../context/current.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { EventStreamOptions, StreamedEvent } from '../../service/event-stream.ts';
-import type { Feature, FeatureParts } from '../../service/feature.ts';
+import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { Service } from '../../service/service.ts';
+import type { Feature } from '../../service/uses.ts';
 import { checkReads, checkServes } from '../../transport/discovery/check-serves.ts';
 import {
 	type Fields,
@@ -21,7 +22,12 @@ import { FollowedLog } from './followed-log.ts';
 import { ServedLog } from './served-log.ts';
 
 /** The streams feature: `events()`, and the answers of the logs here to readers anywhere. */
-export class Streams implements Feature {
+export const eventStreaming: Feature = feature({
+	name: 'eventStreaming',
+	create: (parts) => new Streams(parts),
+});
+
+class Streams implements FeatureInstance {
 	readonly handlers: Readonly<Record<string, PeerHandler>> = {
 		'log-page': this.#handler((log, fields) =>
 			log.page({

@@ -1,11 +1,16 @@
 import type { Contract } from '../../contract/contract.ts';
-import type { Migration } from '../../database/migration.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
 import { serviceName } from '../../host/registry.ts';
-import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import {
+	type FeatureInstance,
+	type FeatureParts,
+	feature,
+	type OperationsHandler,
+} from '../../service/feature.ts';
 import { loggerOf } from '../../service/running-service.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
+import type { Feature } from '../../service/uses.ts';
 import { checkReads, checkServes } from '../../transport/discovery/check-serves.ts';
 import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
 import type { Peer } from '../../transport/incoming-request.ts';
@@ -36,8 +41,13 @@ import { findUnreadable } from './stored-data.ts';
 import { subscriptionsOf } from './subscriber.ts';
 
 /** The messaging feature: `t.emit`, subscribers, live queries. */
-export class Messaging implements Feature {
-	readonly migrations: readonly Migration[] = messagingMigrations;
+export const events: Feature = feature({
+	name: 'events',
+	migrations: messagingMigrations,
+	create: (parts) => new Messaging(parts),
+});
+
+class Messaging implements FeatureInstance {
 	readonly handlers: Readonly<Record<string, PeerHandler>> = {
 		event: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
 			const event = decodeEvent(body);

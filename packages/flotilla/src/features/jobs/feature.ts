@@ -2,12 +2,17 @@ import { readOrigin } from '../../context/origin.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { isDeclaredError } from '../../contract/declared-error.ts';
-import type { Migration } from '../../database/migration.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
-import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import {
+	type FeatureInstance,
+	type FeatureParts,
+	feature,
+	type OperationsHandler,
+} from '../../service/feature.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
+import type { Feature } from '../../service/uses.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { jobOperations } from './administration.ts';
 import { Enqueuer, jobsMessage } from './enqueuer.ts';
@@ -32,8 +37,13 @@ interface Queue {
 }
 
 /** The jobs feature: `t.enqueue` and `schedules`. */
-export class Jobs implements Feature {
-	readonly migrations: readonly Migration[] = jobsMigrations;
+export const jobs: Feature = feature({
+	name: 'jobs',
+	migrations: jobsMigrations,
+	create: (parts) => new Jobs(parts),
+});
+
+class Jobs implements FeatureInstance {
 	readonly operations: Readonly<Record<string, OperationsHandler>> = jobOperations(() =>
 		[...this.#queues].map(([service, { database, dispatcher }]) => ({
 			service,

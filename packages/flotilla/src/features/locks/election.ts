@@ -9,11 +9,10 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import type { LogLevel } from '../../host/logs.ts';
 import type { Limits } from '../../limits.ts';
-import type { HeldLock } from '../../service/lock.ts';
-import type { Transaction } from '../../service/transaction.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { requireDatabase } from '../../work/calling-context.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
+import type { HeldLock, LockTransaction } from './lock.ts';
 import { type LockRequest, storedName } from './lock-request.ts';
 import type { ServiceLocks } from './service-locks.ts';
 
@@ -113,7 +112,7 @@ export class Election {
 			context,
 			undefined,
 			async (t) => {
-				await (t as Transaction<unknown>).fence(held);
+				await (t as typeof t & LockTransaction).fence(held);
 				return work(t);
 			},
 		);

@@ -1,23 +1,37 @@
-import type { Migration } from '../../database/migration.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
 import type { LockQueues } from '../../host/lock-store.ts';
-import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
-import type { HeldLock, LockOptions } from '../../service/lock.ts';
-import type { AnyImplementation, Service } from '../../service/service.ts';
+import type { FeatureInstance, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import type { Service } from '../../service/service.ts';
+import type { Feature } from '../../service/uses.ts';
 import { callingContext } from '../../work/calling-context.ts';
 import { type ListedLock, listLocks, listTasks } from './administration.ts';
 import { Election } from './election.ts';
 import { Fences } from './fence.ts';
+import type { Elections, HeldLock, LockEnvironment, LockMembers, LockOptions } from './lock.ts';
 import { lockRequest } from './lock-request.ts';
 import { locksMigration } from './migration.ts';
 import { recordedLocks } from './recorded-locks.ts';
 import { ServiceLocks } from './service-locks.ts';
 import { SqlLocks } from './sql-locks.ts';
 
-/** The coordination feature: `lock`, `t.fence` and `elect`. It has no timer and no connection before the first claim. */
-export class Coordination implements Feature {
-	readonly migrations: readonly Migration[] = [locksMigration];
+/**
+ * Adds `lock`, `t.fence` and `elect` to a service. It has no timer and no connection before the first claim.
+ *
+ * @example
+ * service(Reports, { migrations, uses: [locks] }, ({ tx, lock }) => …);
+ */
+export const locks: Feature<LockMembers> = {
+	name: 'locks',
+	migrations: [locksMigration],
+	create: (parts: FeatureParts) => new Coordination(parts),
+};
+
+class Coordination implements FeatureInstance {
+	readonly implementationMembers = {
+		elect: (service: Service, elect: Elections<never>['elect']) =>
+			this.#addElections(service, elect),
+	};
 	readonly operations: Readonly<Record<string, OperationsHandler>> = {
 		'GET /locks': async () => ({ locks: await this.#list() }),
 	};
@@ -46,7 +60,7 @@ export class Coordination implements Feature {
 		}
 	}
 
-	environmentOf({ contract: { name: service } }: Service): object {
+	environmentOf({ contract: { name: service } }: Service): LockEnvironment {
 		const lock = async (name: string, options: LockOptions = {}): Promise<HeldLock> => {
 			const context = callingContext(service, 'lock');
 			const request = lockRequest(
@@ -62,7 +76,10 @@ export class Coordination implements Feature {
 		return { lock };
 	}
 
-	implemented({ contract: { name: service } }: Service, { elect = {} }: AnyImplementation): void {
+	#addElections(
+		{ contract: { name: service } }: Service,
+		elect: Elections<never>['elect'] = {},
+	): void {
 		const { units, host, telemetry, limits } = this.#parts;
 		for (const [name, lead] of Object.entries(elect)) {
 			if (typeof lead !== 'function') {

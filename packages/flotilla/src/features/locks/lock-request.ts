@@ -1,7 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { type Limits, limitTable } from '../../limits.ts';
-import type { LockOptions } from '../../service/lock.ts';
 import { lockLimits } from './limits.ts';
+import type { LockOptions } from './lock.ts';
 
 /** A checked request for a lock. */
 export interface LockRequest extends Required<LockOptions> {

@@ -6,11 +6,11 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import { hostLimits } from '../../host/limits.ts';
 import type { LockQueues, QueuedClaim } from '../../host/lock-store.ts';
-import type { HeldLock } from '../../service/lock.ts';
 import type { Activity, Telemetry } from '../../telemetry/telemetry.ts';
 import { Claimant } from './claimant.ts';
 import { findDeadlocks } from './deadlock.ts';
 import { lockLimits } from './limits.ts';
+import type { HeldLock } from './lock.ts';
 import { type LockRequest, partsOf } from './lock-request.ts';
 import { Poller } from './poller.ts';
 

@@ -10,9 +10,10 @@ import type { LogRecord } from '../../host/logs.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
-import type { Projecting } from '../../service/projection.ts';
 import { service } from '../../service/service.ts';
 import { streamingLimits } from '../event-streaming/limits.ts';
+import type { Projecting } from './definition.ts';
+import { projections } from './feature.ts';
 import { projection } from './projection.ts';
 
 const Home = z.object({ id: z.string(), street: z.string().optional() });
@@ -101,11 +102,14 @@ test('the error of a stuck projection quotes no personal field', async () => {
 	const logged = Promise.withResolvers<LogRecord>();
 	const host = { ...nodeHost(), logs: { write: logged.resolve, flush: async () => {} } };
 	using folder = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
-	await using fleet = await run(app('town', [{ ...people, projections: [failing] }]), {
-		dataDir: folder.path,
-		logLevel: 'error',
-		host,
-	});
+	await using fleet = await run(
+		app('town', [{ ...people, uses: [projections], projections: [failing] }]),
+		{
+			dataDir: folder.path,
+			logLevel: 'error',
+			host,
+		},
+	);
 	await fleet.client(People).move({ id: 'ada', street: 'Ockham Park' });
 	assert.match(String((await logged.promise).fields.error), /no \[personal\]$/);
 });

@@ -6,6 +6,7 @@ import { contract } from '../../contract/contract.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import { Notes, TestedNotes } from '../event-streaming/testing-notes.ts';
 import { eventLimits } from '../events/limits.ts';
+import { projections } from './feature.ts';
 import { projectionLimits } from './limits.ts';
 import { projection } from './projection.ts';
 
@@ -132,7 +133,7 @@ test('a projection keeps its log beyond retention for a rebuild, and unused tabl
 	await notes.operate('POST', '/events/rebuild?projection=lines');
 	await left('lines_v2_g3_all');
 	assert.equal(await shown(notes), 'a2 b2 c2');
-	await notes.start({ projections: [] });
+	await notes.start({ projections: [], uses: [projections] });
 	await left('');
 });
 

@@ -1,11 +1,15 @@
-import type { Feature, FeatureParts } from '../../service/feature.ts';
+import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
+import type { Feature } from '../../service/uses.ts';
 import { ServiceProjections } from './service-projections.ts';
 
-/** The projections feature: projections that follow logs, and `read(…, { after })`. */
-export function projections(parts: FeatureParts): Feature {
-	const all = parts.services
-		.filter((service) => service.projections !== undefined)
-		.map((service) => new ServiceProjections(service, parts));
+/**
+ * Runs the projections of a service, and makes `read(…, { after })` wait for them. Each projection brings this feature
+ * along. List it in `uses` only after removing a service's last projection: it then drops the tables that remain.
+ */
+export const projections: Feature = feature({ name: 'projections', create });
+
+function create(parts: FeatureParts): FeatureInstance {
+	const all = parts.services.map((service) => new ServiceProjections(service, parts));
 	const each = <T>(work: (projections: ServiceProjections) => Promise<T>): Promise<T[]> =>
 		Promise.all(all.map(work));
 	return {

@@ -4,10 +4,10 @@ import { singleStatement } from '../../database/single-statement.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database, ScriptSession, SqlRow, SqlSession } from '../../host/database.ts';
-import type { Projection, ProjectionHandler } from '../../service/projection.ts';
+import type { Projection, ProjectionHandler } from './definition.ts';
 import { type Cursors, type Generation, hasReached, maintained, unneeded } from './generations.ts';
+import { refuseProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
-import { refuseProjection } from './projection.ts';
 import { type GenerationId, storedName } from './table-names.ts';
 
 /** Projections are disposable, so their catalogue needs no migration: it appears with the first of them. */

@@ -1,4 +1,4 @@
-import type { Projection } from '../../service/projection.ts';
+import type { Projection } from './definition.ts';
 import type { GenerationId } from './table-names.ts';
 
 /** Positions in logs, by name of the emitting service. A missing one is 0. */

@@ -11,8 +11,8 @@ import type { ChangeSignal } from '../events/change-signal.ts';
 import { latest, parseToken } from '../events/token.ts';
 import type { GenerationStore } from './generation-store.ts';
 import { type Cursors, type Generation, readable } from './generations.ts';
+import { refuseProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
-import { refuseProjection } from './projection.ts';
 import type { ProjectionRuntime, Source } from './runtime.ts';
 import { projectionsNamed, replacePlaceholders, storedName } from './table-names.ts';
 

@@ -1,12 +1,9 @@
 import { portabilityProblem } from '../../database/portable-sql.ts';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type {
-	Projection,
-	ProjectionDefinition,
-	ProjectionHandler,
-} from '../../service/projection.ts';
 import type { Needs } from '../../service/transaction.ts';
 import { checkHandlesErasure } from '../events/erasure-rules.ts';
+import type { Projection, ProjectionDefinition, ProjectionHandler } from './definition.ts';
+import { projections } from './feature.ts';
+import { refuseProjection } from './invalid-projection.ts';
 import { placeholder, tablePieces } from './table-names.ts';
 
 /**
@@ -35,7 +32,15 @@ export function projection<Table extends string, const From extends Needs>(
 	checkTables(name, layout);
 	const tables = tablePieces(Object.keys(layout), (table) => placeholder(name, table));
 	const handlers = handlersOf(name, definition);
-	return { '~flotilla': 'projection', name, version, layout, handlers, tables };
+	return {
+		'~flotilla': 'projection',
+		'~feature': projections,
+		name,
+		version,
+		layout,
+		handlers,
+		tables,
+	};
 }
 
 const nameRule = 'of a-z, 0-9 and _, starting with a letter';
@@ -72,9 +77,4 @@ function handlersOf(
 	}
 	if (handlers.size === 0) refuseProjection(name, 'it handles no event');
 	return handlers;
-}
-
-export function refuseProjection(name: string, reason: string): never {
-	const message = `The projection '${name}' is invalid: ${reason}.`;
-	throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 }

@@ -1,9 +1,9 @@
 import type { Logger } from '../../call/logger.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
-import type { Projection } from '../../service/projection.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { FollowedLog } from '../event-streaming/followed-log.ts';
+import type { Projection } from './definition.ts';
 import type { GenerationStore } from './generation-store.ts';
 
 /** A log from which a projection is derived. */

@@ -2,17 +2,17 @@ import { databaseLimits } from '../../database/limits.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { FeatureParts } from '../../service/feature.ts';
-import type { Projection } from '../../service/projection.ts';
 import { loggerOf } from '../../service/running-service.ts';
 import type { Service } from '../../service/service.ts';
 import { requireDatabase } from '../../work/calling-context.ts';
 import { FollowedLog } from '../event-streaming/followed-log.ts';
 import { ChangeSignal } from '../events/change-signal.ts';
+import { type Projection, projectionsOf } from './definition.ts';
 import { GenerationStore } from './generation-store.ts';
 import { readable } from './generations.ts';
+import { refuseProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
 import { type ProjectionProgress, progressOf } from './progress.ts';
-import { refuseProjection } from './projection.ts';
 import { ProjectionReads } from './projection-reads.ts';
 import { Projector } from './projector.ts';
 import type { ProjectionRuntime, Source } from './runtime.ts';
@@ -36,7 +36,8 @@ export class ServiceProjections {
 	/** @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID` */
 	constructor(service: Service, parts: FeatureParts) {
 		const { host, telemetry, units, peers, limits } = parts;
-		const { contract, projections = [] } = service;
+		const { contract } = service;
+		const projections = projectionsOf(service);
 		const unit = requireDatabase(units.get(contract.name), contract.name);
 		const store = new GenerationStore(unit.database, host.clock);
 		const moves = new ChangeSignal(host.clock);
@@ -160,9 +161,11 @@ export class ServiceProjections {
 
 /** Finds the logs of each projection. Projections of one log share its long poll. */
 function withSources(
-	{ contract, needs, projections = [] }: Service,
+	service: Service,
 	{ peers, host: { clock } }: FeatureParts,
 ): readonly Pick<ProjectionRuntime, 'projection' | 'sources'>[] {
+	const { contract, needs } = service;
+	const projections = projectionsOf(service);
 	const logs = [contract, ...Object.values(needs)].map((emitter) => ({
 		emitter,
 		log: new FollowedLog({ reader: contract.name, emitter, peers, clock }),

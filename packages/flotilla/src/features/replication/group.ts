@@ -11,7 +11,7 @@ import { type Grant, Leader, leaderRequests } from './leader.ts';
 import { replicationLimits } from './limits.ts';
 import { MajorityWait } from './majority-wait.ts';
 import { Notices } from './notices.ts';
-import type { Replicated } from './replicated.ts';
+import type { MemberOptions } from './options.ts';
 import { Stores } from './stores.ts';
 
 type LeaderRequest = (typeof leaderRequests)[number];
@@ -67,7 +67,7 @@ export class Group {
 	/** Opens the log in `folder`, and waits without a limit until this member has caught up with a majority. */
 	async join(
 		folder: string,
-		{ protocol, snapshotAfterEntries: entries }: Replicated,
+		{ protocol, snapshotAfterEntries: entries }: MemberOptions,
 	): Promise<void> {
 		this.#replica = await startReplica(this.network, {
 			group: 'databases',

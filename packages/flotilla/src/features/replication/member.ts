@@ -1,33 +1,21 @@
 import type { EmbeddedDatabases } from '../../database/sqlite/sqlite-database.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Database, Databases } from '../../host/database.ts';
-import type { Host } from '../../host/host.ts';
-import type { Limits } from '../../limits.ts';
+import type { Database } from '../../host/database.ts';
 import { addressesServed } from '../../service/app.ts';
+import type { GroupMember, GroupMemberParts } from '../../service/database-group.ts';
 import type { FeatureFactory } from '../../service/feature.ts';
-import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { TransportOptions } from '../../transport/discovery/peers.ts';
 import { isLoopback } from '../../transport/trust.ts';
 import { parseAddress } from '../consensus/member-list.ts';
 import { MemberNetwork } from '../consensus/member-network.ts';
 import { Group } from './group.ts';
-import type { Replicated } from './replicated.ts';
+import type { MemberOptions } from './options.ts';
 import { ReplicatedDatabase } from './replicated-database.ts';
 import { Roster } from './roster.ts';
 
-export interface MemberParts {
-	readonly host: Host;
-	readonly telemetry?: Telemetry;
-	readonly transport: TransportOptions;
-	/** Holds the databases, and the log in `log`. The caller keeps other processes out. */
-	readonly folder: string;
-	readonly rerunShare: number;
-	readonly limits: Limits;
-}
-
 /** Completes the transport of a member. It listens where the others reach it, on a free port unless one is given. */
 export function transportOfMember(
-	{ member, members }: Replicated,
+	{ member, members }: MemberOptions,
 	transport: TransportOptions = {},
 ): TransportOptions {
 	const own = { host: parseAddress(members[member] as string).host, port: 0 };
@@ -39,15 +27,15 @@ export function transportOfMember(
 	};
 }
 
-/** A process as a member of a group. Open its databases, `join`, then use them. */
-export class Member implements Databases {
+/** See `GroupMember`. */
+export class Member implements GroupMember {
 	readonly roster: Roster;
-	readonly #options: Replicated;
-	readonly #parts: MemberParts;
+	readonly #options: MemberOptions;
+	readonly #parts: GroupMemberParts;
 	readonly #group: Group;
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_ADDRESS_UNAVAILABLE` */
-	static async listen(options: Replicated, parts: MemberParts): Promise<Member> {
+	static async listen(options: MemberOptions, parts: GroupMemberParts): Promise<Member> {
 		const { host, transport, folder, rerunShare, limits } = parts;
 		if (!('openFile' in host.databases)) {
 			throw new FlotillaError(
@@ -69,7 +57,7 @@ export class Member implements Databases {
 		return new Member(options, parts, group);
 	}
 
-	private constructor(options: Replicated, parts: MemberParts, group: Group) {
+	private constructor(options: MemberOptions, parts: GroupMemberParts, group: Group) {
 		this.#options = options;
 		this.#parts = parts;
 		this.#group = group;

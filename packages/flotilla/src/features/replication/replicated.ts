@@ -1,29 +1,11 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { DatabaseGroup } from '../../service/database-group.ts';
 import { checkMembers } from '../consensus/member-list.ts';
+import { Member, transportOfMember } from './member.ts';
+import type { MemberOptions, ReplicatedOptions } from './options.ts';
 
-/** The place of a process in a group that replicates its databases. */
-export interface ReplicatedOptions {
-	/** The name of this member: 1 to 63 letters, digits, `-` or `_`. Its data folder keeps it. */
-	readonly member: string;
-	/**
-	 * The `host:port` of each of the 3, 5 or 7 members, the same at all; or as text, `a=host:port,b=…`. These ports
-	 * serve only members, with the token or the certificates of the transport.
-	 */
-	readonly members: Readonly<Record<string, string>> | string;
-	/** `raft` when absent. A group keeps its protocol for all time. */
-	readonly protocol?: 'raft' | 'paxos' | undefined;
-	/**
-	 * A snapshot replaces the log after so many entries, or as many KiB: 1 to 100,000. When absent, after 100,000
-	 * entries or 64 MiB. Simulations and tests use few.
-	 */
-	readonly snapshotAfterEntries?: number | undefined;
-}
-
-/** Checked options, for `databases` of `run()`. */
-export interface Replicated extends ReplicatedOptions {
-	readonly members: Readonly<Record<string, string>>;
-	readonly protocol: 'raft' | 'paxos';
-}
+/** A group and its checked options, for `databases` of `run()`. */
+export interface Replicated extends MemberOptions, DatabaseGroup {}
 
 /**
  * Keeps the SQLite databases of a process on all members of a group. A transaction is answered once a majority has
@@ -46,11 +28,13 @@ export function replicated(options: ReplicatedOptions): Replicated {
 	if (!Number.isInteger(entries) || entries < 1 || entries > 100_000) {
 		refuse(`'snapshotAfterEntries' is ${entries}, but must be a whole number from 1 to 100000`);
 	}
-	return { ...options, members, protocol };
-}
-
-export function isReplicated(databases: object | undefined): databases is Replicated {
-	return databases !== undefined && 'members' in databases;
+	const checked = { ...options, members, protocol };
+	return {
+		...checked,
+		'~flotilla': 'database-group',
+		transportOf: (given) => transportOfMember(checked, given),
+		listen: (parts) => Member.listen(checked, parts),
+	};
 }
 
 /** Reads `a=host:port,b=…`. @throws {FlotillaError} `FLOTILLA_CONFIGURATION` */

@@ -6,7 +6,8 @@ import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { freeAddresses } from '../consensus/testing-group.ts';
 import { Member } from './member.ts';
-import { type ReplicatedOptions, replicated } from './replicated.ts';
+import type { ReplicatedOptions } from './options.ts';
+import { replicated } from './replicated.ts';
 
 /** The members a, b and c in this process, with real ports and files. */
 export class TestMembers implements AsyncDisposable {

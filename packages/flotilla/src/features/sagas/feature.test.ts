@@ -18,7 +18,7 @@ import type { Fleet } from '../../run/fleet.ts';
 import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
 import type { Call, Environment } from '../../service/environment.ts';
-import type { FeatureFactory, FeatureParts } from '../../service/feature.ts';
+import { type FeatureFactory, type FeatureParts, feature } from '../../service/feature.ts';
 import type { Saga, SagaTimeline } from '../../service/saga.ts';
 import { service } from '../../service/service.ts';
 import { sagaOperations } from './administration.ts';
@@ -143,7 +143,7 @@ async function openWorld(
 		return {};
 	};
 	const start = (): Promise<Fleet> =>
-		run(app('tested', [seats, trips], { features: [spy] }), {
+		run(app('tested', [seats, trips], { features: [feature({ name: 'spy', create: spy })] }), {
 			dataDir: join(folder, 'data'),
 			host: { ...nodeHost(), clock, logs },
 		});

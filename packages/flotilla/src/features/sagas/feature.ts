@@ -1,13 +1,18 @@
 import { uuidV7 } from '../../context/identifiers.ts';
 import type { Schema } from '../../contract/schema.ts';
 import { Membership } from '../../database/membership.ts';
-import type { Migration } from '../../database/migration.ts';
 import { checkNeeded } from '../../service/check-needed.ts';
-import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import {
+	type FeatureInstance,
+	type FeatureParts,
+	feature,
+	type OperationsHandler,
+} from '../../service/feature.ts';
 import { loggerOf } from '../../service/running-service.ts';
 import type { Saga } from '../../service/saga.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import type { Needs } from '../../service/transaction.ts';
+import type { Feature } from '../../service/uses.ts';
 import { fieldsOf, text, texts } from '../../transport/fields.ts';
 import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
 import type { Peer } from '../../transport/incoming-request.ts';
@@ -37,8 +42,13 @@ interface Sagas {
 }
 
 /** The sagas feature: `saga` and `t.signal`. */
-export class SagasFeature implements Feature {
-	readonly migrations: readonly Migration[] = sagasMigrations;
+export const sagas: Feature = feature({
+	name: 'sagas',
+	migrations: sagasMigrations,
+	create: (parts) => new SagasFeature(parts),
+});
+
+class SagasFeature implements FeatureInstance {
 	readonly operations: Readonly<Record<string, OperationsHandler>> = sagaOperations(() =>
 		[...this.#sagas].map(([service, { unit, keeper }]) => ({
 			service,

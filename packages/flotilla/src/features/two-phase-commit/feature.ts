@@ -1,8 +1,13 @@
-import type { Migration } from '../../database/migration.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { checkNeeded } from '../../service/check-needed.ts';
-import type { Feature, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import {
+	type FeatureInstance,
+	type FeatureParts,
+	feature,
+	type OperationsHandler,
+} from '../../service/feature.ts';
 import type { Service } from '../../service/service.ts';
+import type { Feature } from '../../service/uses.ts';
 import { checkServes } from '../../transport/discovery/check-serves.ts';
 import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
 import type { Peer } from '../../transport/incoming-request.ts';
@@ -16,8 +21,13 @@ import { coordinatorOf, decodeOutcome, decodeQuestion } from './messages.ts';
 import { Participant, questionHandler } from './participant.ts';
 
 /** The feature of transactions over several services: `atomic`. */
-export class TwoPhaseCommit implements Feature {
-	readonly migrations: readonly Migration[] = [decisionsMigration];
+export const twoPhaseCommit: Feature = feature({
+	name: 'twoPhaseCommit',
+	migrations: [decisionsMigration],
+	create: (parts) => new TwoPhaseCommit(parts),
+});
+
+class TwoPhaseCommit implements FeatureInstance {
 	readonly handlers: Readonly<Record<string, PeerHandler>> = {
 		[outcomeHandler]: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
 			const { transaction, participant, outcome } = decodeOutcome(body);

@@ -1,9 +1,9 @@
-import { base64url } from '../context/base64url.ts';
-import type { Schema } from '../contract/schema.ts';
-import { databaseLimits } from '../database/limits.ts';
-import type { Reader, Writer } from '../database/session.ts';
-import type { Cryptography } from '../host/cryptography.ts';
-import type { Limits } from '../limits.ts';
+import { base64url } from '../../context/base64url.ts';
+import type { Schema } from '../../contract/schema.ts';
+import { databaseLimits } from '../../database/limits.ts';
+import type { Reader, Writer } from '../../database/session.ts';
+import type { Cryptography } from '../../host/cryptography.ts';
+import type { Limits } from '../../limits.ts';
 import { columns } from './columns.ts';
 import { sessionLimits } from './limits.ts';
 import type { VerificationKey } from './sessions.ts';

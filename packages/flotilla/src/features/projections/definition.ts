@@ -1,8 +1,9 @@
-import type { EventType } from '../contract/compile-events.ts';
-import type { Writer } from '../database/session.ts';
-import type { Sql } from '../database/sql.ts';
-import type { DataOf, EventsOf } from './event-stream.ts';
-import type { Needs } from './transaction.ts';
+import type { EventType } from '../../contract/compile-events.ts';
+import type { Writer } from '../../database/session.ts';
+import type { Sql } from '../../database/sql.ts';
+import type { DataOf, EventsOf } from '../../service/event-stream.ts';
+import type { AnyProjection, Service } from '../../service/service.ts';
+import type { Needs } from '../../service/transaction.ts';
 
 /** A table of a projection, in the SQL that migrations have for both dialects. */
 export interface ProjectionTable {
@@ -47,9 +48,7 @@ export interface ProjectionDefinition<Table extends string, From extends Needs> 
 }
 
 /** Keeps a projection up to date with events. A service lists it in `projections`. */
-export interface Projection<Table extends string = string> {
-	readonly '~flotilla': 'projection';
-	readonly name: string;
+export interface Projection<Table extends string = string> extends AnyProjection {
 	readonly version: number;
 	/** The tables, for statements in `read` and `live`. */
 	readonly tables: Readonly<Record<Table, Sql>>;
@@ -62,4 +61,9 @@ export interface Projection<Table extends string = string> {
 export interface ProjectionHandler {
 	readonly type: EventType;
 	readonly apply: (data: unknown, event: Projecting) => unknown;
+}
+
+/** The projections of a service. Only `projection()` creates the values of that option. */
+export function projectionsOf({ projections = [] }: Service): readonly Projection[] {
+	return projections as readonly Projection[];
 }

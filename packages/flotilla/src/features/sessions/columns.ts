@@ -1,4 +1,4 @@
-import type { Schema } from '../contract/schema.ts';
+import type { Schema } from '../../contract/schema.ts';
 
 type Row<Types> = {
 	readonly [Name in keyof Types]: Types[Name] extends 'string' ? string : number;

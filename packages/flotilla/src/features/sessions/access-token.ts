@@ -1,4 +1,4 @@
-import { base64url } from '../context/base64url.ts';
+import { base64url } from '../../context/base64url.ts';
 
 /** The claims of a token (RFC 7519). Times are in seconds since 1970. */
 export interface Claims {

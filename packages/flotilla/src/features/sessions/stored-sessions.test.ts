@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { contract } from '../contract/contract.ts';
-import { defaultLimits } from '../limits.ts';
-import { nodeHost } from '../node/node-host.ts';
-import { run } from '../run/run.ts';
-import { app } from '../service/app.ts';
-import { service } from '../service/service.ts';
+import { contract } from '../../contract/contract.ts';
+import { defaultLimits } from '../../limits.ts';
+import { nodeHost } from '../../node/node-host.ts';
+import { run } from '../../run/run.ts';
+import { app } from '../../service/app.ts';
+import { service } from '../../service/service.ts';
+import { sessions } from './feature.ts';
 import { sessionLimits } from './limits.ts';
-import { sessionTables } from './session-tables.ts';
 
 const Tokens = z.object({ token: z.string().optional(), refreshToken: z.string().optional() });
 const Refresh = z.object({ refreshToken: z.string().optional() });
@@ -33,7 +33,7 @@ const Desk = contract('desk', {
 	},
 });
 
-const desk = service(Desk, { migrations: [sessionTables] }, ({ tx, read, sessions }) => {
+const desk = service(Desk, { migrations: [], uses: [sessions] }, ({ tx, read, sessions }) => {
 	const signedIn = sessions({ issuer: 'desk' });
 	const Row = z.object({ id: z.string(), seed: z.string() });
 	return {
@@ -251,16 +251,16 @@ test('refresh tokens and keys go on changing after a clock was a year ahead', as
 	assert.equal((await desk.prepareKeys()).keys.length, 2);
 });
 
-test('a service without the tables of its sessions does not start', async () => {
+test('a service without a database for its sessions does not start', async () => {
 	const forgetful = service(
 		Desk,
-		{ migrations: [] },
+		{ uses: [sessions] },
 		({ sessions }) => sessions({ issuer: 'x' }) as never,
 	);
 	await using data = await mkdtempDisposable(join(tmpdir(), 'sessions-'));
 	await assert.rejects(run(app('x', [forgetful]), { dataDir: data.path, logLevel: 'error' }), {
 		code: 'FLOTILLA_SERVICE_INVALID',
-		message: /lack `sessionTables`/,
+		message: /has no database/,
 	});
 });
 

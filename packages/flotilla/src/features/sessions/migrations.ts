@@ -1,7 +1,6 @@
-import type { Migration } from '../database/migration.ts';
+import type { Migration } from '../../database/migration.ts';
 
-/** The tables of `sessions`. Add it to the migrations of the service that signs users in. */
-export const sessionTables: Migration = {
+const sessionTables: Migration = {
 	name: 'flotilla-sessions-0001',
 	sql: `
 		create table flotilla_sessions (
@@ -24,15 +23,7 @@ export const sessionTables: Migration = {
 		);`,
 };
 
-/**
- * The changes of those tables since their first release. The platform applies them, because the migrations of a
- * service name only `sessionTables`.
- */
-export const sessionTableChanges: readonly Migration[] = [
+export const sessionMigrations: readonly Migration[] = [
+	sessionTables,
 	{ name: 'flotilla-sessions-0002', sql: 'alter table flotilla_sessions add column tenant text;' },
 ];
-
-/** Whether the migrations of a service create the tables of `sessions`. */
-export function hasSessionTables(migrations: readonly Migration[] = []): boolean {
-	return migrations.some(({ name }) => name === sessionTables.name);
-}

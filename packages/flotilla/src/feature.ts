@@ -1,0 +1,25 @@
+/**
+ * Defines your own features: tables, background tasks, operator commands, middleware, and members for services.
+ *
+ * @module
+ */
+
+export { type TaskLeaseParts, taskLease } from './database/lease.ts';
+export {
+	BackgroundTask,
+	type BackgroundTaskOptions,
+	type TaskLease,
+} from './host/background-task.ts';
+export { backoffMs } from './host/backoff.ts';
+export {
+	type FeatureDefinition,
+	type FeatureFactory,
+	type FeatureInstance,
+	type FeatureParts,
+	type FeatureTransaction,
+	feature,
+	type OperationsHandler,
+	type OperationsRequest,
+	type ServedCall,
+} from './service/feature.ts';
+export { checkingPeer } from './transport/handlers.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import type { StreamStart } from 'flotilla';
+import type { ReadStart } from 'flotilla';
 import { median, roundTo } from '../harness/statistics.ts';
 import type { Observation } from '../harness/subject.ts';
 import { openScratch } from '../load/scratch.ts';
@@ -79,7 +79,7 @@ function fill(store: FlotillaStore, first: number): Promise<unknown> {
 	);
 }
 
-function replay(store: FlotillaStore, from: StreamStart, isLast: () => boolean): Promise<void> {
+function replay(store: FlotillaStore, from: ReadStart, isLast: () => boolean): Promise<void> {
 	return store.inside(async ({ events }) => {
 		for await (const _ of events({ from })) if (isLast()) return;
 	});

@@ -53,7 +53,7 @@ export type { Feature } from './service/uses.ts';
 
 // Event streams.
 
-export type { EventStreamOptions, StreamedEvent, StreamStart } from './service/event-stream.ts';
+export type { EventReaderOptions, ReadStart, RecordedEvent } from './service/event-stream.ts';
 
 // Errors of the platform.
 

@@ -36,7 +36,7 @@ export function addEvents(program: Command): void {
 		'order/7f3a',
 		'order/7f3a --at 2026-03-01T12:00Z',
 	)
-		.argument('<STREAM>', 'the name of the aggregate, a slash, and the id')
+		.argument('<AGGREGATE>', 'the name of the aggregate, a slash, and the id')
 		.option('--at <TIME>', 'as of this time, or of this version')
 		.option('--count <N>', 'how many of the last events', wholeNumber(1, 100), 20);
 	add(

@@ -305,13 +305,13 @@ export const errorTable = {
 			'Keep the event in the contract, with all its upcasters in `from`. Update a reader that is older than its emitter.',
 	},
 	FLOTILLA_POSITION_INVALID: {
-		when: 'A token is malformed, or a token or the start of a stream names a place that its log never had.',
+		when: 'A token is malformed, or a token or the start of an event reader names a place that its log never had.',
 		effect: 'none',
 		status: 400,
 		remedy: 'Pass the token as you got it.',
 	},
 	FLOTILLA_POSITION_EXPIRED: {
-		when: 'The log has deleted events that a stream has yet to read.',
+		when: 'The log has deleted events that an event reader has not read yet.',
 		effect: 'none',
 		status: 410,
 		remedy: 'Begin a new stream and load the state again, or raise `eventRetentionMs`.',
@@ -328,8 +328,8 @@ export const errorTable = {
 		status: 503,
 		remedy: 'Remove entries, spread the value over the keys of a map, or keep it in the database.',
 	},
-	FLOTILLA_STREAM_UNREADABLE: {
-		when: 'A stream has an event that its aggregate can no longer read, or lacks one of its versions.',
+	FLOTILLA_AGGREGATE_UNREADABLE: {
+		when: 'The history of an aggregate has an event that the code can no longer read, or lacks a version.',
 		effect: 'none',
 		status: 500,
 		remedy:

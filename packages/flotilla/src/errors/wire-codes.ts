@@ -7,6 +7,7 @@ const wireCodes: Readonly<Partial<Record<ErrorCode, string>>> = {
 	FLOTILLA_NONDETERMINISTIC_RETRY: 'FLOTILLA_COMMAND_VARIES',
 	FLOTILLA_CRDT_FULL: 'FLOTILLA_SHARED_VALUE_FULL',
 	FLOTILLA_PROJECTION_BEHIND: 'FLOTILLA_VIEW_BEHIND',
+	FLOTILLA_AGGREGATE_UNREADABLE: 'FLOTILLA_STREAM_UNREADABLE',
 };
 
 const codes = new Map(Object.entries(wireCodes).map(([code, wireCode]) => [wireCode, code]));

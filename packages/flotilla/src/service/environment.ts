@@ -67,7 +67,7 @@ export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C> {
 	/**
 	 * Runs `work` on one consistent snapshot; its `t` can neither write nor emit events.
 	 *
-	 * @param options.after Up to 16 tokens, from `t.token()` or a stream, or `'orders:latest'`. The projections that `work`
+	 * @param options.after Up to 16 tokens, from `t.token()` or an event reader, or `'orders:latest'`. The projections that `work`
 	 *   reads have then seen those events; until they have, it runs again.
 	 * @throws {FlotillaError} `FLOTILLA_PROJECTION_BEHIND` after 8 seconds; `FLOTILLA_POSITION_INVALID` for a malformed token.
 	 */

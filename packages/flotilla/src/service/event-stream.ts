@@ -7,8 +7,8 @@ export type EventsOf<C> = C extends Contract<string, infer D> ? NonNullable<D['e
 /** The data of an event, as its readers get it. */
 export type DataOf<E> = E extends { readonly data: infer S extends Schema } ? OutputOf<S> : never;
 
-/** Where a stream of events begins. */
-export type StreamStart =
+/** Where an event reader starts. */
+export type ReadStart =
 	/** With the oldest event that the log has kept, or with the next new one. */
 	| 'start'
 	| 'now'
@@ -19,19 +19,19 @@ export type StreamStart =
 	/** After the event that had this token. */
 	| { readonly token: string };
 
-/** Which events a stream has. */
-export interface EventStreamOptions<Name = string> {
-	readonly from: StreamStart;
+/** Selects the events that `events()` returns. */
+export interface EventReaderOptions<Name = string> {
+	readonly from: ReadStart;
 	/** The names of the wanted events; all when absent. */
 	readonly only?: readonly Name[];
 	/** The ordering key of the wanted events; all keys when absent. An explicit `undefined` is a `TypeError`. */
 	readonly key?: string;
-	/** Ends the stream when it aborts. The end of the surrounding call does so too. */
+	/** Ends the reader when it aborts. The end of the surrounding call does so too. */
 	readonly signal?: AbortSignal;
 }
 
-/** An event of a stream. */
-export interface StreamedEvent<Name = string, Data = unknown> {
+/** An event as the log recorded it. */
+export interface RecordedEvent<Name = string, Data = unknown> {
 	readonly name: Name;
 	readonly data: Data;
 	/** The ordering key. */
@@ -39,24 +39,24 @@ export interface StreamedEvent<Name = string, Data = unknown> {
 	readonly id: string;
 	/** The position in the log of its service. */
 	readonly position: number;
-	/** Resumes a stream after this event, or makes a `read` wait for it. */
+	/** Resumes a reader after this event, or makes a `read` wait for it. */
 	readonly token: string;
 	/** The time of emission, in milliseconds since 1970. */
 	readonly emittedAtMs: number;
-	/** The tenant of the emitting command; `undefined` if its caller had none. A stream has the events of all tenants. */
+	/** The tenant of the emitting command; `undefined` if its caller had none. A reader gets the events of all tenants. */
 	readonly tenant: string | undefined;
 }
 
 /** A service whose log can be read. */
 export interface EventSource<C> {
 	/**
-	 * Streams events in the order of the log, each once: first the stored ones, then new ones. It reads only as
-	 * fast as its consumer, and waits while the service is away.
+	 * Reads events in the order of the log, each once: first the stored ones, then new ones. It reads only as
+	 * fast as its consumer, and waits while the service is unavailable.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_POSITION_INVALID`: the log never had that start.
-	 *   `FLOTILLA_POSITION_EXPIRED`: the log has deleted events that the stream has yet to read.
+	 *   `FLOTILLA_POSITION_EXPIRED`: the log has deleted events that the reader has not read yet.
 	 */
 	events<Name extends keyof EventsOf<C> = keyof EventsOf<C>>(
-		options: EventStreamOptions<Name>,
-	): AsyncIterable<{ [One in Name]: StreamedEvent<One, DataOf<EventsOf<C>[One]>> }[Name]>;
+		options: EventReaderOptions<Name>,
+	): AsyncIterable<{ [One in Name]: RecordedEvent<One, DataOf<EventsOf<C>[One]>> }[Name]>;
 }

@@ -230,7 +230,7 @@ test('a service does not start without an event that a stream has, unless it is 
 	await tx((t) => Account.change(t, 'a', move(1)));
 	const without = { ...base, events: {}, evolve: {} };
 	const error = {
-		code: 'FLOTILLA_STREAM_UNREADABLE',
+		code: 'FLOTILLA_AGGREGATE_UNREADABLE',
 		message: /Version 1 of account\/a is the event 'moved'/,
 	};
 	await assert.rejects(restart(aggregate('account', without)), error);

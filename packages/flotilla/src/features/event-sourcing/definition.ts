@@ -23,7 +23,7 @@ type SchemaOf<E> = E extends Schema
 export interface AggregateDefinition<S extends Schema, E extends AggregateEvents> {
 	/** Checks the state after each change. The state is plain JSON: the schema converts nothing. */
 	readonly state: S;
-	/** The state of a stream without events. */
+	/** The state of an aggregate without events. */
 	readonly initial: NoInfer<OutputOf<S>>;
 	/**
 	 * The events by name. One with the name of an event of the service's contract is that event, needs the same schema,
@@ -37,7 +37,7 @@ export interface AggregateDefinition<S extends Schema, E extends AggregateEvents
 			data: OutputOf<SchemaOf<E[Name]>>,
 		) => OutputOf<S>;
 	}>;
-	/** The names of events that old streams still have, and that no longer change the state. */
+	/** The names of events that old histories still have, and that no longer change the state. */
 	readonly retired?: readonly string[];
 	/**
 	 * Snapshots are keyed by a hash of this definition, with the source text of its functions. Change this number when
@@ -51,13 +51,13 @@ export type NewEvent<E extends AggregateEvents> = {
 	[Name in keyof E]: { readonly [Only in Name]: InputOf<SchemaOf<E[Name]>> };
 }[keyof E];
 
-/** A state, and the number of events that led to it: 0 for a stream that does not exist. */
+/** A state, and the number of events that led to it: 0 for an aggregate that does not exist. */
 export interface Versioned<State> {
 	readonly state: State;
 	readonly version: number;
 }
 
-/** A point in the past of a stream: after this version, or after the last event up to this time. */
+/** A point in the past of an aggregate: after this version, or after the last event up to this time. */
 export type Moment = { readonly version: number } | { readonly time: Date };
 
 /** A page of a history. */
@@ -68,14 +68,14 @@ export interface HistoryPage {
 	readonly count?: number | undefined;
 }
 
-/** One event of a stream, for an audit. */
+/** One event of an aggregate's history, for an audit. */
 export interface HistoryEntry {
 	readonly version: number;
 	readonly id: string;
 	readonly name: string;
 	/** The data in today's form, without the fields of erased persons. */
 	readonly data: unknown;
-	/** The time in milliseconds since 1970. It never decreases within a stream. */
+	/** The time in milliseconds since 1970. It never decreases within a history. */
 	readonly atMs: number;
 	/** The authenticated caller; `undefined` for an anonymous one. */
 	readonly actor: Principal | undefined;
@@ -87,18 +87,18 @@ export interface HistoryEntry {
 }
 
 /**
- * Things of one kind whose state is the sum of their events. Each has an `id` of 1 to 255 characters, and a stream in
- * the log of its service. All methods reject with `FLOTILLA_STREAM_UNREADABLE` if the code cannot read a stored event,
+ * Things of one kind whose state is the sum of their events. Each has an `id` of 1 to 255 characters, and a history in
+ * the log of its service. All methods reject with `FLOTILLA_AGGREGATE_UNREADABLE` if the code cannot read a stored event,
  * and with `FLOTILLA_UNAVAILABLE` if a newer instance has stored one with a newer schema version.
  */
 export interface Aggregate<State, E extends AggregateEvents> extends AnyAggregate {
 	/**
-	 * Loads the state, calls `decide`, and appends the events that it returns. If another transaction changes the stream
+	 * Loads the state, calls `decide`, and appends the events that it returns. If another transaction changes the aggregate
 	 * meanwhile, this one runs again. Rejects with `FLOTILLA_OUTPUT_INVALID` if an event or the new state is invalid or
 	 * too long; no event is appended then.
 	 *
 	 * @param decide Synchronous. It refuses by throwing a declared error.
-	 * @param options.expect The version that the caller has seen; 0 for a new stream. At any other version the command
+	 * @param options.expect The version that the caller has seen; 0 for a new aggregate. At any other version the command
 	 *   answers `stale` with `{ id, version }`, an error that its contract must declare.
 	 * @returns The state after the events.
 	 */

@@ -94,7 +94,7 @@ class EventSourcing implements FeatureInstance {
 				await checkSchemaVersions(types, {
 					database,
 					telemetry,
-					code: 'FLOTILLA_STREAM_UNREADABLE',
+					code: 'FLOTILLA_AGGREGATE_UNREADABLE',
 				});
 				const error = await database.transaction(
 					(session) => findDeletedEvent(session, model),

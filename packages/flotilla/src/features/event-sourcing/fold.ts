@@ -28,7 +28,7 @@ export interface ReadEvent {
 /**
  * Reads a stored event in today's form. It must match its schema: a guess would become a wrong state.
  *
- * @throws {FlotillaError} `FLOTILLA_STREAM_UNREADABLE`; `FLOTILLA_UNAVAILABLE` for a newer schema version, so that the
+ * @throws {FlotillaError} `FLOTILLA_AGGREGATE_UNREADABLE`; `FLOTILLA_UNAVAILABLE` for a newer schema version, so that the
  *   caller retries on an instance that is already updated.
  */
 export function readEvent(
@@ -57,7 +57,7 @@ export function readEvent(
 export function unreadable(
 	{ stream, version }: Pick<StreamEvent, 'stream' | 'version'>,
 	reason: string,
-	code: ErrorCode = 'FLOTILLA_STREAM_UNREADABLE',
+	code: ErrorCode = 'FLOTILLA_AGGREGATE_UNREADABLE',
 ): FlotillaError {
 	return new FlotillaError(code, `Version ${version} of ${stream} ${reason}.`);
 }

@@ -141,7 +141,7 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 			);
 		} catch (error) {
 			// Without a replay there is nothing to compare.
-			if (isFlotillaError(error, 'FLOTILLA_STREAM_UNREADABLE')) return false;
+			if (isFlotillaError(error, 'FLOTILLA_AGGREGATE_UNREADABLE')) return false;
 			if (isFlotillaError(error) && error.code !== 'FLOTILLA_OUTPUT_INVALID') throw error;
 			return true;
 		}

@@ -75,7 +75,7 @@ test('a rollback starts until a stream has an event of the newer version', async
 	await bank.restart(V2);
 	await move(bank, V2, 1);
 	await assert.rejects(bank.restart(V1), {
-		code: 'FLOTILLA_STREAM_UNREADABLE',
+		code: 'FLOTILLA_AGGREGATE_UNREADABLE',
 		message: /account\/moved of schema version 2, but this code reads only up to version 1/,
 	});
 	await bank.restart(V2);

@@ -3,7 +3,7 @@ import type { EventType } from '../../contract/compile-events.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
-import type { EventStreamOptions, StreamedEvent, StreamStart } from '../../service/event-stream.ts';
+import type { EventReaderOptions, ReadStart, RecordedEvent } from '../../service/event-stream.ts';
 import { eventLimits } from '../events/limits.ts';
 import { readData } from '../events/stored-data.ts';
 import { latest, parseToken, tokenText } from '../events/token.ts';
@@ -25,8 +25,8 @@ export interface EventStreamParts {
  */
 export async function* streamEvents(
 	parts: EventStreamParts,
-	{ from, only, key }: EventStreamOptions,
-): AsyncGenerator<StreamedEvent, never, undefined> {
+	{ from, only, key }: EventReaderOptions,
+): AsyncGenerator<RecordedEvent, never, undefined> {
 	const { emitter, log } = parts;
 	const types = typesOf(emitter, only);
 	const wanted = { events: [...types.keys()], count: eventLimits.readBatchSize };
@@ -55,7 +55,7 @@ async function* eventsOf(
 		key,
 	}: EventStreamParts &
 		Pick<PageRequest, 'key'> & { readonly types: ReadonlyMap<string, EventType> },
-): AsyncGenerator<StreamedEvent, number, undefined> {
+): AsyncGenerator<RecordedEvent, number, undefined> {
 	const staleAtMs = clock.monotonicMs() + streamingLimits.personalPageTtlMs;
 	for (const event of page.events) {
 		if (cancellation.reason !== undefined) throw cancellation.reason;
@@ -85,7 +85,7 @@ function typesOf(
 }
 
 async function positionBefore(
-	from: StreamStart,
+	from: ReadStart,
 	{ emitter, log }: EventStreamParts,
 ): Promise<number> {
 	if (from === 'now') return log.position({ place: latest });
@@ -103,7 +103,7 @@ async function positionBefore(
 	throw invalid(emitter, `the token '${from.token}' does not come from one of its streams`);
 }
 
-async function streamed(type: EventType, event: PageEvent): Promise<StreamedEvent> {
+async function streamed(type: EventType, event: PageEvent): Promise<RecordedEvent> {
 	const { id, position, orderingKey: key, emittedAtMs, tenant } = event;
 	const token = tokenText({ service: type.service, place: position });
 	return {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { meanwhile } from '../../call/testing-meanwhile.ts';
-import type { EventStreamOptions } from '../../service/event-stream.ts';
+import type { EventReaderOptions } from '../../service/event-stream.ts';
 import { eventLimits } from '../events/limits.ts';
 import { streamingLimits } from './limits.ts';
 import { TestedNotes } from './testing-notes.ts';
@@ -10,7 +10,7 @@ import { TestedNotes } from './testing-notes.ts';
 async function first(
 	notes: TestedNotes,
 	count: number,
-	options: EventStreamOptions<'written' | 'struck'>,
+	options: EventReaderOptions<'written' | 'struck'>,
 ): Promise<string> {
 	const texts: string[] = [];
 	for await (const { data } of notes.environment.events(options)) {

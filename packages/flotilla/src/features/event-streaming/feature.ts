@@ -2,7 +2,7 @@ import { Cancellation } from '../../context/cancellation.ts';
 import { currentContext } from '../../context/current.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { EventStreamOptions, StreamedEvent } from '../../service/event-stream.ts';
+import type { EventReaderOptions, RecordedEvent } from '../../service/event-stream.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
@@ -75,7 +75,7 @@ class Streams implements FeatureInstance {
 	clientOf({ contract }: Service, emitter: Contract): object {
 		const { peers, host } = this.#parts;
 		const log = new FollowedLog({ reader: contract.name, emitter, peers, clock: host.clock });
-		return { events: (options: EventStreamOptions) => this.#stream({ emitter, log }, options) };
+		return { events: (options: EventReaderOptions) => this.#stream({ emitter, log }, options) };
 	}
 
 	async close(): Promise<void> {
@@ -86,8 +86,8 @@ class Streams implements FeatureInstance {
 	/** Streams until the signal aborts, the surrounding call ends, or the process stops. */
 	async *#stream(
 		source: Pick<EventStreamParts, 'emitter' | 'log'>,
-		options: EventStreamOptions,
-	): AsyncGenerator<StreamedEvent, void, undefined> {
+		options: EventReaderOptions,
+	): AsyncGenerator<RecordedEvent, void, undefined> {
 		const { name, events } = source.emitter;
 		if (events.size === 0) throw new TypeError(`The contract '${name}' has no events to stream.`);
 		// `key: principal?.subject` must not show a guest the events of all customers.

@@ -93,7 +93,7 @@ test('a service in Python is a member of the fleet, and each event counts once a
 
 	const member = async (secret: string): Promise<Fleet> =>
 		opened.use(
-			await run(app('shop', [], { elsewhere: [Recommendations] }), {
+			await run(app('shop', [], { external: [Recommendations] }), {
 				dataDir: join(data, secret),
 				transport: { registry: fileRegistry(registry), token: secret },
 				logLevel: 'error',

@@ -67,8 +67,8 @@ test('an erasure leaves no byte of a name or its key in the files or the logs of
 	assert.doesNotMatch(JSON.stringify(lines), /Lovelace/);
 	assert.deepEqual(await members.card({ id: 'a' }), { points: 101, version: 101, worth: 1 });
 	assert.equal((await members.card({ id: 'c7' })).name, 'Charles');
-	await assert.rejects(sign('answered'), { code: 'FLOTILLA_ANSWER_ERASED', effect: 'done' });
-	await assert.rejects(sign('refused'), { code: 'FLOTILLA_ANSWER_ERASED', effect: 'none' });
+	await assert.rejects(sign('answered'), { code: 'FLOTILLA_RESULT_ERASED', effect: 'done' });
+	await assert.rejects(sign('refused'), { code: 'FLOTILLA_RESULT_ERASED', effect: 'none' });
 });
 
 test('a subscriber of personal fields must handle their erasure', async () => {

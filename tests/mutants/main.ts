@@ -117,7 +117,7 @@ async function hunt(mutant: Mutant, seeds: readonly number[]): Promise<Found> {
 		seeds,
 		jobs: 1,
 		findingsMax: 1,
-		shrinkTriesMax: 0,
+		shrinkAttemptsMax: 0,
 		options: { replacements: replacementsOf(mutant) },
 		on: { ran: () => runs++ },
 	});
@@ -149,7 +149,7 @@ async function huntByRepeating(mutant: Mutant, seeds: readonly number[]): Promis
 			...simulationsOf(mutant),
 			seeds: [seed, seed],
 			jobs: 2,
-			shrinkTriesMax: 0,
+			shrinkAttemptsMax: 0,
 			options,
 			on: { ran: ({ report }) => hashes.add(report?.traceHash ?? '') },
 		});
@@ -161,7 +161,7 @@ async function huntByRepeating(mutant: Mutant, seeds: readonly number[]): Promis
 async function checkClean(): Promise<{ readonly findings: number; readonly runs: number }> {
 	const sum = { findings: 0, runs: 0 };
 	for (const seeds of ranges) {
-		const { findings, runs } = await runBatch({ files, seeds, shrinkTriesMax: 0 });
+		const { findings, runs } = await runBatch({ files, seeds, shrinkAttemptsMax: 0 });
 		for (const { simulation, seed, failure } of findings) {
 			console.log(
 				`UNMUTATED ${simulation.name} seed ${seed}: ${failure.kind}: ${failure.name}: ${failure.message}`,

@@ -138,7 +138,7 @@ onEachNode('the commands run', async (env) => {
 		export default simulation('counting', import.meta.resolve('./app.ts'), {}, async (world) => {
 			const { increment } = world.client(Counter);
 			for (const idempotencyKey of ['a', 'b']) {
-				await world.insist(() => increment(undefined, { idempotencyKey }));
+				await world.retry(() => increment(undefined, { idempotencyKey }));
 			}
 			world.eventually('each counts once', () => world.rows('counter')\`select sum from counter\`[0]?.sum === 2);
 		});`;

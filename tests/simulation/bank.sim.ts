@@ -33,7 +33,7 @@ export const bank: Simulation = simulation(
 				const to = names[(number + count + 1) % 3] as string;
 				const amount = 1 + Math.floor(world.random.next() * 60);
 				const idempotencyKey = `${number}-${count}`;
-				const transferred = await world.insist(() =>
+				const transferred = await world.retry(() =>
 					client.try.transfer({ from, to, amount }, { idempotencyKey }),
 				);
 				world.sometimes('somebody is too poor', !transferred.ok);

@@ -21,7 +21,7 @@ export const charging: Simulation = simulation(
 			for (let count = 0; count < 6; count++) {
 				await world.sleep(world.random.next() * 4_000);
 				const order = `order-${number}-${count}`;
-				await world.insist(() =>
+				await world.retry(() =>
 					client.buy({ order, amountMinor: 500 }, { idempotencyKey: `buy ${order}` }),
 				);
 			}

@@ -38,7 +38,7 @@ test('an answer may get lost after the double has done its work', async () => {
 					return Response.json({ receipt: 'r' });
 				});
 				await world.times(100, async (id) => {
-					await world.insist(() => world.client(Checkout).pay({ id: `${id}` }));
+					await world.retry(() => world.client(Checkout).pay({ id: `${id}` }));
 				});
 			},
 			{ seed, faults: ['network.reset'] },

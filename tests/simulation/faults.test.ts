@@ -23,7 +23,7 @@ async function transfers(world: World): Promise<void> {
 		const [from, to] = count % 2 === 0 ? ['ada', 'bob'] : ['bob', 'ada'];
 		const transfer = { from: from as string, to: to as string, amount: 1 };
 		const idempotencyKey = `${count}`;
-		underWay.push(world.insist(() => bank.try.transfer(transfer, { idempotencyKey })));
+		underWay.push(world.retry(() => bank.try.transfer(transfer, { idempotencyKey })));
 	}
 	await Promise.all(underWay);
 }
@@ -141,13 +141,13 @@ const inFleet: Partial<Readonly<Record<FaultName, Check>>> = {
 	'point.delivery-repeated': strikes,
 	'point.cursor-unsaved': strikes,
 	'point.small-batch': strikes,
-	'point.outcome-untold': strikes,
+	'point.outcome-unsent': strikes,
 	'point.projection-rebuilt': strikes,
 };
 
 /** Simulations with what a fault strikes, where the fleet has none. */
 const special: Readonly<Record<string, Simulation>> = {
-	'point.outcome-untold': wallets,
+	'point.outcome-unsent': wallets,
 	'point.projection-rebuilt': projections,
 };
 

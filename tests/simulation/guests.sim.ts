@@ -28,8 +28,8 @@ async function comeAndGo(world: World): Promise<void> {
 	const names = Array.from({ length: GUESTS }, (_, number) => `guest-${number}`);
 	await world.times(GUESTS, async (number) => {
 		await world.sleep(world.random.next() * 30_000);
-		await world.insist(() => world.client(Guests).arrive({ name: `guest-${number}` }));
-		const { arrivals } = await world.insist(() => world.client(Guests).look());
+		await world.retry(() => world.client(Guests).arrive({ name: `guest-${number}` }));
+		const { arrivals } = await world.retry(() => world.client(Guests).look());
 		assert.ok(arrivals <= runs, `${arrivals} arrivals were counted, but there were ${runs}`);
 	});
 	world.eventually('all instances have every acknowledged arrival', async () => {

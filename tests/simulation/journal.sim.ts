@@ -22,9 +22,9 @@ export const journal: Simulation = simulation(
 			for (let count = 1; count <= 10; count++) {
 				await world.sleep(world.random.next() * 20);
 				const id = `${writer}-${count}`;
-				await world.insist(() => client.write({ id }, { idempotencyKey: id }));
+				await world.retry(() => client.write({ id }, { idempotencyKey: id }));
 				written++;
-				await world.insist(() => client.read(undefined, { idempotencyKey: `read ${id}` }));
+				await world.retry(() => client.read(undefined, { idempotencyKey: `read ${id}` }));
 			}
 		});
 	},

@@ -106,7 +106,7 @@ async function keepBooks(world: World): Promise<void> {
 		for (let count = 0; count < 5; count++) {
 			const books = [...(['a', 'a', 'ab', 'ba'][Math.floor(world.random.next() * 4)] as string)];
 			const input = { clerk, books, workMs: world.random.next() * 1_500, waitMs: 3_000 };
-			await world.insist(() => enter(world, input, { idempotencyKey: `${clerk}-${count}` }));
+			await world.retry(() => enter(world, input, { idempotencyKey: `${clerk}-${count}` }));
 		}
 	});
 	assert.equal(clerksOf(world).length, 20);

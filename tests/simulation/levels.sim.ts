@@ -64,7 +64,7 @@ async function readAndWrite(world: World): Promise<readonly Step[]> {
 			const level = kind === 'write' ? 'strong' : anyOf(LEVELS);
 			if (kind === 'read' && world.random.next() < 0.3) divert(process, book);
 			const calledAt = world.nowMs();
-			const page = await world.insist(() =>
+			const page = await world.retry(() =>
 				kind === 'write'
 					? desk.write({ book, text: `${client}.${count}` })
 					: desk.read({ book }, { consistency: level }),

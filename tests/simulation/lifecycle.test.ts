@@ -37,7 +37,7 @@ for (const how of ['crash', 'powerLoss'] as const) {
 		let endMs = 0;
 		const told = await toldDuring(async (world) => {
 			const life = world.client(Life);
-			const calls = [1, 2, 3, 4].map(() => world.insist(() => life.work({ forMs: 500 })));
+			const calls = [1, 2, 3, 4].map(() => world.retry(() => life.work({ forMs: 500 })));
 			await world.sleep(300);
 			diedMs = world.nowMs();
 			world.faults[how]('life-1');
@@ -62,7 +62,7 @@ test('a twin and its successor run at once under one name, until the twin ends',
 		await world.sleep(500);
 		startedMs = world.nowMs();
 		const life = world.client(Life);
-		await world.insist(() => life.work({ forMs: 10 }));
+		await world.retry(() => life.work({ forMs: 10 }));
 		await world.sleep(3_000);
 		endedMs = world.nowMs();
 		end();
@@ -110,7 +110,7 @@ test('the faults by hand are in the trace, and refuse machines that are not ther
 		const both = ['life-1', 'life-2'];
 		cutMs = world.nowMs();
 		const cut = faults.oneWayPartition(both, ['client-1']);
-		const late = world.insist(() => life.work({ forMs: 1 }));
+		const late = world.retry(() => life.work({ forMs: 1 }));
 		await world.sleep(3_000);
 		faults.jumpClock('life-1', -5_000);
 		faults.reset('client-1', 'life-2');
@@ -122,7 +122,7 @@ test('the faults by hand are in the trace, and refuse machines that are not ther
 		faults.heal();
 		healedMs = world.nowMs();
 		await world.healed();
-		await world.insist(() => life.work({ forMs: 1 }));
+		await world.retry(() => life.work({ forMs: 1 }));
 	});
 	assert.deepEqual(failures, []);
 	assert.deepEqual(

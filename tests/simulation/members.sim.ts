@@ -34,7 +34,7 @@ async function stampCards(world: World): Promise<void> {
 	/** The versions that each answered command has appended to a card. */
 	const appended = { a: [] as number[], b: [] as number[] };
 	const look = async (id: string, version?: number) => {
-		const card = await world.insist(() => client.card({ id, version }));
+		const card = await world.retry(() => client.card({ id, version }));
 		assert.equal(card.points, (version ?? card.version) * card.worth, 'a state equals a replay');
 		return card;
 	};
@@ -45,7 +45,7 @@ async function stampCards(world: World): Promise<void> {
 			await world.sleep(count * 2_000 - Math.min(world.nowMs(), count * 2_000));
 			const times = count === 0 ? 50 : 1 + clerk;
 			const options = { idempotencyKey: `${clerk}-${count}` };
-			const stamped = await world.insist(() => client.try.stamp({ id, times, expect }, options));
+			const stamped = await world.retry(() => client.try.stamp({ id, times, expect }, options));
 			world.sometimes('a clerk has a stale version', !stamped.ok);
 			if (!stamped.ok) continue;
 			const { version, points, worth } = stamped.value;
@@ -64,7 +64,7 @@ async function stampCards(world: World): Promise<void> {
 			'each version has one command',
 		);
 	}
-	await world.insist(() => client.stamp({ id: 'last', times: 1 }, { idempotencyKey: 'last' }));
+	await world.retry(() => client.stamp({ id: 'last', times: 1 }, { idempotencyKey: 'last' }));
 	world.eventually('the log has each stream in order, and is sealed', () => {
 		assert.deepEqual(
 			world.rows('members')`
@@ -81,9 +81,9 @@ async function stampCards(world: World): Promise<void> {
 async function eraseMembers(world: World): Promise<void> {
 	const client = world.client(Members);
 	const sign = (id: string, person: string, name: string, idempotencyKey = id) =>
-		world.insist(() =>
+		world.retry(() =>
 			client.try.sign({ id, person, name }, { idempotencyKey }).catch((error) => {
-				if (!isFlotillaError(error, 'FLOTILLA_ANSWER_ERASED')) throw error;
+				if (!isFlotillaError(error, 'FLOTILLA_RESULT_ERASED')) throw error;
 			}),
 		);
 	await sign('kept', 'kept', 'Kim');
@@ -95,10 +95,10 @@ async function eraseMembers(world: World): Promise<void> {
 			// The refusal quotes the name, and is recorded in a transaction of its own.
 			sign(`${person}-1`, person, 'Secret', `${person}-again`),
 			sign(`${person}-2`, person, 'Secret'),
-			world.insist(() => client.forget({ person }, { idempotencyKey: person })),
+			world.retry(() => client.forget({ person }, { idempotencyKey: person })),
 		]);
 		for (const id of [`${person}-1`, `${person}-2`]) {
-			assert.equal((await world.insist(() => client.card({ id }))).name, undefined);
+			assert.equal((await world.retry(() => client.card({ id }))).name, undefined);
 		}
 	});
 	world.eventually('only the other name is left', () => {

@@ -11,7 +11,7 @@ export const short: Simulation = simulation(
 		for (let count = 0; count < 4; count++) {
 			const transfer = { from: 'ada', to: 'bob', amount: 1 };
 			const idempotencyKey = `${count}`;
-			await world.insist(() => bank.try.transfer(transfer, { idempotencyKey }));
+			await world.retry(() => bank.try.transfer(transfer, { idempotencyKey }));
 		}
 	},
 );

@@ -19,7 +19,7 @@ export const effects: Simulation = simulation(
 		});
 		const bank = world.client(Bank);
 		for (let count = 0; count < 4; count++) {
-			await world.insist(() => bank.total());
+			await world.retry(() => bank.total());
 			// The first attempt fails before the commit, or after it.
 			if (count % 2 === 1) world.faults.crash('bank-1');
 			const before = transfers();
@@ -48,7 +48,7 @@ export const copies: Simulation = simulation(
 			const options = { idempotencyKey: `${round}` };
 			const answers = new Set<string>();
 			await world.times(4, async () => {
-				const answer = await world.insist(() => world.client(Bank).try.transfer(transfer, options));
+				const answer = await world.retry(() => world.client(Bank).try.transfer(transfer, options));
 				assert.ok(answer.ok, 'a transfer that took effect was refused');
 				answers.add(answer.value.id);
 			});

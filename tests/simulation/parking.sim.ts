@@ -23,7 +23,7 @@ export const parking: Simulation = simulation(
 				// All drivers want the same spot until it is taken.
 				const spot = `spot-${takers.size}`;
 				const key = `${by}-${tries}`;
-				const held = await world.insist(() =>
+				const held = await world.retry(() =>
 					client.try.hold({ spot, by }, { idempotencyKey: `hold-${key}` }),
 				);
 				world.sometimes('another driver holds the spot', !held.ok);
@@ -31,7 +31,7 @@ export const parking: Simulation = simulation(
 				// A hold lasts ten seconds. Bugs show when it expires, so the driver confirms around that
 				// time.
 				await world.sleep(9_900 + world.random.next() * 150);
-				const confirmed = await world.insist(() =>
+				const confirmed = await world.retry(() =>
 					client.try.confirm({ spot, by }, { idempotencyKey: `confirm-${key}` }),
 				);
 				world.sometimes('a hold expires', !confirmed.ok);

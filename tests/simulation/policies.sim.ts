@@ -11,7 +11,7 @@ export const spared: Simulation = simulation(
 	{ instances: 1, clients: 1, faults: 'none', forMs: 200_000 },
 	async (world) => {
 		for (const part of [hastyCallers, oneProbe, retriesInBudget, backAtOnce]) {
-			await world.insist(() => world.client(Sleeper).sleep({ ms: 0 }));
+			await world.retry(() => world.client(Sleeper).sleep({ ms: 0 }));
 			await part(world);
 			// The breaker and the budget forget this part.
 			await world.sleep(20_000);

@@ -25,7 +25,7 @@ function witness(world: World): (minor: number) => Promise<number> {
 	return async (minor) => {
 		const [sku, listeners] = [`sku-${heard.size}`, new Set<string>()];
 		heard.set(sku, listeners);
-		await world.insist(() =>
+		await world.retry(() =>
 			world.client(Prices).try.change({ sku, minor }, { idempotencyKey: sku }),
 		);
 		await world.sleep(1_500);

@@ -13,7 +13,7 @@ const handleOrders: Scenario = async (world) => {
 	const ids = Array.from({ length: 16 }, (_, index) => `order-${index}`);
 	for (const id of ids) {
 		await world.sleep(600);
-		await world.insist(() => orders.handle({ id }, { idempotencyKey: id }));
+		await world.retry(() => orders.handle({ id }, { idempotencyKey: id }));
 	}
 	world.eventually('the new job and the new projection have every refund', async () => {
 		const { length } = world.rows(

@@ -18,7 +18,7 @@ export const registry: Simulation = simulation(
 				await world.sleep(world.random.next() * 4_000);
 				const transfer = { from: 'ada', to: 'bob', amount: 1 };
 				const idempotencyKey = `${number}-${count}`;
-				await world.insist(() => world.client(Bank).try.transfer(transfer, { idempotencyKey }));
+				await world.retry(() => world.client(Bank).try.transfer(transfer, { idempotencyKey }));
 			}
 		});
 	},
@@ -40,7 +40,7 @@ export const foundAgain: Simulation = simulation(
 	async (world) => {
 		const [bank, audit] = [world.client(Bank), world.client(Audit)];
 		const insist = (call: (options: { timeoutMs: number }) => Promise<unknown>): Promise<void> =>
-			world.insist(async () => {
+			world.retry(async () => {
 				const beganMs = world.nowMs();
 				try {
 					await call({ timeoutMs: TIMEOUT_MS });

@@ -78,7 +78,7 @@ async function book(world: World, delayMs: () => number): Promise<void> {
 			const id = `${patient}-${count}`;
 			const remindAfterMs = delayMs();
 			dueMs.set(id, world.nowMs() + remindAfterMs * (1 - DRIFT_MAX));
-			await world.insist(() =>
+			await world.retry(() =>
 				client.book({ id, patient, remindAfterMs }, { idempotencyKey: `book ${id}` }),
 			);
 			ids.push(id);

@@ -18,7 +18,7 @@ async function useList(world: World): Promise<void> {
 	let longest: readonly string[] = [];
 	const read = async (): Promise<string> => {
 		const known = [...acknowledged, ...longest];
-		const { member, items, restores } = await world.insist(() => lists.read(undefined, hasty));
+		const { member, items, restores } = await world.retry(() => lists.read(undefined, hasty));
 		const found = new Set(items);
 		assert.ok(found.size === items.length, 'an entry was applied twice');
 		assert.ok(
@@ -36,7 +36,7 @@ async function useList(world: World): Promise<void> {
 	const untilMs = world.nowMs() + forMs;
 	await world.times(3, async (client) => {
 		for (let count = 0; world.nowMs() < untilMs; count++) {
-			await world.insist(() => lists.append({ item: `${client}-${count}` }, hasty));
+			await world.retry(() => lists.append({ item: `${client}-${count}` }, hasty));
 			acknowledged.push(`${client}-${count}`);
 			await read();
 			await world.sleep(400 * world.random.next() ** 2);
@@ -54,7 +54,7 @@ async function useList(world: World): Promise<void> {
 
 async function harmAndUse(world: World): Promise<void> {
 	const kind = world.random.next() < 0.5 ? 'flip a bit' : 'empty the folder';
-	const harm = () => world.insist(() => world.client(Lists).harm({ kind }, hasty));
+	const harm = () => world.retry(() => world.client(Lists).harm({ kind }, hasty));
 	await Promise.all([useList(world), world.sleep(world.random.next() * forMs * 0.7).then(harm)]);
 }
 

@@ -47,7 +47,7 @@ export const twoPhaseCommit: Simulation = on('a group for each service', wallets
 const coin = { from: 'ada', to: 'bob', amount: 1 };
 
 async function balanceOfBob(world: World): Promise<number> {
-	return (await world.insist(() => world.client(Bank).balance({ name: 'bob' }))).balance;
+	return (await world.retry(() => world.client(Bank).balance({ name: 'bob' }))).balance;
 }
 
 /** Members stand still in the middle of their turns, and all lose their power at once. */
@@ -61,7 +61,7 @@ export const answered: Simulation = simulation(
 		await world.times(6, async (caller) => {
 			for (let count = 0; count < 15; count++) {
 				const idempotencyKey = `${caller}-${count}`;
-				await world.insist(() => world.client(Bank).transfer(coin, { idempotencyKey }));
+				await world.retry(() => world.client(Bank).transfer(coin, { idempotencyKey }));
 				const known = ++least;
 				if (known % 10 === 0) world.faults.pause(members[known % 3] as string, 900);
 				for (const member of known === 165 ? members : []) {

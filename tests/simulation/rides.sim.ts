@@ -21,7 +21,7 @@ export const rides: Simulation = simulation(
 			for (let count = 1; count <= 9; count++) {
 				await world.sleep(world.random.next() * 3_000);
 				const id = `${rider}-${count}`;
-				await world.insist(() => client.finish({ id, rider }, { idempotencyKey: id }));
+				await world.retry(() => client.finish({ id, rider }, { idempotencyKey: id }));
 				finished.set(rider, count);
 			}
 		});

@@ -68,7 +68,7 @@ export const parked: Simulation = simulation(
 			const [games, player] = [world.client(Games), `player${number}`];
 			for (let points = 0; points <= 14; points++) {
 				await world.sleep(world.random.next() * 1_200);
-				await world.insist(() =>
+				await world.retry(() =>
 					games.score({ player, points }, { idempotencyKey: `${player}-${points}` }),
 				);
 			}
@@ -145,12 +145,12 @@ async function score(
 		await world.sleep(1_200 - (world.nowMs() % 1_200) + world.random.next() * 30);
 		const points = Math.floor(world.random.next() * 100);
 		const idempotencyKey = `${player}-${round}`;
-		const { token } = await world.insist(() =>
+		const { token } = await world.retry(() =>
 			writer.score({ player, points, times: TIMES }, { idempotencyKey }),
 		);
 		const reader = world.random.next() < 0.5 ? writer : league;
 		const after = [world.random.next() < 0.5 ? token : `${where.name}:latest`];
-		const totals = await world.insist(() => reader.totals({ after }));
+		const totals = await world.retry(() => reader.totals({ after }));
 		const own = totals.find((total) => total.player === player);
 		assert.equal(own?.events, round * TIMES, `${player} does not read its own writes`);
 	}
@@ -162,7 +162,7 @@ async function follow(world: World, player: string | undefined): Promise<void> {
 	const seen: unknown[] = [];
 	let token: string | undefined;
 	await world.sleep(world.random.next() * 5_000);
-	await world.insist(async () => {
+	await world.retry(async () => {
 		for await (const event of league.follow({ token, player })) {
 			seen.push({ position: event.position, data: event.data });
 			token = event.token;

@@ -32,7 +32,7 @@ import { Counter } from './app.ts';
 const add = (most) => async (world) => {
 	world.always('few are added', 'counter', (rows) => rows\`select id from added\`.length < most);
 	for (let count = 0; count < 3; count++) {
-		await world.insist(() => world.client(Counter).add({ id: String(count) }, { idempotencyKey: String(count) }));
+		await world.retry(() => world.client(Counter).add({ id: String(count) }, { idempotencyKey: String(count) }));
 	}
 };
 const options = { instances: 1, forMs: 1_000 };

@@ -17,10 +17,10 @@ export const units: Simulation = simulation(
 		let cents = 0;
 		for (let euros = 1; euros <= 12; euros++) {
 			const id = `sale-${euros}`;
-			await world.insist(() => tills.sell({ id, euros }, { idempotencyKey: id }));
+			await world.retry(() => tills.sell({ id, euros }, { idempotencyKey: id }));
 			cents += euros * 100;
 			assert.deepEqual(
-				await world.insist(() => tills.total()),
+				await world.retry(() => tills.total()),
 				{ cents },
 				'the till has every cent',
 			);

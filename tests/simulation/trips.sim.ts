@@ -19,7 +19,7 @@ export const trips: Simulation = simulation(
 				await world.sleep(world.random.next() * 4_000);
 				const id = `${traveller}-${count}`;
 				const amount = 300;
-				const answer = await world.insist(() =>
+				const answer = await world.retry(() =>
 					client.try.book({ id, traveller, amount }, { idempotencyKey: id }),
 				);
 				if (answer.ok) booked.set(id, amount);
@@ -48,8 +48,8 @@ export const guidedTrips: Simulation = simulation(
 				const trip = { id, traveller, amount: 300 };
 				const accepting = world
 					.sleep(world.random.next() * 16_000)
-					.then(() => world.insist(() => client.accept({ id, guide: 'gil' })));
-				const answer = await world.insist(() => client.try.guide(trip, { idempotencyKey: id }));
+					.then(() => world.retry(() => client.accept({ id, guide: 'gil' })));
+				const answer = await world.retry(() => client.try.guide(trip, { idempotencyKey: id }));
 				if (answer.ok) booked.set(id, trip.amount);
 				world.sometimes('a trip has a guide', answer.ok);
 				world.sometimes('a trip has no guide', !answer.ok);
@@ -103,7 +103,7 @@ export const pausedTrips: Simulation = simulation(
 			const booking = world.times(6, async (number) => {
 				const id = `${round}-${number}`;
 				const trip = { id, traveller: id, amount: 300 };
-				await world.insist(() => world.client(Trips).book(trip, { idempotencyKey: id }));
+				await world.retry(() => world.client(Trips).book(trip, { idempotencyKey: id }));
 				booked.set(id, trip.amount);
 			});
 			await world.sleep(500 + world.random.next() * 1_000);
@@ -128,7 +128,7 @@ export const crashingTrips: Simulation = simulation(
 		// A purse has enough for the cheap trip only.
 		const amount = world.random.next() < 0.5 ? 300 : 1_300;
 		const trip = { id: 'trip', traveller: 'ada', amount };
-		const { ok } = await world.insist(() =>
+		const { ok } = await world.retry(() =>
 			world.client(Trips).try.book(trip, { idempotencyKey: trip.id }),
 		);
 		if (ok) booked.set(trip.id, amount);

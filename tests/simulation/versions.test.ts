@@ -23,7 +23,7 @@ function upgradeTo(version: string) {
 		for (let count = 0; count < 24; count++) {
 			await world.sleep(500);
 			const idempotencyKey = `${count}`;
-			await world.insist(() => ledger.add({ amount: count }, { idempotencyKey }));
+			await world.retry(() => ledger.add({ amount: count }, { idempotencyKey }));
 			total += count;
 		}
 		await world.healed();

@@ -67,7 +67,7 @@ export const halfTold: Simulation = simulation(
 		);
 		for (const idempotencyKey of ['first', 'second']) {
 			const client = world.client(Exchange);
-			await world.insist(() => client.toDollars({ owner: 'ada', amount: 1 }, { idempotencyKey }));
+			await world.retry(() => client.toDollars({ owner: 'ada', amount: 1 }, { idempotencyKey }));
 			await world.sleep(5_000);
 		}
 	},
@@ -112,13 +112,13 @@ async function exchangeMoney(world: World): Promise<void> {
 			const options = { idempotencyKey: `${number}-${count}` };
 			const isToDollars = world.random.next() < 0.5;
 			const change = isToDollars ? client.try.toDollars : client.try.toEuros;
-			const changed = await world.insist(() => change({ owner, amount }, options));
+			const changed = await world.retry(() => change({ owner, amount }, options));
 			world.sometimes('somebody is too poor', !changed.ok);
 			if (!changed.ok) continue;
 			gained.set(owner, (gained.get(owner) ?? 0) + (isToDollars ? amount : -amount));
 		}
 	});
 	const [euros, dollars] = [world.client(Euros), world.client(Dollars)];
-	await world.insist(() => euros.balance({ owner: 'ada' }));
-	await world.insist(() => dollars.balance({ owner: 'ada' }));
+	await world.retry(() => euros.balance({ owner: 'ada' }));
+	await world.retry(() => dollars.balance({ owner: 'ada' }));
 }

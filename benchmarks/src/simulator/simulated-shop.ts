@@ -79,7 +79,7 @@ async function orderAllTheTime(world: World, seconds: number, placed: () => void
 			await world.sleep((CUSTOMERS / ORDERS_A_SECOND) * 1_000);
 			const lines = [{ sku: SKUS[(customer + index) % SKUS.length] ?? '', quantity: 1 }];
 			const idempotencyKey = `${customer}-${index}`;
-			underWay.push(world.insist(() => orders.place({ lines }, { idempotencyKey })).then(placed));
+			underWay.push(world.retry(() => orders.place({ lines }, { idempotencyKey })).then(placed));
 		}
 		await Promise.all(underWay);
 	});

@@ -42,11 +42,11 @@ export {
 	casRegister,
 } from './models/cas-register.ts';
 export {
-	type EtcdAnswer,
 	type EtcdCompare,
 	type EtcdInput,
 	type EtcdKeyValue,
 	type EtcdOutput,
+	type EtcdResponse,
 	type EtcdStep,
 	type EtcdTransaction,
 	etcd,

@@ -394,7 +394,7 @@ function misuse(scenario: Register): void {
 					if (note === 'event') await new Promise(() => {});
 				}),
 			async ({ failure, ids, deliveredEvents }) => {
-				const foreign = caused('FLOTILLA_TX_FOREIGN_AWAIT');
+				const foreign = caused('FLOTILLA_TX_EXTERNAL_AWAIT');
 				assert.deepEqual(await failure({ id: 'a', note: 'hash' }), foreign);
 				assert.deepEqual(await failure({ id: 'a', note: 'event' }), foreign);
 				const called = caused('FLOTILLA_CALL_IN_TX');

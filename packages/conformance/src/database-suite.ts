@@ -409,7 +409,7 @@ function foreignWaits(scenario: Register): void {
 					await deposit(t, 'ann', 1);
 				});
 				const neighbour = database.transaction((t) => deposit(t, 'bob', 1));
-				await assert.rejects(waiting, { code: 'FLOTILLA_TX_FOREIGN_AWAIT', effect: 'none' });
+				await assert.rejects(waiting, { code: 'FLOTILLA_TX_EXTERNAL_AWAIT', effect: 'none' });
 				await neighbour;
 				assert.equal(await balanceOf(database, 'ann'), 0);
 				assert.equal(await balanceOf(database, 'bob'), 1);
@@ -419,7 +419,7 @@ function foreignWaits(scenario: Register): void {
 
 	scenario('a snapshot that awaits anything else is rejected, too', async ({ database }) => {
 		const waiting = database.snapshot(() => new Promise(setImmediate));
-		await assert.rejects(waiting, { code: 'FLOTILLA_TX_FOREIGN_AWAIT' });
+		await assert.rejects(waiting, { code: 'FLOTILLA_TX_EXTERNAL_AWAIT' });
 	});
 
 	scenario('10_000 microtasks between statements are allowed', async ({ database }) => {
@@ -458,7 +458,7 @@ function foreignWaits(scenario: Register): void {
 			await sleep(20);
 			await deposit(t, 'ann', 1).then(woken.resolve, woken.resolve);
 		});
-		await assert.rejects(waiting, { code: 'FLOTILLA_TX_FOREIGN_AWAIT' });
+		await assert.rejects(waiting, { code: 'FLOTILLA_TX_EXTERNAL_AWAIT' });
 		assert.equal(((await woken.promise) as { code: string }).code, 'FLOTILLA_TX_CLOSED');
 		assert.equal(await balanceOf(database, 'ann'), 0);
 	});

@@ -7,7 +7,7 @@
 
 // Databases.
 export { exactNumber, isSameDecimal } from './database/exact-numbers.ts';
-export { refuseReservedVerb } from './database/portable-statement.ts';
+export { rejectReservedVerb } from './database/portable-statement.ts';
 // The client of every database server.
 export type { ServerConnection, TransactionStart } from './database/server/server-connection.ts';
 export { ServerDatabase, type ServerDatabaseOptions } from './database/server/server-database.ts';

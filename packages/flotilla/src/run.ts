@@ -14,7 +14,7 @@ export {
 export { type DnsOptions, dns } from './node/dns-registry.ts';
 export { fileRegistry } from './node/file-registry.ts';
 export { LogView } from './node/log-view.ts';
-export { configurationFile, type Process, programChannel } from './node/process.ts';
+export { configurationFile, type Process, processChannel } from './node/process.ts';
 export {
 	type ConfigurationFile,
 	type ConfigurationSources,

@@ -70,12 +70,12 @@ export class Connections {
 	 * Clients that keep connecting cannot delay the end for long.
 	 */
 	async acceptWaiting(): Promise<void> {
-		const { acceptLingerMs, acceptLingerMaxMs, acceptPauseMs } = fixedLimits;
+		const { acceptLingerMs, acceptLingerMaxMs, acceptDelayMs } = fixedLimits;
 		let before = -1;
-		for (let waitedMs = 0; waitedMs < acceptLingerMaxMs; waitedMs += acceptPauseMs) {
+		for (let waitedMs = 0; waitedMs < acceptLingerMaxMs; waitedMs += acceptDelayMs) {
 			if (waitedMs >= acceptLingerMs && this.#accepted === before) return;
 			before = this.#accepted;
-			await new Promise<void>((resolve) => this.#clock.setTimer(acceptPauseMs, resolve));
+			await new Promise<void>((resolve) => this.#clock.setTimer(acceptDelayMs, resolve));
 		}
 	}
 

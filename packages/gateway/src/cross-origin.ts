@@ -78,7 +78,7 @@ export class CrossOrigin {
  * browsers send neither of the headers that tell it.
  *
  * @param address The operation or route, for the message.
- * @throws {FlotillaError} `FLOTILLA_ORIGIN_REFUSED`
+ * @throws {FlotillaError} `FLOTILLA_ORIGIN_NOT_ALLOWED`
  * @see https://words.filippo.io/csrf/ for the rules, which are those of Go's `http.CrossOriginProtection`.
  */
 export function refuseForged(
@@ -95,7 +95,7 @@ export function refuseForged(
 			: site === 'same-origin';
 	if (isOwn) return;
 	const message = `A page of another origin cannot call ${address}.`;
-	throw new FlotillaError('FLOTILLA_ORIGIN_REFUSED', message);
+	throw new FlotillaError('FLOTILLA_ORIGIN_NOT_ALLOWED', message);
 }
 
 /** Whether the text is an origin as browsers send it: lower case, no path, and no default port. */

@@ -203,7 +203,7 @@ export class GatewayServer {
 	 */
 	#dropBody(request: IncomingMessage): void {
 		request.resume();
-		const timer = this.#options.fleet.host.clock.setTimer(fixedLimits.refusedBodyMs, () => {
+		const timer = this.#options.fleet.host.clock.setTimer(fixedLimits.rejectedBodyMs, () => {
 			if (!request.complete) request.socket.destroy();
 		});
 		request.once('close', () => timer.cancel());

@@ -36,7 +36,7 @@ export function withLastResponse(
 		response.on('finish', () => {
 			// Give the client time to read: closing with unread bytes would reset the connection.
 			socket.resume().end();
-			const timer = clock.setTimer(fixedLimits.refusedBodyMs, () => socket.destroy());
+			const timer = clock.setTimer(fixedLimits.rejectedBodyMs, () => socket.destroy());
 			socket.once('close', () => timer.cancel());
 		});
 		respond(response);

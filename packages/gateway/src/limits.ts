@@ -196,17 +196,17 @@ export const fixedLimits = {
 	/** Bytes of a body beyond which its stream or unread response ends when other bodies need the memory. */
 	lastingBodyBytes: 16_384,
 	/** How long a refused body is read and dropped, so that the client can read the response. */
-	refusedBodyMs: 2_000,
+	rejectedBodyMs: 2_000,
 	/** How long a closing gateway still accepts connections, at least. */
 	acceptLingerMs: 250,
 	/** How long it accepts them at most, while more keep coming. */
 	acceptLingerMaxMs: 1_000,
 	/** How often it looks whether more have come. */
-	acceptPauseMs: 25,
+	acceptDelayMs: 25,
 	/** How long a closing gateway waits on idle connections for requests that are on their way. */
 	idleLingerMs: 100,
 	/** Attempts in progress of clients that have not signed in before, and again of those that have; further ones wait. */
-	attemptsUnderWay: 8,
+	attemptsInFlight: 8,
 	/** Attempts that wait, of each of the two, at most half of them from one address; further ones get 503. */
 	attemptsWaiting: 256,
 	/** Clients that are remembered because they have signed in. */
@@ -223,9 +223,9 @@ export const fixedLimits = {
 	/** How often the files of the certificate are compared with the one in use. */
 	certificateCheckMs: 2_000,
 	/** The longest time for each of the two answers by which an OpenID Connect provider tells its keys. */
-	providerAnswerMs: 2_500,
+	providerTimeoutMs: 2_500,
 	/** The size of an answer of an OpenID Connect provider. A larger one counts as a failure of the provider. */
-	providerAnswerBytes: 1_048_576,
+	providerResponseBytes: 1_048_576,
 	/** Characters of a bearer token. */
 	tokenLength: 8_192,
 	/** Characters of an API key. */
@@ -269,7 +269,7 @@ export const fixedLimits = {
 	/** How long a request waits for a connection to a foreign service before it goes to another target, if there is one. At most half of its remaining time. */
 	proxyConnectMs: 2_000,
 	/** How long a foreign service may pause within a response before it counts as broken off. */
-	proxyPauseMs: 300_000,
+	proxyBackoffMs: 300_000,
 	/** Copies of requests for a mirror that are under way; further ones are dropped. */
 	mirroredRequests: 100,
 	/** Bytes of a body that a mirror gets; requests with a larger one are not copied. */

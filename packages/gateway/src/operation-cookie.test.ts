@@ -159,7 +159,7 @@ test('a page of another origin can neither use the cookie nor plant one', async 
 			else {
 				assert.deepEqual(
 					[answer.status, answer.body.code],
-					[403, 'FLOTILLA_ORIGIN_REFUSED'],
+					[403, 'FLOTILLA_ORIGIN_NOT_ALLOWED'],
 					place,
 				);
 				assert.deepEqual([answer.cookie, ran.length], [null, before], place);

@@ -41,7 +41,7 @@ export class OperationCookie {
 	 * Refuses requests that a page of another origin made a browser send: they would use the session of its user, or
 	 * begin one for a stranger.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_ORIGIN_REFUSED`
+	 * @throws {FlotillaError} `FLOTILLA_ORIGIN_NOT_ALLOWED`
 	 */
 	refuseForged(request: IncomingMessage): void {
 		refuseForged(request, this.#address, this.#crossOrigin);

@@ -45,7 +45,7 @@ export function refuseConnection(fleet: Fleet, error: NodeJS.ErrnoException, soc
 	];
 	socket.end(`${head.join('\r\n')}\r\n\r\n${body}`);
 	// Give the client time to read: closing with unread bytes would reset the connection.
-	const timer = clock.setTimer(fixedLimits.refusedBodyMs, () => socket.destroy());
+	const timer = clock.setTimer(fixedLimits.rejectedBodyMs, () => socket.destroy());
 	socket.once('close', () => timer.cancel());
 	if (context === undefined) {
 		fleet.telemetry.log('info', 'request', {

@@ -13,7 +13,7 @@ export class StateFile<State> {
 		this.#place = [disk, folder, name];
 	}
 
-	/** @throws {FlotillaError} `FLOTILLA_DATA_FOREIGN`: the file is damaged, or a newer version wrote it. */
+	/** @throws {FlotillaError} `FLOTILLA_DATA_MISMATCH`: the file is damaged, or a newer version wrote it. */
 	async read(): Promise<State | undefined> {
 		const text = await readWhole(...this.#place);
 		if (text === undefined) return undefined;
@@ -22,7 +22,7 @@ export class StateFile<State> {
 		if (content?.format === FORMAT) return content.state;
 		const [, folder, name] = this.#place;
 		const message = `The file ${folder}/${name} is damaged, or a newer version wrote it.`;
-		throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
+		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 	}
 
 	/** Writes and syncs the state as it is now, if it has changed. */

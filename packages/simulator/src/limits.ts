@@ -9,7 +9,7 @@ export const limits = {
 	/** Bytes of a worker thread's heap, including garbage, above which the thread is replaced. */
 	workerHeapBytes: 256_000_000,
 	/** Default number of runs to shrink a finding. */
-	shrinkTries: 150,
+	shrinkAttempts: 150,
 	/** Findings of one batch that are shrunk; further ones are only listed. */
 	findingsShrunk: 20,
 	/** Further seeds of a finding that are kept. */

@@ -21,7 +21,7 @@ const steps: SequenceStep[] = report.messages
 		atMs,
 		from,
 		to,
-		isAnswer: text.startsWith('reply'),
+		isResponse: text.startsWith('reply'),
 		text: text
 			.replaceAll(/ #\d+|"?transaction"?:|[{}"]/g, '')
 			.replaceAll(/exchange\/[0-9a-f-]+/g, 'exchange/1'),

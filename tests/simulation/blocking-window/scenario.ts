@@ -35,14 +35,14 @@ export async function blockingWindow(): Promise<BlockingWindow> {
 			}
 			return new Response();
 		});
-		const exchanging = world.insist(() =>
+		const exchanging = world.retry(() =>
 			world.client(Exchange).toDollars({ owner: 'ada', amount: 5 }, { idempotencyKey: 'exchange' }),
 		);
 		await crashed.promise;
 		const { deposit } = world.client(Euros);
 		const depositTo = async (owner: string): Promise<number> => {
 			const options = { idempotencyKey: `deposit ${owner}` };
-			await world.insist(() => deposit({ owner, amount: 1 }, options));
+			await world.retry(() => deposit({ owner, amount: 1 }, options));
 			return world.nowMs();
 		};
 		const ada = depositTo('ada');

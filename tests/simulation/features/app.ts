@@ -16,7 +16,7 @@ const counter = feature({
 		const clicks: ClickCounter = {
 			add: () => void count++,
 			of: async (instance) =>
-				(await peers.ask({ service: 'clicks', instance }, 'count', ''))[0] ?? 0,
+				(await peers.request({ service: 'clicks', instance }, 'count', ''))[0] ?? 0,
 		};
 		return { handlers: { count: () => Uint8Array.of(count) }, environmentOf: () => ({ clicks }) };
 	},

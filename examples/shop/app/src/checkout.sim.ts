@@ -34,10 +34,10 @@ export const hasty: Simulation = simulation(
 			const orders = world.client(Orders, { principal });
 			const lines = [{ sku: 'COF-001', quantity: 1 }];
 			const idempotencyKey = `order ${number}`;
-			const { id } = await world.insist(() => orders.place({ lines }, { idempotencyKey }));
+			const { id } = await world.retry(() => orders.place({ lines }, { idempotencyKey }));
 			await world.sleep(world.random.next() ** 3 * 100);
-			await world.insist(() => orders.cancel({ id }));
-			const { isOver } = await world.insist(() => orders.timeline({ id }));
+			await world.retry(() => orders.cancel({ id }));
+			const { isOver } = await world.retry(() => orders.timeline({ id }));
 			world.sometimes('an order is cancelled during its checkout', !isOver);
 		});
 	},

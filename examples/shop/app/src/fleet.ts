@@ -3,5 +3,5 @@ import { type App, app } from 'flotilla';
 import shop from './app.ts';
 
 /** The shop in several processes. One of them is a program in Python. */
-const fleet: App = app(shop.name, shop.services, { elsewhere: [Recommendations] });
+const fleet: App = app(shop.name, shop.services, { external: [Recommendations] });
 export default fleet;

@@ -109,7 +109,7 @@ test('a folder of a newer version, or of another app, is one clear error, and st
 	await refused(args, 'FLOTILLA_DATA_NEWER');
 	assert.deepEqual(await fingerprint(folder.path), before);
 	await writeFile(path, JSON.stringify({ ...description, app: 'bakery' }));
-	await refused(args, 'FLOTILLA_DATA_FOREIGN');
+	await refused(args, 'FLOTILLA_DATA_MISMATCH');
 });
 
 test('a second shop on one folder is one clear error; the first goes on', async () => {

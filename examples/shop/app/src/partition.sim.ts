@@ -42,7 +42,7 @@ export const partition: Simulation = simulation(
 		world.faults.partition(['client-1', ...majority], ['client-2', ...minority]);
 		await world.sleep(5_000);
 		const lastPiece = { lines: [{ sku, quantity: 1 }] };
-		await world.insist(() => laptop.orders.place(lastPiece, { idempotencyKey: 'last' }));
+		await world.retry(() => laptop.orders.place(lastPiece, { idempotencyKey: 'last' }));
 		await assert.rejects(phone.orders.place(lastPiece), {
 			code: 'FLOTILLA_UNAVAILABLE',
 			effect: 'none',

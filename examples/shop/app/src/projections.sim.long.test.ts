@@ -33,7 +33,7 @@ test('a read does not wait for the lease of an instance that died with the proje
 				crash ??= world.sleep(0).then(() => world.faults.crash(holder));
 			});
 			const lines = [{ sku: 'COF-002', quantity: 1 }];
-			await world.insist(() => orders.place({ lines }, { idempotencyKey: 'first' }));
+			await world.retry(() => orders.place({ lines }, { idempotencyKey: 'first' }));
 			assert.equal((await orders.list({}, { timeoutMs: 3_000 })).items.length, 1);
 			await crash;
 			world.faults.restart(holder);

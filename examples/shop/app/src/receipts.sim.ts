@@ -43,7 +43,7 @@ export const receipts: Simulation = simulation(
 		await world.times(4, async (number) => {
 			const email = `customer-${number}@example.com`;
 			const account = { email, name: 'Ada', password: 'a long password' };
-			const { id: userId } = await world.insist(() =>
+			const { id: userId } = await world.retry(() =>
 				world.client(Users).register(account, { idempotencyKey: email }),
 			);
 			const orders = world.client(Orders, { principal: principalOf(userId, 'user') });
@@ -52,12 +52,12 @@ export const receipts: Simulation = simulation(
 				// The second one is too dear.
 				const sku = count === 1 ? 'COF-011' : 'COF-001';
 				const options = { idempotencyKey: `${email} ${count}` };
-				const { id } = await world.insist(() =>
+				const { id } = await world.retry(() =>
 					orders.place({ lines: [{ sku, quantity: 1 }] }, options),
 				);
 				expected.set(id, email);
 				if (count !== 1)
-					await world.insist(() => world.client(Mailer).reportCash(undefined, options));
+					await world.retry(() => world.client(Mailer).reportCash(undefined, options));
 			}
 		});
 	},
@@ -85,7 +85,7 @@ export const lateReport: Simulation = simulation(
 		world.double('https://mail.example', () => new Response(null, { status: 202 }));
 		noReportShowsLoss(world);
 		const mailer = world.client(Mailer);
-		await world.times(4, async () => void (await world.insist(() => mailer.reportCash())));
+		await world.times(4, async () => void (await world.retry(() => mailer.reportCash())));
 		world.faults.pause('payments-1', 1_000);
 		const late = mailer.reportCash().catch(() => {});
 		await world.sleep(500);
@@ -97,7 +97,7 @@ export const lateReport: Simulation = simulation(
 		const pause = world.sleep(31_000);
 		const orders = world.client(Orders, { principal: principalOf('ada', 'user') });
 		await orders.place({ lines: [{ sku: 'COF-001', quantity: 1 }] });
-		await world.insist(() => mailer.reportCash());
+		await world.retry(() => mailer.reportCash());
 		await Promise.all([late, pause]);
 	},
 );

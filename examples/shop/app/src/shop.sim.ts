@@ -117,7 +117,7 @@ export const warehouse: Simulation = simulation(
 	async (world) => {
 		const sku = 'COF-001';
 		const principal = principalOf('clerk', 'operator');
-		const before = await world.insist(() => world.client(Products, { principal }).stock({ sku }));
+		const before = await world.retry(() => world.client(Products, { principal }).stock({ sku }));
 		let corrections = 0;
 		world.eventually('every correction counts', () => {
 			const [stock] = world.rows('products')`select on_hand from stock where sku = ${sku}`;
@@ -139,7 +139,7 @@ export const warehouse: Simulation = simulation(
 					const { onHand, version } = await versions.run(
 						clerk,
 						{ kind: 'read' },
-						() => world.insist(() => products.stock({ sku })),
+						() => world.retry(() => products.stock({ sku })),
 						(stock) => stock.version,
 					);
 					const idempotencyKey = `${world.random.uint32()}-${world.random.uint32()}`;
@@ -147,7 +147,7 @@ export const warehouse: Simulation = simulation(
 						clerk,
 						{ kind: 'cas', expected: version, value: version + 1 },
 						() =>
-							world.insist(() =>
+							world.retry(() =>
 								products.try.adjustStock({ sku, onHand: onHand + 1, version }, { idempotencyKey }),
 							),
 						({ ok }) => ok,

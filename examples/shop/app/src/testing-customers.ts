@@ -279,14 +279,14 @@ async function audit({ world, manner, records }: Shop, number: number): Promise<
 function patient(world: World): Manner {
 	return {
 		isCareless: true,
-		insist: (work) => world.insist(() => inTime(world, work)),
+		insist: (work) => world.retry(() => inTime(world, work)),
 		once: (work, failed) =>
 			inTime(world, work).catch((error: unknown) => {
 				if (!isFlotillaError(error)) throw error;
 				failed(error.effect);
 				return undefined;
 			}),
-		read: (work) => world.insist(work),
+		read: (work) => world.retry(work),
 	};
 }
 

@@ -27,7 +27,7 @@ export const giftCards: Simulation = simulation(
 		});
 		await world.times(CARDS, async (card) => {
 			await world.sleep(world.random.next() * 12_000);
-			const { code } = await world.insist(() =>
+			const { code } = await world.retry(() =>
 				world.client(GiftCards).issue({ amountMinor: CARD_MINOR }, { idempotencyKey: `${card}` }),
 			);
 			await world.times(2, async (number) => {
@@ -50,16 +50,16 @@ export const credit: Simulation = simulation(
 			assert.equal(left?.balance_minor, CARD_MINOR - totalMinorOf(confirmedOrders(world)));
 		});
 		const deposit = { userId: 'ada', amount: euros(CARD_MINOR) };
-		await world.insist(() => world.client(Payments).deposit(deposit, { idempotencyKey: 'ada' }));
+		await world.retry(() => world.client(Payments).deposit(deposit, { idempotencyKey: 'ada' }));
 		const orders = world.client(Orders, { principal: principalOf('ada', 'user') });
 		await world.times(6, async (number) => {
 			await world.sleep(world.random.next() * 4_000);
 			// Every third order is too dear.
 			const lines = [{ sku: number % 3 === 0 ? 'COF-011' : 'COF-001', quantity: 1 }];
 			const options = { idempotencyKey: `${number}` };
-			const { id } = await world.insist(() => orders.place({ lines }, options));
+			const { id } = await world.retry(() => orders.place({ lines }, options));
 			await world.sleep(world.random.next() * 500);
-			if (number % 2 === 1) await world.insist(() => orders.try.cancel({ id }));
+			if (number % 2 === 1) await world.retry(() => orders.try.cancel({ id }));
 		});
 	},
 );
@@ -72,13 +72,13 @@ async function redeemAndOrder(world: World, customer: string, code: string): Pro
 		world.client(Orders, { principal }),
 	];
 	const options = { idempotencyKey: code };
-	const answer = await world.insist(() => wallets.try.redeem({ code }, options));
+	const answer = await world.retry(() => wallets.try.redeem({ code }, options));
 	world.sometimes('a wallet is full', !answer.ok && answer.error.code === 'walletFull');
 	if (!answer.ok) return false;
 	const lines = [{ sku: 'COF-001', quantity: 1 }];
-	const { id } = await world.insist(() => orders.place({ lines }, options));
+	const { id } = await world.retry(() => orders.place({ lines }, options));
 	await world.sleep(world.random.next() * 500);
-	if (world.random.next() < 0.5) await world.insist(() => orders.cancel({ id }));
-	await world.insist(() => wallets.get());
+	if (world.random.next() < 0.5) await world.retry(() => orders.cancel({ id }));
+	await world.retry(() => wallets.get());
 	return true;
 }

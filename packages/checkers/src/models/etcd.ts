@@ -37,19 +37,19 @@ export interface EtcdKeyValue {
 /**
  * The response to a step. `get`: `found`, `null` if the key is absent. `delete`: `deleted`, 0 or 1.
  */
-export interface EtcdAnswer {
+export interface EtcdResponse {
 	readonly found?: EtcdKeyValue | null;
 	readonly deleted?: number;
 }
 
 /** The response to a request. Absent fields are not checked. */
-export interface EtcdOutput extends EtcdAnswer {
+export interface EtcdOutput extends EtcdResponse {
 	/** The revision of the store at the response; for a write, its own revision. */
 	readonly revision?: number;
 	/** `txn`: whether all comparisons held. */
 	readonly succeeded?: boolean;
 	/** `txn`: the responses to the steps that ran. */
-	readonly responses?: readonly EtcdAnswer[];
+	readonly responses?: readonly EtcdResponse[];
 }
 
 type StoredKey = Required<EtcdKeyValue>;
@@ -124,10 +124,10 @@ const isWrite = ({ kind }: EtcdStep): boolean => kind !== 'get';
 function run(
 	state: EtcdState,
 	steps: readonly EtcdStep[],
-): { after: EtcdState; answers: EtcdAnswer[] } {
+): { after: EtcdState; answers: EtcdResponse[] } {
 	const next = state.revision + 1;
 	let after = state;
-	const answers = steps.map((one): EtcdAnswer => {
+	const answers = steps.map((one): EtcdResponse => {
 		const stored = after.keys.get(one.key);
 		if (one.kind === 'get') return { found: stored ?? null };
 		if (one.kind === 'delete') {
@@ -167,17 +167,17 @@ function digestOf(key: string, stored: StoredKey | undefined): number {
 
 const agrees = <T>(said: T | undefined, real: T): boolean => said === undefined || said === real;
 
-function answersAgree(said: readonly EtcdAnswer[], real: readonly EtcdAnswer[]): boolean {
+function answersAgree(said: readonly EtcdResponse[], real: readonly EtcdResponse[]): boolean {
 	return (
 		said.length === real.length &&
 		said.every(({ found, deleted }, index) => {
-			const answer = real[index] as EtcdAnswer;
+			const answer = real[index] as EtcdResponse;
 			return agrees(deleted, answer.deleted) && foundAgrees(found, answer.found);
 		})
 	);
 }
 
-function foundAgrees(said: EtcdAnswer['found'], real: EtcdAnswer['found']): boolean {
+function foundAgrees(said: EtcdResponse['found'], real: EtcdResponse['found']): boolean {
 	if (!said || !real) return said === undefined || said === (real ?? null);
 	return (
 		said.value === real.value &&
@@ -207,7 +207,7 @@ function showStep(one: EtcdStep): string {
 	return one.kind === 'put' ? `put ${one.key} ${showValue(one.value)}` : `${one.kind} ${one.key}`;
 }
 
-function showAnswer({ found, deleted }: EtcdAnswer): string {
+function showAnswer({ found, deleted }: EtcdResponse): string {
 	if (deleted !== undefined) return `${deleted} deleted`;
 	if (found === undefined) return '';
 	if (found === null) return 'nil';

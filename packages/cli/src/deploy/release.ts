@@ -63,7 +63,7 @@ export function releaseOf(
 		else if ((registry ?? settings.mesh) === undefined) checkSharing(group, refuse);
 	}
 	const known = typeof registry === 'string' ? fileRegistry(registry) : registry;
-	const elsewhere = app.elsewhere.map(({ name, version }) => [
+	const elsewhere = app.external.map(({ name, version }) => [
 		name,
 		known?.instancesOf(`${name}@${version}`) ?? [],
 	]);

@@ -32,7 +32,7 @@ export function addSim(program: Command): void {
 			wholeNumber(1, JOBS_MAX),
 		)
 		.option(
-			'--shrink-tries <N>',
+			'--shrink-attempts <N>',
 			'the maximum number of runs to shrink a finding (default: 150)',
 			wholeNumber(0, TRIES_MAX),
 		)
@@ -46,7 +46,7 @@ export function addSim(program: Command): void {
 		.addOption(
 			new Option('--cores <PROTOCOL>', 'simulate a consensus protocol alone, without services')
 				.choices(['raft', 'paxos', 'pbft'])
-				.conflicts(['simulation', 'faults', 'for', 'jobs', 'shrinkTries', 'rollout']),
+				.conflicts(['simulation', 'faults', 'for', 'jobs', 'shrinkAttempts', 'rollout']),
 		)
 		.addOption(
 			new Option('--demo <NAME>', 'show both sides of a partition at each consistency level')
@@ -57,7 +57,7 @@ export function addSim(program: Command): void {
 					'faults',
 					'for',
 					'jobs',
-					'shrinkTries',
+					'shrinkAttempts',
 					'seeds',
 					'random',
 					'rollout',

@@ -15,12 +15,12 @@ const PERIODIC = /^(?:heartbeat|status)/;
 
 /** `flotilla sim --cores`: simulates a consensus protocol alone. @returns The exit code. */
 export function runCores(name: Name, typed: SimArguments): number {
-	const isTold = Boolean(typed.trace || typed.svg);
-	const seeds = seedsOf({ ...typed, trace: isTold });
-	if (isTold && seeds.length > 1) {
+	const recordsSteps = Boolean(typed.trace || typed.svg);
+	const seeds = seedsOf({ ...typed, trace: recordsSteps });
+	if (recordsSteps && seeds.length > 1) {
 		throw new UsageError('--trace and --svg show a single run: leave out --seeds.');
 	}
-	const isClean = isTold
+	const isClean = recordsSteps
 		? show(name, { ...typed, seed: seeds[0] ?? 1 })
 		: search(name, { ...typed, seeds });
 	return isClean ? exitCodes.ok : exitCodes.found;
@@ -54,7 +54,8 @@ function search(
 
 /** Prints a run, or draws the end of its finding, or else its tour. Returns whether it is clean. */
 function show(name: Name, { seed, svg }: { seed: number; svg?: boolean }): boolean {
-	const run = (isTour: boolean) => simulateCores(PROTOCOLS[name], { seed, isTold: true, isTour });
+	const run = (isTour: boolean) =>
+		simulateCores(PROTOCOLS[name], { seed, recordsSteps: true, isTour });
 	const whole = run(false);
 	const { sequence, failure } = svg && whole.failure === undefined ? run(true) : whole;
 	if (svg) {

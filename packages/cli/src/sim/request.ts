@@ -22,7 +22,7 @@ export interface SimArguments {
 	/** The paths of the old and the new version. */
 	readonly rollout?: readonly string[];
 	readonly jobs?: number;
-	readonly shrinkTries?: number;
+	readonly shrinkAttempts?: number;
 	readonly save: boolean;
 	readonly trace?: boolean;
 	readonly json?: boolean;
@@ -48,7 +48,7 @@ const RANDOM_MAX = 2 ** 31;
 /** @throws {UsageError} Options contradict each other, or name something that does not exist. */
 export function requestOf(path: string, typed: SimArguments): SimRequest {
 	const { files, regression } = findSimulations(path);
-	const { trace = false, json = false, simulation, jobs, shrinkTries } = typed;
+	const { trace = false, json = false, simulation, jobs, shrinkAttempts } = typed;
 	const seeds = regression === undefined ? seedsOf(typed) : [regression.seed];
 	if (regression !== undefined) refuseBesideRegression(typed);
 	if (trace && seeds.length > 1) {
@@ -70,8 +70,8 @@ export function requestOf(path: string, typed: SimArguments): SimRequest {
 			...(simulations !== undefined && { simulations }),
 			...(jobs !== undefined && { jobs }),
 			...(trace
-				? { shrinkTriesMax: 0 }
-				: shrinkTries !== undefined && { shrinkTriesMax: shrinkTries }),
+				? { shrinkAttemptsMax: 0 }
+				: shrinkAttempts !== undefined && { shrinkAttemptsMax: shrinkAttempts }),
 		},
 	};
 }

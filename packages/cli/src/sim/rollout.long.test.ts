@@ -10,11 +10,11 @@ const STEADY = simulationOf(
 	'adds',
 	`const client = world.client(Counter);
 	for (const id of '0123456789') {
-		await world.insist(() => client.add({ id }, { idempotencyKey: id }));
+		await world.retry(() => client.add({ id }, { idempotencyKey: id }));
 		await world.sleep(200);
 	}`,
 ).replace('instances: 1', 'instances: 2');
-const ONE_SEED = ['--seed', '1', '--faults', 'none', '--jobs', '1', '--shrink-tries', '0'];
+const ONE_SEED = ['--seed', '1', '--faults', 'none', '--jobs', '1', '--shrink-attempts', '0'];
 
 /** Runs a test in a project whose app has one migration more than that in `old/`. */
 function withMigration(sql: string, use: (folder: string) => Promise<void>): Promise<void> {

@@ -41,7 +41,7 @@ export const EXAMPLE = `A simulation is an export of a file such as orders.sim.t
 
   export default simulation('orders', import.meta.resolve('./app.ts'), {}, async (world) => {
     const orders = world.client(Orders);
-    const order = await world.insist(() => orders.place({ lines: [] }, { idempotencyKey: 'k1' }));
+    const order = await world.retry(() => orders.place({ lines: [] }, { idempotencyKey: 'k1' }));
     world.eventually('the order is there', async () => {
       if (world.rows('orders')\`select id from orders\`.length !== 1) throw new Error(order.id);
     });

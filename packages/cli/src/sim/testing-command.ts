@@ -76,7 +76,7 @@ import { Counter } from './app.ts';
 export default simulation('${name}', import.meta.resolve('./app.ts'), { instances: 1, forMs: 1_000 }, async (world) => {
 	${lines}
 	const { add } = world.client(Counter);
-	for (const id of ['a', 'b', 'c']) await world.insist(() => add({ id }, { idempotencyKey: id }));
+	for (const id of ['a', 'b', 'c']) await world.retry(() => add({ id }, { idempotencyKey: id }));
 });
 `;
 }

@@ -9,7 +9,7 @@ const skip = database === undefined && 'FLOTILLA_POSTGRES_URL is not set';
 
 /** The same app beside a service of another program, which only the configured registry lists. */
 const BESIDE = {
-	'app.ts': PROCESSES.replace('\n]);', "\n], { elsewhere: [contract('words', { version: 1 })] });"),
+	'app.ts': PROCESSES.replace('\n]);', "\n], { external: [contract('words', { version: 1 })] });"),
 	'flotilla.config.ts': `
 		import { staticRegistry } from 'flotilla/run';
 		export default { registry: staticRegistry({ words: [{ host: '127.0.0.1', port: 9 }] }) };`,

@@ -74,7 +74,7 @@ import { app, contract } from 'flotilla';
 import { z } from 'zod';
 
 const Who = contract('who', { version: 1, queries: { am: { output: z.object({ i: z.int() }) } } });
-export default app('gateway-alone', [], { elsewhere: [Who] });
+export default app('gateway-alone', [], { external: [Who] });
 `;
 
 test('an app whose services run elsewhere has a gateway, and lists them to others', async () => {

@@ -50,12 +50,11 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 	// On a database server, processes that others start can join. A configured registry then lists only the services
 	// of other programs, if there are any.
 	const hasRegistry =
-		settings.database !== undefined &&
-		(settings.registry === undefined || app.elsewhere.length > 0);
+		settings.database !== undefined && (settings.registry === undefined || app.external.length > 0);
 	using registry = hasRegistry
 		? undefined
 		: new RegistryFile(join(settings.data ?? root, `${app.name}.instances.json`), {
-				services: app.elsewhere.map(({ name, version }) => `${name}@${version}`),
+				services: app.external.map(({ name, version }) => `${name}@${version}`),
 				registry: settings.registry,
 			});
 	const dataOf = ({ name }: Planned): string =>

@@ -1,4 +1,4 @@
-import { hostLimits, refuseReservedVerb, type SqlStatement } from 'flotilla/engine';
+import { hostLimits, rejectReservedVerb, type SqlStatement } from 'flotilla/engine';
 import { quotientsOf } from './quotients.ts';
 
 export interface PostgresStatement {
@@ -30,7 +30,7 @@ export class StatementTexts {
 		}
 		// The space separates the number of the parameter from a following digit.
 		const text = strings.reduce((before, part, index) => `${before}$${index} ${part}`);
-		refuseReservedVerb(text);
+		rejectReservedVerb(text);
 		const statement = { text, prepare: false, quotients: quotientsOf(text) };
 		this.#byTemplate.set(strings, statement);
 		return statement;

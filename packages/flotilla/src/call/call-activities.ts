@@ -32,7 +32,7 @@ export class CallActivities {
 
 	/** @param peer The calling service. */
 	of(peer: string | undefined, options: InvokeOptions | undefined): Activity {
-		const caller = peer ?? (options?.isOutside ? 'gateway' : undefined);
+		const caller = peer ?? (options?.isExternal ? 'gateway' : undefined);
 		const remote = options?.remote;
 		const way = remote === undefined ? 'local' : remote.isJob ? 'job' : 'transport';
 		if (caller !== this.#lastCaller || way !== this.#lastWay) {

@@ -36,7 +36,7 @@ export interface InvokeOptions {
 	/** Set only by a gateway: returns the answer as JSON, because the reader has no schema. */
 	readonly wire?: boolean;
 	/** Whether a user outside of the fleet calls, whose scopes must suffice; not its own services and programs. */
-	readonly isOutside?: boolean;
+	readonly isExternal?: boolean;
 	/** Set only in a mesh: the calling service, where no call of that service is running. */
 	readonly peer?: string | undefined;
 	/** Set only for a call from another instance: cancelled when its caller stops waiting. */
@@ -59,7 +59,7 @@ export class CallContext implements Context {
 	readonly priority: Priority;
 	readonly principal: Principal | undefined;
 	readonly peer: string | undefined;
-	readonly isOutside: boolean;
+	readonly isExternal: boolean;
 	readonly cancellation: Cancellation;
 	readonly inTransaction: boolean = false;
 	readonly consistency: Consistency;
@@ -99,7 +99,7 @@ export class CallContext implements Context {
 		this.priority = parts.parent?.priority ?? parts.priority ?? 'normal';
 		this.principal = parts.principal;
 		this.peer = parts.peer;
-		this.isOutside = parts.isOutside;
+		this.isExternal = parts.isExternal;
 		this.cancellation = parts.cancellation;
 		this.consistency = parts.consistency ?? 'strong';
 		this.seen = parts.seen;
@@ -218,7 +218,7 @@ export interface CallContextParts {
 	/** The calling service. */
 	readonly peer: string | undefined;
 	/** See `InvokeOptions`. */
-	readonly isOutside: boolean;
+	readonly isExternal: boolean;
 	/** The priority of a call from another instance. */
 	readonly priority: Priority | undefined;
 	readonly cancellation: Cancellation;

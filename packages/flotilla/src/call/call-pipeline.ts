@@ -290,7 +290,7 @@ export class CallPipeline {
 	): OpenedCall | FlotillaError {
 		const { operation } = target;
 		const principal = options?.principal ?? parent?.principal;
-		const isOutside = options?.isOutside ?? false;
+		const isExternal = options?.isExternal ?? false;
 		const peer =
 			parent instanceof CallContext ? parent.service : (options?.remote?.peer ?? options?.peer);
 		const forbidden = target.isRemote
@@ -298,9 +298,9 @@ export class CallPipeline {
 			: this.mesh?.refusal(peer, operation.service, operation.name);
 		if (forbidden !== undefined) return forbidden;
 		const unauthorized =
-			isOutside && !target.isRemote ? authorizationError(operation, principal) : undefined;
+			isExternal && !target.isRemote ? authorizationError(operation, principal) : undefined;
 		if (unauthorized !== undefined) return unauthorized;
-		if (isOutside && options?.principal && !options.remote)
+		if (isExternal && options?.principal && !options.remote)
 			this.mesh?.authenticated(options.principal);
 		const consistency = options?.consistency;
 		const unfit = consistency === undefined ? undefined : levelError(operation, consistency);
@@ -331,7 +331,7 @@ export class CallPipeline {
 			deadlineMs,
 			parent,
 			principal,
-			isOutside,
+			isExternal,
 			cancellation,
 			peer,
 			priority: options?.remote?.priority,

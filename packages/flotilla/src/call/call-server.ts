@@ -113,7 +113,7 @@ function optionsOf(
 	return {
 		timeoutMs,
 		principal,
-		isOutside: request.internal !== true,
+		isExternal: request.internal !== true,
 		trace: TraceContext.parse(traceparent, tracestate),
 		idempotencyKey: request.idempotencyKey,
 		schemaVersion: request.schemaVersion ?? 1,

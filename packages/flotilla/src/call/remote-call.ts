@@ -62,7 +62,7 @@ function requestOf(call: CallContext, { mesh }: ClientConnection): string {
 		principal: call.principal,
 		principalToken: call.principal && mesh?.tokenOf(call.principal),
 		from: call.peer,
-		internal: call.isOutside ? undefined : true,
+		internal: call.isExternal ? undefined : true,
 		depth: call.depth,
 		priority: call.priority === 'normal' ? undefined : call.priority,
 		idempotencyKey: operation.kind === 'command' ? call.idempotencyKey : undefined,

@@ -1,5 +1,5 @@
 import { createClientWith } from '../call/client.ts';
-import type { Calls, Tries } from '../contract/client.ts';
+import type { Calls, TryCalls } from '../contract/client.ts';
 import type { Contract } from '../contract/contract.ts';
 import { Gateway, type HttpCallOptions, type HttpClientOptions } from './gateway.ts';
 import { web } from './web.ts';
@@ -16,8 +16,8 @@ export type HttpClient<C> =
 		? Calls<Reachable<NonNullable<D['queries']>>, HttpCallOptions> &
 				Calls<Reachable<NonNullable<D['commands']>>, HttpCallOptions> & {
 					/** The same operations, which return declared errors as values. */
-					readonly try: Tries<Reachable<NonNullable<D['queries']>>, HttpCallOptions> &
-						Tries<Reachable<NonNullable<D['commands']>>, HttpCallOptions>;
+					readonly try: TryCalls<Reachable<NonNullable<D['queries']>>, HttpCallOptions> &
+						TryCalls<Reachable<NonNullable<D['commands']>>, HttpCallOptions>;
 				}
 		: never;
 

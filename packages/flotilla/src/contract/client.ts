@@ -33,7 +33,7 @@ export type Client<C> =
 					 * The same operations, which return declared errors as values. Other errors (deadline,
 					 * unavailable, a bug) are still thrown.
 					 */
-					readonly try: Tries<NonNullable<D['queries']>> & Tries<NonNullable<D['commands']>>;
+					readonly try: TryCalls<NonNullable<D['queries']>> & TryCalls<NonNullable<D['commands']>>;
 				}
 		: never;
 
@@ -42,15 +42,15 @@ export type Calls<Operations, Options = CallOptions> = {
 		...args: CallArguments<Operations[Name], Options>
 	) => Operations[Name] extends { readonly output: StreamOf<infer Item> }
 		? AsyncIterable<OutputOf<Item>>
-		: Promise<AnswerOf<Operations[Name]>>;
+		: Promise<ResponseOf<Operations[Name]>>;
 };
 
-export type Tries<Operations, Options = CallOptions> = {
+export type TryCalls<Operations, Options = CallOptions> = {
 	readonly [Name in keyof Operations as Operations[Name] extends { readonly output: StreamOf }
 		? never
 		: Name]: (
 		...args: CallArguments<Operations[Name], Options>
-	) => Promise<Result<AnswerOf<Operations[Name]>, DeclaredErrorOf<Operations[Name]>>>;
+	) => Promise<Result<ResponseOf<Operations[Name]>, DeclaredErrorOf<Operations[Name]>>>;
 };
 
 export type CallArguments<D, Options = CallOptions> = D extends {
@@ -59,7 +59,7 @@ export type CallArguments<D, Options = CallOptions> = D extends {
 	? [input: InputOf<S>, options?: Options]
 	: [input?: undefined, options?: Options];
 
-export type AnswerOf<D> = D extends { readonly output: infer S extends Schema }
+export type ResponseOf<D> = D extends { readonly output: infer S extends Schema }
 	? OutputOf<S>
 	: undefined;
 

@@ -189,7 +189,7 @@ function responsesOf(
 	if (http.resumeField !== undefined)
 		platform.push('FLOTILLA_POSITION_INVALID', 'FLOTILLA_POSITION_EXPIRED');
 	if (http.matchField !== undefined) platform.push('FLOTILLA_IF_MATCH_MISSING');
-	if (http.cookieField !== undefined) platform.push('FLOTILLA_ORIGIN_REFUSED');
+	if (http.cookieField !== undefined) platform.push('FLOTILLA_ORIGIN_NOT_ALLOWED');
 	const refusals = new Map<number, { codes: string[]; schemas: JsonSchema[] }>();
 	const refuse = (status: number, code: string, schema: JsonSchema): void => {
 		const known = refusals.get(status) ?? { codes: [], schemas: [] };

@@ -40,7 +40,7 @@ test('a function that waits for something else is given up in the next turn', as
 	const world = openWorld();
 	const outcome = world.run(() => new Promise(() => {}));
 	await world.turns(1);
-	assert.equal(codeOf(await outcome), 'FLOTILLA_TX_FOREIGN_AWAIT');
+	assert.equal(codeOf(await outcome), 'FLOTILLA_TX_EXTERNAL_AWAIT');
 });
 
 test('a wait that begins after a statement is found when that has been answered', async () => {
@@ -53,7 +53,7 @@ test('a wait that begins after a statement is found when that has been answered'
 	world.answer();
 	await world.turns(1);
 	const end = await outcome;
-	assert.equal(codeOf(end), 'FLOTILLA_TX_FOREIGN_AWAIT');
+	assert.equal(codeOf(end), 'FLOTILLA_TX_EXTERNAL_AWAIT');
 	assert.match(String((end as { error: unknown }).error), /after `update orders set paid = \?`/);
 });
 
@@ -71,7 +71,7 @@ test('a function that was given up can do nothing any more', async () => {
 	await world.turns(1);
 	wake();
 	await world.turns(1);
-	assert.equal(codeOf(await outcome), 'FLOTILLA_TX_FOREIGN_AWAIT');
+	assert.equal(codeOf(await outcome), 'FLOTILLA_TX_EXTERNAL_AWAIT');
 	await assert.rejects(late as Promise<unknown>, { code: 'FLOTILLA_TX_CLOSED' });
 	assert.equal(world.sent, 0);
 });

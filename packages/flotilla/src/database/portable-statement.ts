@@ -25,7 +25,7 @@ export function refuseUnportableValues(statement: SqlStatement): void {
  * @returns The first word of the statement, in lower case.
  * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`.
  */
-export function refuseReservedVerb(sql: string): string {
+export function rejectReservedVerb(sql: string): string {
 	// The word may follow whitespace, semicolons and comments.
 	const match = /^(?:\s|;|--[^\n]*(?:\n|$)|\/\*[\s\S]*?\*\/)*([a-z]+)/i.exec(sql);
 	const verb = match?.[1]?.toLowerCase() ?? '';

@@ -79,7 +79,7 @@ export class SessionRun<T> implements SqlSession {
 		if (!this.#open || this.#pending > 0) return;
 		const last = this.#last === undefined ? 'before any statement' : `after ${excerpt(this.#last)}`;
 		const error = new FlotillaError(
-			'FLOTILLA_TX_FOREIGN_AWAIT',
+			'FLOTILLA_TX_EXTERNAL_AWAIT',
 			`A transaction of database ${this.#database} waited, ${last}, for something that is not one of its own statements. It was rolled back.`,
 		);
 		this.#open = false;

@@ -162,7 +162,7 @@ export const errorTable = {
 		remedy: 'Use 1 to 255 printable ASCII characters; a UUID is best.',
 	},
 	// Transactions.
-	FLOTILLA_TX_FOREIGN_AWAIT: {
+	FLOTILLA_TX_EXTERNAL_AWAIT: {
 		when: 'A transaction awaited something other than its own statements.',
 		effect: 'none',
 		status: 500,
@@ -335,7 +335,7 @@ export const errorTable = {
 		remedy:
 			'Keep the event in the aggregate, with all its upcasters in `from`, or name it in `retired`. `flotilla events verify` finds damage.',
 	},
-	FLOTILLA_ANSWER_ERASED: {
+	FLOTILLA_RESULT_ERASED: {
 		when: 'A command is repeated, and its recorded answer was erased with the data of a person.',
 		effect: 'done',
 		status: 410,
@@ -355,7 +355,7 @@ export const errorTable = {
 		status: 500,
 		remedy: 'Start that version; the folder was not changed.',
 	},
-	FLOTILLA_DATA_FOREIGN: {
+	FLOTILLA_DATA_MISMATCH: {
 		when: 'The data folder belongs to another app, its description file is unreadable, or the start would ignore existing data.',
 		effect: 'none',
 		status: 500,
@@ -464,7 +464,7 @@ export const errorTable = {
 		status: 405,
 		remedy: 'Use one of the methods in the Allow header.',
 	},
-	FLOTILLA_ORIGIN_REFUSED: {
+	FLOTILLA_ORIGIN_NOT_ALLOWED: {
 		when: 'A page of another origin made a browser call with a cookie of an operation or with a client certificate, or open a WebSocket.',
 		effect: 'none',
 		status: 403,

@@ -27,7 +27,7 @@ export interface Database {
 	 *
 	 * `work` may run again after a rollback, so it must have no effects outside its session. It may
 	 * await only its statements: any other wait rejects the transaction with
-	 * `FLOTILLA_TX_FOREIGN_AWAIT`. A statement issued after the end rejects with
+	 * `FLOTILLA_TX_EXTERNAL_AWAIT`. A statement issued after the end rejects with
 	 * `FLOTILLA_TX_CLOSED`. Neither has any effect.
 	 *
 	 * A failed statement fails the transaction, as in PostgreSQL: later statements reject with the

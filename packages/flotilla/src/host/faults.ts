@@ -43,7 +43,7 @@ export const faults = {
 	'point.delivery-repeated': 'An event is delivered again although its subscriber has seen it.',
 	'point.cursor-unsaved':
 		'The cursor of a reader is not saved, so its events come again after a restart.',
-	'point.outcome-untold':
+	'point.outcome-unsent':
 		'Nobody tells the participants how their transaction ended: they have to ask.',
 	'point.projection-rebuilt':
 		'A projection is rebuilt from its logs while events come and queries read it.',

@@ -33,14 +33,14 @@ export interface ProcessControl extends Process {
  * The diagnostics channel that announces the start of a main function. It tells the importer of a
  * module that the module is a program, which may run until the process ends.
  */
-export const programChannel = 'flotilla.program';
+export const processChannel = 'flotilla.program';
 
-/** Makes this process a program, and publishes on `programChannel`. Subscribers run before this returns. */
+/** Makes this process a program, and publishes on `processChannel`. Subscribers run before this returns. */
 export function announceProgram(): void {
 	// A program outlives the readers of its output, unlike the command that may have started it.
 	process.stdout.removeAllListeners('error').on('error', () => {});
 	process.stderr.on('error', () => {});
-	channel(programChannel).publish({});
+	channel(processChannel).publish({});
 }
 
 /** Returns the CPU time of all threads of this process since its start, and its memory. */

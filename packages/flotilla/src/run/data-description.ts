@@ -33,7 +33,7 @@ export function recordText(record: StorageRecord): string {
 	return `${JSON.stringify({ format: RECORD_FORMAT, ...record })}\n`;
 }
 
-/** @throws {FlotillaError} `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_FOREIGN`, or an error of the disk. */
+/** @throws {FlotillaError} `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_MISMATCH`, or an error of the disk. */
 export async function readDescription(disk: Disk, path: string): Promise<Description | undefined> {
 	const text = await readWhole(disk, path, DESCRIPTION_FILE);
 	if (text === undefined) return undefined;
@@ -52,16 +52,16 @@ export async function readDescription(disk: Disk, path: string): Promise<Descrip
 	};
 }
 
-/** @throws {FlotillaError} `FLOTILLA_DATA_FOREIGN`: the directory belongs to another app. */
+/** @throws {FlotillaError} `FLOTILLA_DATA_MISMATCH`: the directory belongs to another app. */
 export function checkOwner(description: Description | undefined, path: string, app: string): void {
 	if (description === undefined || description.app === app) return;
 	throw new FlotillaError(
-		'FLOTILLA_DATA_FOREIGN',
+		'FLOTILLA_DATA_MISMATCH',
 		`The data folder ${path} belongs to the app '${description.app}', not to '${app}'. If the app was renamed, change "app" in its ${DESCRIPTION_FILE}.`,
 	);
 }
 
-/** @throws {FlotillaError} `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_FOREIGN`, or an error of the disk. */
+/** @throws {FlotillaError} `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_MISMATCH`, or an error of the disk. */
 export async function readRecord(
 	disk: Disk,
 	path: string,
@@ -91,5 +91,5 @@ function parse(text: string, file: string, newest: number): Readonly<Record<stri
 }
 
 function damaged(file: string, problem: string, cause?: unknown): FlotillaError {
-	return new FlotillaError('FLOTILLA_DATA_FOREIGN', `The file ${file} ${problem}.`, { cause });
+	return new FlotillaError('FLOTILLA_DATA_MISMATCH', `The file ${file} ${problem}.`, { cause });
 }

@@ -38,7 +38,7 @@ export function isNamedLikeProcess(path: string): boolean {
 /**
  * Finds the directories of an app. Those of its processes are inside its own or, in a project's `.flotilla`, beside it.
  *
- * @throws {FlotillaError} `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_FOREIGN`, or an error of the disk.
+ * @throws {FlotillaError} `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_MISMATCH`, or an error of the disk.
  */
 export async function findDirectories(
 	disk: Disk,
@@ -78,7 +78,7 @@ async function mainOf(disk: Disk, own: Directory, appDir: string | undefined): P
 	if (appDir !== undefined || main.description !== undefined) return main;
 	if (own.description?.format === 1) return own;
 	throw new FlotillaError(
-		'FLOTILLA_DATA_FOREIGN',
+		'FLOTILLA_DATA_MISMATCH',
 		`The databases of the process in ${own.path} were in ${path}, which is gone. Nothing was changed. Restore it, or start with that or a new directory.`,
 	);
 }
@@ -108,7 +108,7 @@ async function describedIn(
 		} catch (error) {
 			// Otherwise it is a file, or belongs to another user.
 			const isDamaged =
-				isFlotillaError(error, 'FLOTILLA_DATA_FOREIGN') ||
+				isFlotillaError(error, 'FLOTILLA_DATA_MISMATCH') ||
 				isFlotillaError(error, 'FLOTILLA_DATA_NEWER');
 			if (isDamaged && name.startsWith(prefix)) throw error;
 		}

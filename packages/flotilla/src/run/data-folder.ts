@@ -24,7 +24,7 @@ export interface DataFolder {
  * owner before it changes anything.
  *
  * @param fresh For the description of a new folder.
- * @throws {FlotillaError} `FLOTILLA_LOCKED`, `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_FOREIGN`, or an error of
+ * @throws {FlotillaError} `FLOTILLA_LOCKED`, `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_MISMATCH`, or an error of
  *   the disk. The data is unchanged.
  */
 export async function openDataFolder(
@@ -74,7 +74,7 @@ export function refuseUnknownDatabases(path: string, names: readonly string[]): 
 	const found = names.find((name) => name.endsWith('.sqlite'));
 	if (found === undefined) return;
 	throw new FlotillaError(
-		'FLOTILLA_DATA_FOREIGN',
+		'FLOTILLA_DATA_MISMATCH',
 		`The folder ${path} contains '${found}', but no ${DESCRIPTION_FILE} that names its app.`,
 	);
 }

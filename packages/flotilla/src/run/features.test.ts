@@ -28,7 +28,7 @@ const counter = feature({
 				counter: {
 					add: () => void count++,
 					of: async (instance: string) => {
-						const [other = 0] = await peers.ask({ service: name, instance }, 'counter', '');
+						const [other = 0] = await peers.request({ service: name, instance }, 'counter', '');
 						return other;
 					},
 				},

@@ -114,7 +114,7 @@ test('an app calls a service that another program runs, when a registry leads to
 	const { bottom } = await openTower(opened, { calls: 0, answer: Promise.resolve({ number: 1 }) });
 	const folder = await mkdtemp(join(tmpdir(), 'elsewhere-'));
 	opened.defer(() => rm(folder, { recursive: true, force: true }));
-	const other = app('other', [], { elsewhere: [Bottom] });
+	const other = app('other', [], { external: [Bottom] });
 	const registry = staticRegistry({ bottom: [bottom.address as never] });
 	const transport = { registry, token: rawToken };
 	const connected = opened.use(await run(other, { dataDir: join(folder, 'connected'), transport }));

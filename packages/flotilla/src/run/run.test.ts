@@ -182,8 +182,8 @@ test('a folder of a newer version or of another app is refused and left as it is
 	const file = join(data.path, 'flotilla.json');
 	for (const [text, code] of [
 		['{"format":99,"app":"example"}', 'FLOTILLA_DATA_NEWER'],
-		['{"format":1,"app":"other"}', 'FLOTILLA_DATA_FOREIGN'],
-		['nonsense', 'FLOTILLA_DATA_FOREIGN'],
+		['{"format":1,"app":"other"}', 'FLOTILLA_DATA_MISMATCH'],
+		['nonsense', 'FLOTILLA_DATA_MISMATCH'],
 	] as const) {
 		await writeFile(file, text);
 		await assert.rejects(run(example, { dataDir: data.path }), (error) =>
@@ -640,7 +640,7 @@ test('databases without the description of their folder are refused, other files
 	await (await run(example, { dataDir: data.path, logLevel: 'error' })).close();
 	await rm(join(data.path, 'flotilla.json'));
 	await assert.rejects(run(example, { dataDir: data.path }), (error) =>
-		isFlotillaError(error, 'FLOTILLA_DATA_FOREIGN'),
+		isFlotillaError(error, 'FLOTILLA_DATA_MISMATCH'),
 	);
 });
 

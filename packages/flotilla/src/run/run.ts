@@ -30,7 +30,7 @@ import { warnOfUnusedFeatures } from './unused-features.ts';
  * the services, and delivers the events that an earlier process had not delivered.
  *
  * @throws {FlotillaError} An option is unknown or out of range, the app, its data or a database is unusable, or the start would ignore existing data
- *   (`FLOTILLA_DATA_FOREIGN`). Everything is closed again; only completed migrations have changed data.
+ *   (`FLOTILLA_DATA_MISMATCH`). Everything is closed again; only completed migrations have changed data.
  * @example
  * await using fleet = await run(app('hello', [greeter]), { dataDir: '.flotilla/hello' });
  * const { text } = await fleet.client(Greeter).greet({ name: 'Ada' });
@@ -82,7 +82,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			limits,
 		});
 		close = () => closeDatabases(databases, { folder, member });
-		const isMixed = !isEmbedded && app.elsewhere.length > 0;
+		const isMixed = !isEmbedded && app.external.length > 0;
 		const registry = await openRegistry(member ? undefined : transport, isMixed, {
 			databases: server,
 			folder,
@@ -147,7 +147,7 @@ export async function checkOptions(app: App, options: Omit<RunOptions, 'dataDir'
 /**
  * Checks as `run` does that a start would find all existing data, and changes nothing. For programs that start others.
  *
- * @throws {FlotillaError} `FLOTILLA_DATA_FOREIGN`, `FLOTILLA_DATA_NEWER`, or an error of a database.
+ * @throws {FlotillaError} `FLOTILLA_DATA_MISMATCH`, `FLOTILLA_DATA_NEWER`, or an error of a database.
  */
 export async function checkData(
 	app: App,

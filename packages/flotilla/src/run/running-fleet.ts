@@ -183,7 +183,7 @@ export class RunningFleet implements Fleet {
 		contract: C,
 		caller?: Pick<CallOrigin, 'principal' | 'trace'>,
 	): Client<C> {
-		const origin = { ...caller, isOutside: caller !== undefined, seen: this.#seen };
+		const origin = { ...caller, isExternal: caller !== undefined, seen: this.#seen };
 		return createClient(contract, {
 			invoke: (operation, input, options) =>
 				this.#calls.invoke(operation, input, options ? { ...options, ...origin } : origin),
@@ -193,11 +193,19 @@ export class RunningFleet implements Fleet {
 	}
 
 	invoke(operation: Operation, input: unknown, caller: CallOrigin): Promise<unknown> {
-		return this.#calls.invoke(operation, input, { ...caller, wire: true, isOutside: !caller.peer });
+		return this.#calls.invoke(operation, input, {
+			...caller,
+			wire: true,
+			isExternal: !caller.peer,
+		});
 	}
 
 	stream(operation: Operation, input: unknown, caller: CallOrigin): AsyncIterable<unknown> {
-		return this.#calls.stream(operation, input, { ...caller, wire: true, isOutside: !caller.peer });
+		return this.#calls.stream(operation, input, {
+			...caller,
+			wire: true,
+			isExternal: !caller.peer,
+		});
 	}
 
 	async health({ cached = false }: Parameters<Fleet['health']>[0] = {}): Promise<Health> {

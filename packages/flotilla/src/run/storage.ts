@@ -52,7 +52,7 @@ export class Storage {
 	/**
 	 * Finds the data of an app, and changes none.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_DATA_FOREIGN`: the start would ignore existing data. `FLOTILLA_DATA_NEWER`,
+	 * @throws {FlotillaError} `FLOTILLA_DATA_MISMATCH`: the start would ignore existing data. `FLOTILLA_DATA_NEWER`,
 	 *   `FLOTILLA_DATABASE_UNAVAILABLE`, or an error of the disk.
 	 */
 	static async find(app: App, options: StorageOptions): Promise<Storage> {
@@ -79,7 +79,7 @@ export class Storage {
 		const problems = ignoredData(start);
 		if (problems.length === 0) return new Storage(app.name, options, start);
 		const message = `'${app.name}' did not start, because it would ignore existing data. Nothing was changed.`;
-		throw new FlotillaError('FLOTILLA_DATA_FOREIGN', [message, ...problems].join('\n'));
+		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', [message, ...problems].join('\n'));
 	}
 
 	private constructor(app: string, options: StorageOptions, start: Start) {

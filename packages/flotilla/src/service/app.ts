@@ -10,7 +10,7 @@ export interface App {
 	readonly name: string;
 	readonly services: readonly Service[];
 	/** The contracts of services that other programs run, such as one in another language. */
-	readonly elsewhere: readonly Contract[];
+	readonly external: readonly Contract[];
 	/** The features that apply to all services, and run in every process. */
 	readonly features: readonly Feature[];
 }
@@ -20,7 +20,7 @@ export interface App {
  *
  * @param name 1 to 40 of `a-z`, `0-9` and `-`, starting with a letter.
  * @param services Services, and the older versions of their contracts that they serve too.
- * @param options.elsewhere The contracts of services that other programs run, also in several versions. Processes with
+ * @param options.external The contracts of services that other programs run, also in several versions. Processes with
  *   a `transport` find their instances in its registry, and the gateway serves their routes.
  * @param options.features Features for all services, such as middleware: results of `feature()` from `flotilla/feature`.
  *   They start in this order, after the built-in ones. A service gets the types of a feature's members only from `uses`.
@@ -32,7 +32,7 @@ export interface App {
 export function app(
 	name: string,
 	services: readonly (Service | OlderVersion)[],
-	{ elsewhere = [], features = [] }: Partial<Pick<App, 'elsewhere' | 'features'>> = {},
+	{ external = [], features = [] }: Partial<Pick<App, 'external' | 'features'>> = {},
 ): App {
 	const refuse = (reason: string): never => {
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', reason);
@@ -65,7 +65,7 @@ export function app(
 			`The app '${name}' has two services named '${twice}'. One service can serve older versions: see olderVersion().`,
 		);
 	}
-	const addresses = contractsOf({ services: all, elsewhere }).map(addressOf);
+	const addresses = contractsOf({ services: all, external }).map(addressOf);
 	const same = firstTwice(addresses);
 	if (same !== undefined) refuse(`The app '${name}' has ${same} twice.`);
 	checkFeatures(`\`features\` of the app '${name}'`, features);
@@ -76,7 +76,7 @@ export function app(
 			`The app '${name}' has two different features named '${ambiguous}'. Share one value, or rename one.`,
 		);
 	}
-	return { '~flotilla': 'app', name, services: all, elsewhere, features };
+	return { '~flotilla': 'app', name, services: all, external, features };
 }
 
 function firstTwice(names: readonly string[]): string | undefined {
@@ -103,7 +103,7 @@ export function addressesServed(services: readonly Service[]): readonly string[]
 /** The contracts of all services of an app, wherever they run. */
 export function contractsOf({
 	services,
-	elsewhere,
-}: Pick<App, 'services' | 'elsewhere'>): readonly Contract[] {
-	return [...contractsServed(services), ...elsewhere];
+	external,
+}: Pick<App, 'services' | 'external'>): readonly Contract[] {
+	return [...contractsServed(services), ...external];
 }

@@ -38,7 +38,7 @@ export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C> {
 	 * key and its result together. The command must return that result.
 	 *
 	 * `work` may run more than once, so it must change nothing but `t`, and may await nothing else
-	 * (`FLOTILLA_TX_FOREIGN_AWAIT`). If it throws, nothing is written.
+	 * (`FLOTILLA_TX_EXTERNAL_AWAIT`). If it throws, nothing is written.
 	 */
 	tx<T>(work: (t: Transaction<C, N, U>) => Promise<T> | T): Promise<T>;
 

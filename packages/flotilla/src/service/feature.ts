@@ -71,7 +71,7 @@ export interface FeatureInstance<
 	Client extends object = object,
 	Implementation = unknown,
 > {
-	/** Handlers for requests of other instances, by name: `peers.ask(to, name, body)`. For a mesh, see `checkingPeer`. */
+	/** Handlers for requests of other instances, by name: `peers.request(to, name, body)`. For a mesh, see `checkingPeer`. */
 	readonly handlers?: Readonly<Record<string, PeerHandler>>;
 	/**
 	 * Handlers for requests of operators, by method and path: `GET /events`. The operations port of the

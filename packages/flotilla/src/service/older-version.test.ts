@@ -186,6 +186,6 @@ test('an older version that nothing can serve is refused', () => {
 	invalid(() => olderVersion(OrdersV1, Less as never, {} as never), /no such query 'count'/);
 	invalid(() => app('shop', [orders1]), /lacks the service of orders@2, which serves orders@1/);
 	invalid(() => app('shop', [orders, orders]), /two services named 'orders'/);
-	invalid(() => app('shop', [orders, orders1], { elsewhere: [OrdersV1] }), /has orders@1 twice/);
-	assert.ok(app('shop', [orders], { elsewhere: [OrdersV1] }));
+	invalid(() => app('shop', [orders, orders1], { external: [OrdersV1] }), /has orders@1 twice/);
+	assert.ok(app('shop', [orders], { external: [OrdersV1] }));
 });

@@ -84,7 +84,7 @@ type IsOptional<T, Name> = Readonly<Record<never, never>> extends T ? Name : nev
 
 /** The conversions of one operation. */
 type Conversion<Old, Current> = Step<'input', InputFor<Old, 'output'>, InputFor<Current, 'input'>> &
-	Step<'output', AnswerFor<Current, 'output'>, AnswerFor<Old, 'input'>> &
+	Step<'output', ResponseFor<Current, 'output'>, ResponseFor<Old, 'input'>> &
 	ErrorSteps<Old, Current>;
 
 type Step<Name extends string, From, To> = [From] extends [To]
@@ -102,7 +102,7 @@ type InputFor<D, F extends 'input' | 'output'> = D extends {
 	: undefined;
 
 /** The answer, or each value of a stream. */
-type AnswerFor<D, F extends 'input' | 'output'> = D extends {
+type ResponseFor<D, F extends 'input' | 'output'> = D extends {
 	readonly output: StreamOf<infer Item>;
 }
 	? Form<Item, F>

@@ -41,7 +41,7 @@ const same = (value: never): unknown => value;
 function answerBy({ operation, target, conversion, calls }: Route) {
 	const { input: toCurrent = same, output: toOld = same } = conversion;
 	return async (input: never, call: CallContext): Promise<unknown> => {
-		const { command, isOutside, onlyRecorded, consistency } = call;
+		const { command, isExternal, onlyRecorded, consistency } = call;
 		const converted = toCurrent(input);
 		let isReplay = false;
 		const own = command && {
@@ -53,7 +53,7 @@ function answerBy({ operation, target, conversion, calls }: Route) {
 		};
 		try {
 			const answer = toOld(
-				(await calls.invoke(target, converted, { isOutside, consistency, ...own })) as never,
+				(await calls.invoke(target, converted, { isExternal, consistency, ...own })) as never,
 			);
 			if (command === undefined || !isReplay) return answer;
 			command.source = 'record';
@@ -71,10 +71,13 @@ function streamBy({ operation, target, conversion, calls }: Route) {
 	const { input: toCurrent = same, output: toOld = same } = conversion;
 	return async function* (
 		input: never,
-		{ isOutside, consistency }: CallContext,
+		{ isExternal, consistency }: CallContext,
 	): AsyncIterable<unknown> {
 		try {
-			for await (const item of calls.stream(target, toCurrent(input), { isOutside, consistency })) {
+			for await (const item of calls.stream(target, toCurrent(input), {
+				isExternal,
+				consistency,
+			})) {
 				yield toOld(item as never);
 			}
 		} catch (error) {

@@ -13,7 +13,7 @@ export interface Peer {
 }
 
 /** Sends the answers of a request on its connection. */
-export interface AnswerSink {
+export interface ResponseSink {
 	readonly peer: Peer;
 	readonly isHeld: boolean;
 	answer(request: IncomingRequest, kind: FrameKind, body: Body): void;
@@ -36,9 +36,9 @@ export class IncomingRequest {
 	onRelease: (() => void) | undefined;
 	/** The number of the exchange. Another one may get it after a cancel. */
 	readonly number: number;
-	readonly #sink: AnswerSink;
+	readonly #sink: ResponseSink;
 
-	constructor(sink: AnswerSink, number: number) {
+	constructor(sink: ResponseSink, number: number) {
 		this.#sink = sink;
 		this.number = number;
 	}

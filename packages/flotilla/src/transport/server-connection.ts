@@ -16,7 +16,7 @@ import {
 } from './frame.ts';
 import { type HandlersOfInstance, handleRequest } from './handlers.ts';
 import { decodeHello, freshNonce, isProved, proofOf, wireVersions } from './handshake.ts';
-import { type AnswerSink, IncomingRequest, type Peer } from './incoming-request.ts';
+import { IncomingRequest, type Peer, type ResponseSink } from './incoming-request.ts';
 import { transportLimits } from './limits.ts';
 import { certifiedPeer } from './mesh.ts';
 import { Outgoing } from './outgoing.ts';
@@ -35,7 +35,7 @@ export interface ServerParts extends HandlersOfInstance {
 }
 
 /** A connection on which another instance sends requests to this one. */
-export class ServerConnection implements AnswerSink {
+export class ServerConnection implements ResponseSink {
 	readonly #parts: ServerParts;
 	readonly #stream: ByteStream;
 	readonly #outgoing: Outgoing;

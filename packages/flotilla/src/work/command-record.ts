@@ -114,7 +114,7 @@ function withheldResponse(
 			const message = `${address} has run this command before. Its response was erased with the data of a person.`;
 			return errorOf(
 				operation,
-				'FLOTILLA_ANSWER_ERASED',
+				'FLOTILLA_RESULT_ERASED',
 				message,
 				value === 'done' ? 'done' : 'none',
 			);

@@ -13,7 +13,7 @@ export interface RecordSweeperParts {
 	readonly units: ReadonlyMap<string, UnitOfWork>;
 	readonly host: Host;
 	readonly telemetry: Telemetry;
-	readonly peers: Pick<Peers, 'ask'>;
+	readonly peers: Pick<Peers, 'request'>;
 }
 
 /** Deletes the expired idempotency records of all services. */

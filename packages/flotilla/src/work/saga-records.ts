@@ -15,7 +15,7 @@ export const livingSagasHandler = 'living-sagas';
 export async function sweepSagaRecords(
 	database: Database,
 	nowMs: number,
-	peers: Pick<Peers, 'ask'>,
+	peers: Pick<Peers, 'request'>,
 ): Promise<number> {
 	const { rows } = await database.snapshot((session) =>
 		session.query(sql`
@@ -44,13 +44,13 @@ function sagaOfRecord(key: string): string {
 /** Asks the services of sagas which of these have not ended. */
 async function livingOf(
 	sagas: ReadonlySet<string>,
-	peers: Pick<Peers, 'ask'>,
+	peers: Pick<Peers, 'request'>,
 ): Promise<ReadonlySet<string>> {
 	const byService = Map.groupBy(sagas, (saga) => saga.slice(0, saga.indexOf('/')));
 	const living = [...byService].map(async ([service, ofService]) => {
 		try {
 			const body = JSON.stringify({ service, sagas: ofService });
-			const answer = await peers.ask({ service }, livingSagasHandler, body);
+			const answer = await peers.request({ service }, livingSagasHandler, body);
 			return JSON.parse(new TextDecoder().decode(answer)) as readonly string[];
 		} catch {
 			return ofService;

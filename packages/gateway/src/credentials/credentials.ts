@@ -51,7 +51,7 @@ export class Credentials {
 	 * Credentials that cannot be verified never count as none, not even for a public operation: the sender may
 	 * repeat a command that it sent when they were valid, and as a guest it would take effect again.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_UNAUTHENTICATED`, `FLOTILLA_ORIGIN_REFUSED`; `FLOTILLA_UNAVAILABLE`: the verifier failed.
+	 * @throws {FlotillaError} `FLOTILLA_UNAUTHENTICATED`, `FLOTILLA_ORIGIN_NOT_ALLOWED`; `FLOTILLA_UNAVAILABLE`: the verifier failed.
 	 */
 	sender(verify: Verifier | undefined): Promise<Sender | undefined> {
 		this.#sender ??= this.#verified(verify);

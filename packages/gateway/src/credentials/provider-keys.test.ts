@@ -7,7 +7,7 @@ import { fixedLimits } from '../limits.ts';
 import { providerKeys } from './provider-keys.ts';
 
 test('an answer of a provider may be as large as the limit, and no larger', async () => {
-	let sizeBytes: number = fixedLimits.providerAnswerBytes;
+	let sizeBytes: number = fixedLimits.providerResponseBytes;
 	await using server = createServer((_, response) => {
 		response.setHeader('connection', 'close');
 		response.end(JSON.stringify({ issuer, jwks_uri: issuer, keys: [] }).padEnd(sizeBytes));

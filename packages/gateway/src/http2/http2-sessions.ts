@@ -89,7 +89,7 @@ export class Http2Sessions {
 		const idle = new IdleTimer(this.#clock, this.#limits.keepAliveTimeoutMs, () => {
 			session.close();
 			// node:http2 would wait for ever until the client closes its side too.
-			const timer = this.#clock.setTimer(fixedLimits.refusedBodyMs, () => socket.destroy());
+			const timer = this.#clock.setTimer(fixedLimits.rejectedBodyMs, () => socket.destroy());
 			socket.once('close', () => timer.cancel());
 		});
 		this.#limitAge(session);
@@ -165,7 +165,7 @@ export class Http2Sessions {
 		stream.on('finish', () => {
 			if (request.complete) return;
 			request.resume();
-			const patience = this.#clock.setTimer(fixedLimits.refusedBodyMs, () => {
+			const patience = this.#clock.setTimer(fixedLimits.rejectedBodyMs, () => {
 				stream.close(constants.NGHTTP2_NO_ERROR);
 			});
 			stream.once('close', () => patience.cancel());

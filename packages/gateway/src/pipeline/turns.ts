@@ -14,7 +14,7 @@ export class Turns {
 	 * @throws {FlotillaError} `FLOTILLA_OVERLOADED`: too many wait already, in all or from this address.
 	 */
 	async enter(address: string): Promise<void> {
-		if (this.#underWay < fixedLimits.attemptsUnderWay) {
+		if (this.#underWay < fixedLimits.attemptsInFlight) {
 			this.#underWay++;
 			return;
 		}

@@ -13,7 +13,7 @@ export class Upstreams {
 		allowH2: false,
 		// Each route has its own time for a response to begin.
 		headersTimeout: 0,
-		bodyTimeout: fixedLimits.proxyPauseMs,
+		bodyTimeout: fixedLimits.proxyBackoffMs,
 	});
 	/** The requests without a connection, by origin. undici keeps them even after their clients have left. */
 	readonly waiting: Shares = new Shares(fixedLimits.proxyWaiting);

@@ -18,7 +18,7 @@ export interface Transform {
 }
 
 /** The answers of those operations that have a route and one answer, by name. */
-type AnswersOf<Operations> = {
+type ResponsesOf<Operations> = {
 	[Name in keyof Operations as Operations[Name] extends {
 		readonly output: Schema;
 		readonly http: unknown;
@@ -29,8 +29,8 @@ type AnswersOf<Operations> = {
 		: never;
 };
 
-type Answers<C extends Contract> = AnswersOf<C['definition']['queries']> &
-	AnswersOf<C['definition']['commands']>;
+type Responses<C extends Contract> = ResponsesOf<C['definition']['queries']> &
+	ResponsesOf<C['definition']['commands']>;
 
 /**
  * Gives the REST response of an operation another form, for the option `transforms` of a gateway: renames, drops or adds
@@ -44,14 +44,14 @@ type Answers<C extends Contract> = AnswersOf<C['definition']['queries']> &
  */
 export function transform<
 	C extends Contract,
-	const Name extends keyof Answers<C> & string,
+	const Name extends keyof Responses<C> & string,
 	Output extends Schema,
 >(
 	contract: C,
 	name: Name,
 	form: {
 		readonly output: Output;
-		readonly map: (answer: Answers<C>[Name], call: TransformCall) => InputOf<Output>;
+		readonly map: (answer: Responses<C>[Name], call: TransformCall) => InputOf<Output>;
 	},
 ): Transform {
 	const operation = contract.operations.get(name);

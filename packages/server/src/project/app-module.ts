@@ -2,7 +2,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import type { App, Contract, Service } from 'flotilla';
-import { programChannel } from 'flotilla/run';
+import { processChannel } from 'flotilla/run';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 
@@ -25,18 +25,18 @@ export async function loadApp(path: string, options: LoadOptions): Promise<App |
 	process.argv.splice(1, Number.POSITIVE_INFINITY, path, ...options.arguments);
 	const started = Promise.withResolvers<undefined>();
 	const onStart = (): void => {
-		unsubscribe(programChannel, onStart);
+		unsubscribe(processChannel, onStart);
 		options.onProgram();
 		started.resolve(undefined);
 	};
-	subscribe(programChannel, onStart);
+	subscribe(processChannel, onStart);
 	try {
 		const importing: Promise<Readonly<Record<string, unknown>>> = import(pathToFileURL(path).href);
 		// If a module awaits its own program, the import lasts as long as the program.
 		const exported = await Promise.race([importing, started.promise]);
 		return exported === undefined ? undefined : appOf(exported, path);
 	} finally {
-		unsubscribe(programChannel, onStart);
+		unsubscribe(processChannel, onStart);
 	}
 }
 
@@ -68,5 +68,5 @@ export function contractsIn(value: unknown): readonly Contract[] {
 		return [value.contract, ...(value.olderVersions ?? []).map(({ contract }) => contract)];
 	}
 	if (!hasBrand<App>(value, 'app')) return [];
-	return [...value.services.flatMap(contractsIn), ...value.elsewhere];
+	return [...value.services.flatMap(contractsIn), ...value.external];
 }

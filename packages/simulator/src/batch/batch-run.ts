@@ -184,7 +184,7 @@ export class Batch {
 	): Promise<void> {
 		if (this.#findings.count > limits.findingsShrunk) {
 			finding.remark = `Only the first ${limits.findingsShrunk} findings are shrunk.`;
-		} else if (report !== undefined && this.#options.shrinkTriesMax !== 0) {
+		} else if (report !== undefined && this.#options.shrinkAttemptsMax !== 0) {
 			try {
 				await this.#investigate(finding, report, options);
 			} catch (error) {
@@ -207,10 +207,10 @@ export class Batch {
 		const second = await rerun({});
 		const isRepeatable = second.traceHash === first.traceHash;
 		if (!isRepeatable) finding.remark = unrepeatable(first, second);
-		const { shrinkTriesMax = limits.shrinkTries, on } = this.#options;
+		const { shrinkAttemptsMax = limits.shrinkAttempts, on } = this.#options;
 		finding.investigated = await investigate(first, rerun, {
-			triesMax: isRepeatable && finding.regression === undefined ? shrinkTriesMax : 0,
-			goOn: () => !this.#isStopped,
+			attemptsMax: isRepeatable && finding.regression === undefined ? shrinkAttemptsMax : 0,
+			shouldContinue: () => !this.#isStopped,
 			progress: (tries, faults) => on?.shrinking?.(finding, tries, faults),
 		});
 	}

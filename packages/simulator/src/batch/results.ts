@@ -69,7 +69,7 @@ export interface BatchOptions {
 	 * The maximum number of runs to shrink a finding; 150 when absent. With 0, findings are not
 	 * shrunk.
 	 */
-	readonly shrinkTriesMax?: number;
+	readonly shrinkAttemptsMax?: number;
 	/** Ends the batch after this many findings; when absent, all seeds run. */
 	readonly findingsMax?: number;
 	/** Ends the batch early. Its result then has the findings so far. */

@@ -20,7 +20,7 @@ export interface SimTestsOptions {
 }
 
 /** The maximum number of runs for shrinking, so that a failing test still ends. */
-const SHRINK_TRIES = 60;
+const SHRINK_ATTEMPTS = 60;
 
 /**
  * Registers a test (node:test) for each simulation that a file exports. The test replays the
@@ -38,7 +38,7 @@ export function simTests(file: string, options: SimTestsOptions = {}): void {
 		files: [file],
 		seeds: seedsFrom(seeds),
 		regressions: true,
-		shrinkTriesMax: SHRINK_TRIES,
+		shrinkAttemptsMax: SHRINK_ATTEMPTS,
 		...(jobs !== undefined && { jobs }),
 		...(forMs !== undefined && { options: { forMs } }),
 	};

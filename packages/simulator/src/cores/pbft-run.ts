@@ -13,13 +13,19 @@ const RECOVERY = 200;
 /** Runs clients against f liars, or one more, under faults; then demands answers despite the liars. */
 export function runPbft(
 	world: CoreWorld,
-	{ protocol, hasExtraLiar }: { protocol: PbftProtocol; hasExtraLiar: boolean },
+	{
+		protocol,
+		hasExtraByzantineMember,
+	}: { protocol: PbftProtocol; hasExtraByzantineMember: boolean },
 ): void {
 	const f = world.pick([1, 1, 1, 1, 2]);
 	const members = [...'abcdefg'].slice(0, 3 * f + 1);
 	const clients = [...'xyz'];
 	const firstLiar = world.pick([0, 0, 1, 2]);
-	const liars = new Liars(world, members.slice(firstLiar, firstLiar + f + Number(hasExtraLiar)));
+	const liars = new Liars(
+		world,
+		members.slice(firstLiar, firstLiar + f + Number(hasExtraByzantineMember)),
+	);
 	const weather = drawWeather(world, TIMEOUT_MS);
 	const tuning = {
 		timeoutMs: TIMEOUT_MS,

@@ -8,7 +8,7 @@ for (const protocol of [raft, paxos, pbft]) {
 		const hashes = [1, 2, 3].map((seed) => {
 			const { failure, traceHash } = simulateCores(protocol, { seed });
 			assert.equal(failure, undefined);
-			assert.equal(simulateCores(protocol, { seed, isTold: true }).traceHash, traceHash);
+			assert.equal(simulateCores(protocol, { seed, recordsSteps: true }).traceHash, traceHash);
 			return traceHash;
 		});
 		assert.equal(new Set(hashes).size, 3);
@@ -17,7 +17,7 @@ for (const protocol of [raft, paxos, pbft]) {
 
 test('pbft: one liar too many splits the correct members, or deceives a client', () => {
 	const failures = [4, 18].map(
-		(seed) => simulateCores(pbft, { seed, hasExtraLiar: true }).failure?.name,
+		(seed) => simulateCores(pbft, { seed, hasExtraByzantineMember: true }).failure?.name,
 	);
 	assert.deepEqual(failures, ['correct members execute the same', 'the history is linearizable']);
 });

@@ -10,11 +10,11 @@ export interface CoresOptions {
 	/** An integer, 0 to 2^53 - 1. It decides the size of the group, all constants and all faults. */
 	readonly seed: number;
 	/** Whether the report has every message and fault in `sequence`. The run stays the same. */
-	readonly isTold?: boolean;
+	readonly recordsSteps?: boolean;
 	/** Whether to run a short story that fits a picture, in place of random faults. */
 	readonly isTour?: boolean;
 	/** For PBFT: whether f + 1 members lie, so that the checks should object. */
-	readonly hasExtraLiar?: boolean;
+	readonly hasExtraByzantineMember?: boolean;
 }
 
 /** The result of one run of cores. */
@@ -26,7 +26,7 @@ export interface CoresReport {
 	readonly counts: Readonly<Record<string, number>>;
 	/** The same for the same seed and code. */
 	readonly traceHash: string;
-	/** Has steps only with `isTold`. Messages appear when they arrive. */
+	/** Has steps only with `recordsSteps`. Messages appear when they arrive. */
 	readonly sequence: Sequence;
 }
 
@@ -37,12 +37,12 @@ export interface CoresReport {
  */
 export function simulateCores(
 	protocol: LogProtocol<unknown, unknown> | PbftProtocol,
-	{ seed, isTold = false, isTour = false, hasExtraLiar = false }: CoresOptions,
+	{ seed, recordsSteps = false, isTour = false, hasExtraByzantineMember = false }: CoresOptions,
 ): CoresReport {
-	const world = new CoreWorld(seed, { isTold });
+	const world = new CoreWorld(seed, { recordsSteps });
 	if (protocol.name !== 'pbft') (isTour ? tourLog : runLog)(world, protocol);
 	else if (isTour) tourPbft(world, protocol);
-	else runPbft(world, { protocol, hasExtraLiar });
+	else runPbft(world, { protocol, hasExtraByzantineMember });
 	const { failure, events, counts, trace, machines, steps = [] } = world;
 	const sequence = { title: `${protocol.name}, seed ${seed}`, machines, steps };
 	return { failure, events, counts, traceHash: trace.hash, sequence };

@@ -20,10 +20,10 @@ export class CoreWorld {
 	onElected: ((machine: string) => void) | undefined;
 	readonly #random: RandomSource;
 
-	constructor(seed: number, { isTold }: { readonly isTold: boolean }) {
+	constructor(seed: number, { recordsSteps }: { readonly recordsSteps: boolean }) {
 		this.#random = new Chance(seed).stream('cores');
 		this.scheduler = new Scheduler(this.#random.uint32);
-		this.steps = isTold ? [] : undefined;
+		this.steps = recordsSteps ? [] : undefined;
 	}
 
 	get nowMs(): number {

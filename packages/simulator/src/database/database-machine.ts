@@ -153,7 +153,7 @@ export class DatabaseMachine {
 		const connection = this.#sqlite.connect();
 		makeDurable(connection);
 		const statements = new StatementCache(connection);
-		const reads = new StatementCache(connection, { refusesWrites: true });
+		const reads = new StatementCache(connection, { rejectsWrites: true });
 		const perform = (sql: string): (() => void) => {
 			const statement = connection.prepare(sql);
 			return () => void statement.run([]);

@@ -49,10 +49,10 @@ test('a bug that takes faults of two kinds is shrunk to them', async () => {
 
 test('no more runs than it may, beside those that begin and end it', async () => {
 	const needed = ['network.loss/a#3', 'process.crash/a#11'];
-	assert.ok((await found(needed, { triesMax: 5 })).runs <= 7);
-	const whole = await found(needed, { triesMax: 0 });
+	assert.ok((await found(needed, { attemptsMax: 5 })).runs <= 7);
+	const whole = await found(needed, { attemptsMax: 0 });
 	assert.deepEqual([whole.only?.length, whole.runs], [60, 2]);
-	const stopped = await found(needed, { goOn: () => false });
+	const stopped = await found(needed, { shouldContinue: () => false });
 	assert.deepEqual([stopped.only, stopped.runs], [undefined, 1]);
 });
 

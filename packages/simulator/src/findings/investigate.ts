@@ -25,9 +25,9 @@ export interface Finding {
 /** The limits of shrinking. */
 export interface InvestigateOptions {
 	/** The maximum number of runs; 150 when absent. */
-	readonly triesMax?: number;
+	readonly attemptsMax?: number;
 	/** Called before each run. Returning `false` ends the shrinking early. */
-	readonly goOn?: () => boolean;
+	readonly shouldContinue?: () => boolean;
 	/** Called before each run. */
 	readonly progress?: (tries: number, faults: number) => void;
 }
@@ -49,19 +49,19 @@ const OTHER_SEEDS = 5;
 export async function investigate(
 	first: Report,
 	rerun: (options: Partial<Pick<SimulateOptions, 'seed' | 'only' | 'entries'>>) => Promise<Report>,
-	{ triesMax = 150, goOn = () => true, progress = () => {} }: InvestigateOptions = {},
+	{ attemptsMax = 150, shouldContinue = () => true, progress = () => {} }: InvestigateOptions = {},
 ): Promise<Finding> {
 	const failure = first.failures[0] as Failure;
 	let tries = 0;
 	const fails = async (only: readonly string[], seed = first.seed): Promise<boolean> => {
 		// The first run only checks that the failure can be replayed.
-		if (!goOn() || tries > triesMax) return false;
+		if (!shouldContinue() || tries > attemptsMax) return false;
 		progress(++tries, only.length);
 		const { failures } = await rerun({ seed, only });
 		return failures.some((other) => isSame(failure, other));
 	};
-	const quiet = triesMax > 0 ? await withoutFaults(first, fails) : undefined;
-	const shrunk = quiet ?? (await withFewFaults(first, fails, triesMax));
+	const quiet = attemptsMax > 0 ? await withoutFaults(first, fails) : undefined;
+	const shrunk = quiet ?? (await withFewFaults(first, fails, attemptsMax));
 	const report = await rerun({ ...shrunk, entries: ENTRIES });
 	const replayed = report.failures.find((other) => isSame(failure, other)) ?? failure;
 	const { faults } = report;
@@ -87,11 +87,11 @@ async function withoutFaults({ seed }: Report, fails: Fails): Promise<Replay | u
 async function withFewFaults(
 	{ seed, faults }: Report,
 	fails: Fails,
-	triesMax: number,
+	attemptsMax: number,
 ): Promise<Replay> {
 	// Faults may depend on each other's times. Then they cannot be replayed by id.
 	if (!(await fails(faults.map(({ id }) => id)))) return { seed };
-	return { seed, only: await shrink(await ofOneKind(faults, fails), fails, triesMax) };
+	return { seed, only: await shrink(await ofOneKind(faults, fails), fails, attemptsMax) };
 }
 
 /** More faults than a single kind usually has. */

@@ -1,7 +1,7 @@
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
 import type { Finding } from './investigate.ts';
 import type { Sequence, SequenceStep } from './sequence.ts';
-import { faultText, isAnswer, isDatabase, storyOf, withShortIds } from './story.ts';
+import { faultText, isDatabase, isResponse, storyOf, withShortIds } from './story.ts';
 
 /** The maximum number of arrows in a diagram. */
 const MESSAGES = 60;
@@ -18,7 +18,7 @@ export function sequenceOf(finding: Finding): Sequence {
 		from,
 		to,
 		text: withShortIds(text),
-		isAnswer: isAnswer(text),
+		isResponse: isResponse(text),
 	}));
 	for (const fault of faults) steps.push(faultStep(fault, machines));
 	for (const part of parts.slice(1)) {

@@ -77,7 +77,7 @@ function arrow(step: Message, { width, xOf }: Layout, y: number): string {
 	const back = start < end ? -7 : 7;
 	const line = y + 22;
 	const tip = `${end},${line} ${end + back},${line - 4} ${end + back},${line + 4}`;
-	const path = `<path class="arrow${step.isAnswer ? ' answer' : ''}" d="M${start} ${line}H${end + back}"/>`;
+	const path = `<path class="arrow${step.isResponse ? ' answer' : ''}" d="M${start} ${line}H${end + back}"/>`;
 	return `${path}<polygon class="tip" points="${tip}"/>${label}`;
 }
 

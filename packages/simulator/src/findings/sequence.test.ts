@@ -15,7 +15,7 @@ const sequence: Sequence = {
 			text: 'orders-1 loses its power',
 			tone: 'fault',
 		},
-		{ kind: 'message', atMs: 3, from: 'orders-1', to: 'client-1', text: 'a\nb', isAnswer: true },
+		{ kind: 'message', atMs: 3, from: 'orders-1', to: 'client-1', text: 'a\nb', isResponse: true },
 		{ kind: 'note', atMs: 4, over: ['db-orders'], text: 'x'.repeat(500), tone: 'fault' },
 		{ kind: 'note', atMs: 5, over: [], text: 'wrong\n  + 1\n  - 2', tone: 'failure' },
 	],

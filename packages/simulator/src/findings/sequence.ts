@@ -7,7 +7,7 @@ export type SequenceStep =
 			readonly to: string;
 			readonly text: string;
 			/** Whether the message is a reply, which has a dashed arrow; `false` when absent. */
-			readonly isAnswer?: boolean;
+			readonly isResponse?: boolean;
 	  }
 	| {
 			readonly kind: 'note';
@@ -39,7 +39,7 @@ export function toMermaid({ machines, steps }: Sequence): string {
 	for (const step of steps) {
 		const text = `${stamp(step.atMs)} ${mermaidText(step.text)}`;
 		if (step.kind === 'message') {
-			const arrow = step.isAnswer ? '-->>' : '->>';
+			const arrow = step.isResponse ? '-->>' : '->>';
 			lines.push(`    ${idOf.get(step.from)}${arrow}${idOf.get(step.to)}: ${text}`);
 		} else {
 			const over = step.over.length > 0 ? step.over : machines;

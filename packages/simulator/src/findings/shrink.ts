@@ -3,13 +3,13 @@
  * for which `fails` still holds, and from which no part of the last granularity can be removed.
  *
  * @param fails Must hold for `items`.
- * @param triesMax The maximum number of calls of `fails`. Returns the best result so far after
+ * @param attemptsMax The maximum number of calls of `fails`. Returns the best result so far after
  * that.
  */
 export async function shrink<T>(
 	items: readonly T[],
 	fails: (subset: readonly T[]) => Promise<boolean>,
-	triesMax: number,
+	attemptsMax: number,
 ): Promise<readonly T[]> {
 	let left = items;
 	let tries = 0;
@@ -17,14 +17,14 @@ export async function shrink<T>(
 	const passed = new Set<string>();
 	const holds = async (subset: readonly T[]): Promise<boolean> => {
 		const key = subset.map((item) => items.indexOf(item)).join();
-		if (passed.has(key) || tries++ >= triesMax) return false;
+		if (passed.has(key) || tries++ >= attemptsMax) return false;
 		const failed = await fails(subset);
 		if (!failed) passed.add(key);
 		return failed;
 	};
 	if (left.length > 0 && (await holds([]))) return [];
 	let parts = 2;
-	while (left.length > 1 && tries < triesMax) {
+	while (left.length > 1 && tries < attemptsMax) {
 		const smaller = await reduce(left, parts, holds);
 		if (smaller !== undefined) {
 			left = smaller.items;

@@ -87,7 +87,7 @@ function earlier(folderUrl: string | undefined, name: string): readonly SavedReg
 async function expectNothing(subject: Simulation, options: SeedOptions) {
 	const report = await runSeed(subject, options);
 	if (report.failures.length === 0) return report;
-	const finding = await investigateSeed(subject, options, report, { triesMax: 60 });
+	const finding = await investigateSeed(subject, options, report, { attemptsMax: 60 });
 	throw new Error(`${findingText(subject.name, finding)}\n\n${replayHint(subject, finding)}`);
 }
 

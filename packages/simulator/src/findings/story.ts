@@ -161,7 +161,7 @@ export function isDatabase(machine: string): boolean {
 }
 
 /** Whether a message is a reply. */
-export function isAnswer(text: string): boolean {
+export function isResponse(text: string): boolean {
 	return /^(reply|refusal|error|item|rows|refused|committed)\b/.test(text);
 }
 

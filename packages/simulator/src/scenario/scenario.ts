@@ -55,7 +55,7 @@ export interface World {
 	 * retries after a pause. Rejects with any other error, and with errors that a retry cannot
 	 * repair, such as an invalid input.
 	 */
-	insist<T>(work: () => Promise<T>): Promise<T>;
+	retry<T>(work: () => Promise<T>): Promise<T>;
 
 	/**
 	 * Checks an invariant after each commit of a service; the first violation ends the run.

@@ -16,7 +16,7 @@ export interface RunTarget {
 	heal(): void;
 	/** Runs the scenario. */
 	runScenario(): Promise<void>;
-	/** Describes the last error after which `insist` retried. */
+	/** Describes the last error after which `retry` retried. */
 	lastRefusal(): string | undefined;
 	/** The conditions that must hold at the end. Each throws or returns `false` until it holds. */
 	readonly livenessChecks: ReadonlyMap<string, () => unknown>;

@@ -75,7 +75,7 @@ for (const instances of [1, 'one process'] as const) {
 test('who insists on what cannot work hears of it, who waits in vain hears of the last error', async () => {
 	const wrong = await run(async (world) => {
 		const add = world.client(Rows).add as (input: unknown) => Promise<void>;
-		await world.insist(() => add({ id: 7 }));
+		await world.retry(() => add({ id: 7 }));
 	});
 	assert.equal(wrong.failures[0]?.kind, 'scenario');
 	assert.match(wrong.failures[0]?.message ?? '', /FLOTILLA_INPUT_INVALID/);
@@ -85,7 +85,7 @@ test('who insists on what cannot work hears of it, who waits in vain hears of th
 			world.faults.crash('rows-1');
 			world.faults.partition(['client-1'], ['rows-1']);
 			const rows = world.client(Rows, { on: 'client-1' });
-			for (;;) await world.insist(() => rows.add({ id: 'a' }));
+			for (;;) await world.retry(() => rows.add({ id: 'a' }));
 		},
 		{ forMs: 1_000, expectedErrors: ['FLOTILLA_DATABASE_CONSTRAINT'] },
 	);
@@ -204,7 +204,7 @@ test('a question without an answer is named, with the last error', async () => {
 			world.faults.crash('rows-1');
 			world.faults.partition(['client-1'], ['rows-1']);
 			world.eventually('it answers', async () => {
-				await world.insist(() => world.client(Rows, { on: 'client-1' }).add({ id: 'a' }));
+				await world.retry(() => world.client(Rows, { on: 'client-1' }).add({ id: 'a' }));
 			});
 			world.eventually('it never does', () => new Promise(() => {}));
 		},
@@ -232,13 +232,13 @@ test('what must always hold cannot be asynchronous', async () => {
 test('a scenario that does not wait for what it began is wrong', async () => {
 	for (const begin of [
 		(world: World) => void world.times(1, () => world.sleep(10)),
-		(world: World) => void world.insist(() => world.sleep(10)),
+		(world: World) => void world.retry(() => world.sleep(10)),
 	]) {
 		const { failures } = await run(begin);
 		assert.match(failures[0]?.message ?? '', /returned before .* had ended \(1 under way\)/);
 	}
 	const { failures } = await run((world) =>
-		world.times(1, () => world.insist(() => world.sleep(10))),
+		world.times(1, () => world.retry(() => world.sleep(10))),
 	);
 	assert.deepEqual(failures, []);
 });

@@ -55,7 +55,7 @@ const FLEET_TOKEN = 'the token of the simulated fleet';
 const LOG_RECORDS = 500;
 /** The share of instances that are rolled back once during an upgrade. */
 const ROLLBACK_SHARE = 0.5;
-/** The average pause between the tries of `insist`. */
+/** The average pause between the tries of `retry`. */
 const INSIST_EVERY_MS = 250;
 
 /** Errors that a retry cannot repair. */
@@ -104,7 +104,7 @@ export class SimulatedWorld implements World {
 	readonly #newVersion = new Set<string>();
 	readonly #clients: string[] = [];
 	#nextClient = 0;
-	/** The number of pending calls of `times` and `insist`. */
+	/** The number of pending calls of `times` and `retry`. */
 	#open = 0;
 	#lastRefusal: string | undefined;
 
@@ -316,7 +316,7 @@ export class SimulatedWorld implements World {
 		);
 	}
 
-	insist<T>(work: () => Promise<T>): Promise<T> {
+	retry<T>(work: () => Promise<T>): Promise<T> {
 		return this.#underWay(() => this.#untilItWorks(work));
 	}
 
@@ -346,7 +346,7 @@ export class SimulatedWorld implements World {
 		await this.#parts.scenario(this);
 		if (this.#open === 0) return;
 		throw new TypeError(
-			`The scenario returned before its 'times' and 'insist' had ended (${this.#open} under way): await them.`,
+			`The scenario returned before its 'times' and 'retry' had ended (${this.#open} under way): await them.`,
 		);
 	}
 

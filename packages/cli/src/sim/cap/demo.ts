@@ -63,7 +63,7 @@ function pictureOf(phases: ReadonlyMap<CapAnswer['phase'], readonly CapAnswer[]>
 				from,
 				to,
 				text: `${one.question}: ${outcomeOf(one)}`,
-				isAnswer: true,
+				isResponse: true,
 			};
 		}),
 	]);

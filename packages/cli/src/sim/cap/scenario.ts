@@ -42,7 +42,7 @@ export async function runCap(
 		// Each client stays with its side, so that its answers show that side after the healing too.
 		world.faults.partition(['client-1'], MINORITY);
 		world.faults.partition(['client-2'], MAJORITY);
-		await world.insist(() => world.client(Stall, { on: 'client-2' }).setPrice({ amount: 10 }));
+		await world.retry(() => world.client(Stall, { on: 'client-2' }).setPrice({ amount: 10 }));
 
 		const cut = world.faults.partition(MAJORITY, MINORITY);
 		answers.push(
@@ -74,7 +74,7 @@ async function askBothSides(
 		['minority', world.client(Stall, { on: 'client-2' })],
 	] as const;
 	// Opens the connections, which would otherwise count for the first question.
-	for (const [, stall] of sides) await world.insist(() => stall.likes());
+	for (const [, stall] of sides) await world.retry(() => stall.likes());
 	await world.sleep(SETTLE_MS);
 	const answers: CapAnswer[] = [];
 	for (const [question, ask] of Object.entries(questions)) {

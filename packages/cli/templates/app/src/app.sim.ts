@@ -42,16 +42,16 @@ export const openingDay: Simulation = simulation(
 				// counts once.
 				const idempotencyKey = `till-${till}-sale-${sale}`;
 				if (world.random.next() < 0.3) {
-					await world.insist(() => cards.topUp({ card, amountMinor }, { idempotencyKey }));
+					await world.retry(() => cards.topUp({ card, amountMinor }, { idempotencyKey }));
 					change(card, amountMinor);
 					continue;
 				}
-				const paid = await world.insist(() =>
+				const paid = await world.retry(() =>
 					cards.try.pay({ card, amountMinor }, { idempotencyKey }),
 				);
 				if (paid.ok) {
 					change(card, -amountMinor);
-					const { balanceMinor } = await world.insist(() => cards.get({ card }));
+					const { balanceMinor } = await world.retry(() => cards.get({ card }));
 					assert.ok(balanceMinor >= 0, `${card} has ${balanceMinor}`);
 				}
 				// Must happen in at least one run. Otherwise the simulation does not test it.

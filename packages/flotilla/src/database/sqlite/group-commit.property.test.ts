@@ -80,7 +80,7 @@ function predict(rows: Set<number>, { does, id }: Work): string {
 	if (does === 'insert and refuse') return rows.has(id) ? constraint : 'refused';
 	if (rows.has(id)) return constraint;
 	if (does === 'insert an orphan') return constraint;
-	if (does === 'insert and wait') return 'FLOTILLA_TX_FOREIGN_AWAIT';
+	if (does === 'insert and wait') return 'FLOTILLA_TX_EXTERNAL_AWAIT';
 	rows.add(id);
 	return answer;
 }

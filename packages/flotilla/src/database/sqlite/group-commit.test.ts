@@ -156,7 +156,7 @@ test('a failed sync leaves the outcome unknown, and nothing is written ever afte
 	assert.deepEqual(summary(results), [
 		'FLOTILLA_COMMIT_UNKNOWN unknown',
 		'FLOTILLA_COMMIT_UNKNOWN unknown',
-		'FLOTILLA_TX_FOREIGN_AWAIT none',
+		'FLOTILLA_TX_EXTERNAL_AWAIT none',
 	]);
 	world.log.length = 0;
 	const later = await Promise.allSettled([
@@ -221,7 +221,7 @@ test('one that waits for something else is rejected, and its neighbours commit',
 		}),
 		world.database.transaction((t) => insert(t, 3)),
 	]);
-	assert.deepEqual(summary(results), ['done', 'FLOTILLA_TX_FOREIGN_AWAIT none', 'done']);
+	assert.deepEqual(summary(results), ['done', 'FLOTILLA_TX_EXTERNAL_AWAIT none', 'done']);
 	await sleep(40);
 	assert.deepEqual(late, ['FLOTILLA_TX_CLOSED']);
 	assert.deepEqual(await world.ids(), [1, 3]);
@@ -236,7 +236,7 @@ test('a transaction that waits for a snapshot or another transaction is found ou
 		database.transaction(() => database.transaction((t) => insert(t, 1))),
 		database.snapshot(() => database.transaction((t) => insert(t, 2))),
 	]);
-	const foreign = 'FLOTILLA_TX_FOREIGN_AWAIT none';
+	const foreign = 'FLOTILLA_TX_EXTERNAL_AWAIT none';
 	assert.deepEqual(summary(results), ['done', foreign, foreign, foreign]);
 });
 
@@ -248,7 +248,7 @@ test('a transaction cannot join a snapshot that is about to be read anyway', asy
 		nested,
 		database.snapshot((t) => t.query(sql`select 1`)),
 	]);
-	assert.deepEqual(summary(results), ['FLOTILLA_TX_FOREIGN_AWAIT none', 'done']);
+	assert.deepEqual(summary(results), ['FLOTILLA_TX_EXTERNAL_AWAIT none', 'done']);
 });
 
 test('one that waited for something else does not run again with its neighbours', async () => {
@@ -264,7 +264,7 @@ test('one that waited for something else does not run again with its neighbours'
 		world.database.transaction((t) => t.query(sql`insert or rollback into items values (7, 1)`)),
 	]);
 	assert.deepEqual(summary(results), [
-		'FLOTILLA_TX_FOREIGN_AWAIT none',
+		'FLOTILLA_TX_EXTERNAL_AWAIT none',
 		'done',
 		'FLOTILLA_DATABASE_CONSTRAINT none',
 	]);

@@ -35,7 +35,7 @@ export class Snapshots {
 		this.#reads = new BatchQueue(options.turns, databaseLimits.snapshotsPerTurn, async (reads) => {
 			for (const read of reads) await read();
 		});
-		const cache = new StatementCache(connection, { refusesWrites: writable });
+		const cache = new StatementCache(connection, { rejectsWrites: writable });
 		this.#execute = (statement) => {
 			try {
 				return cache.execute(statement);

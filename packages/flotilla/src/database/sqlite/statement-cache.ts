@@ -1,7 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlResult, SqlRow, SqlStatement, SqlValue } from '../../host/database.ts';
 import { hostLimits } from '../../host/limits.ts';
-import { refuseReservedVerb, refuseUnportableValues } from '../portable-statement.ts';
+import { refuseUnportableValues, rejectReservedVerb } from '../portable-statement.ts';
 import type { SqliteConnection, SqliteStatement, SqliteValue } from './sqlite-connection.ts';
 
 const noRows: readonly SqlRow[] = [];
@@ -9,7 +9,7 @@ const noRows: readonly SqlRow[] = [];
 /** Runs statements on one connection and caches their compiled form. */
 export class StatementCache {
 	readonly #connection: SqliteConnection;
-	readonly #refusesWrites: boolean;
+	readonly #rejectsWrites: boolean;
 	/** By the strings of the template, which saves building and hashing the text. */
 	readonly #byTemplate: WeakMap<readonly string[], Compiled> = new WeakMap();
 	/** The least recently used first. */
@@ -17,21 +17,21 @@ export class StatementCache {
 	#totalChanges: SqliteStatement | undefined;
 
 	/**
-	 * @param options.refusesWrites Whether the connection could write and must be prevented from it.
+	 * @param options.rejectsWrites Whether the connection could write and must be prevented from it.
 	 */
 	constructor(
 		connection: SqliteConnection,
-		{ refusesWrites = false }: { readonly refusesWrites?: boolean } = {},
+		{ rejectsWrites = false }: { readonly rejectsWrites?: boolean } = {},
 	) {
 		this.#connection = connection;
-		this.#refusesWrites = refusesWrites;
+		this.#rejectsWrites = rejectsWrites;
 	}
 
 	/** @throws The errors of the connection, and `FLOTILLA_DATABASE_STATEMENT`. */
 	execute(statement: SqlStatement): SqlResult {
 		refuseUnportableValues(statement);
 		const compiled = this.#compiled(statement.strings);
-		if (!this.#refusesWrites || compiled.onlyReads) return this.#run(compiled, statement);
+		if (!this.#rejectsWrites || compiled.onlyReads) return this.#run(compiled, statement);
 		// Changing this setting makes SQLite recompile all statements, so it is used only where
 		// necessary.
 		this.#connection.exec('pragma query_only = on');
@@ -91,7 +91,7 @@ export class StatementCache {
 	}
 
 	#compile(sql: string, parameters: number): Compiled {
-		const verb = refuseReservedVerb(sql);
+		const verb = rejectReservedVerb(sql);
 		const code = withoutLiterals(sql);
 		// SQLite would take the number of the parameter for a part of the text.
 		if ((code.match(ownParameter)?.length ?? 0) < parameters) {

@@ -171,7 +171,7 @@ async function openLog({ host, folder, contract, member }: MemberOptions, { foun
 		await writeIdentity(place, own);
 	} else if (`${known}` !== `${founders}`) {
 		const message = `The folder ${folder} belongs to a group with other members or keys.`;
-		throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
+		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 	}
 	const opened = await DiskLog.open(place);
 	if (!('damage' in opened)) return opened;

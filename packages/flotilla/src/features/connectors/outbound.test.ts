@@ -116,7 +116,7 @@ test('a renamed personal field never reaches a broker under its old name', async
 		logLevel: 'error',
 		transport: { ...transport, registry: { instancesOf: () => endpoints } },
 	});
-	await using relaying = await run(app('shop', [out], { elsewhere: [Renamed] }), {
+	await using relaying = await run(app('shop', [out], { external: [Renamed] }), {
 		dataDir: join(folder.path, 'out'),
 		logLevel: 'error',
 		broker: { open: () => client as BrokerClient },

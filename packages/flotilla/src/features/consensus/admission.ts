@@ -23,7 +23,7 @@ export interface Replacement {
  * with the ids of all. A majority would not do: two empty folders would found a second group.
  *
  * @param reports The answers of the other members, by their names in the list.
- * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_DATA_FOREIGN`
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_DATA_MISMATCH`
  */
 export function admit(
 	own: Report,
@@ -47,7 +47,7 @@ export function admit(
 	}
 	if (writer.ids.map(nameOf).includes(name)) {
 		throw new FlotillaError(
-			'FLOTILLA_DATA_FOREIGN',
+			'FLOTILLA_DATA_MISMATCH',
 			`The group ${own.group} knows the member ${name}, but its folder has no log, so it has forgotten its votes. If the folder is lost, run \`flotilla members replace ${name} --by ${name}\`.`,
 		);
 	}

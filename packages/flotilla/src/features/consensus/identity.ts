@@ -39,7 +39,7 @@ export async function writeIdentity({ host, folder }: Place, identity: Identity)
 /**
  * Returns `undefined` for a new folder.
  *
- * @throws {FlotillaError} `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_FOREIGN`
+ * @throws {FlotillaError} `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_MISMATCH`
  */
 export async function readIdentity(
 	{ host, folder }: Place,
@@ -47,7 +47,7 @@ export async function readIdentity(
 ): Promise<Identity | undefined> {
 	const text = await readWhole(host.disk, folder, fileName);
 	const foreign = (reason: string) =>
-		new FlotillaError('FLOTILLA_DATA_FOREIGN', `The folder ${folder} ${reason}.`);
+		new FlotillaError('FLOTILLA_DATA_MISMATCH', `The folder ${folder} ${reason}.`);
 	if (text === undefined) {
 		const hasLog = (await host.disk.list(folder))?.some((name) => name.startsWith('log-'));
 		if (hasLog) throw foreign(`has a log, but no ${fileName} that names its member`);

@@ -93,7 +93,7 @@ describe('refusals', { timeout: 5 * timeoutMs }, () => {
 		await group.stop('c');
 		await group.append('first');
 		rmSync(`${group.folder}/c`, { recursive: true });
-		await assert.rejects(group.start('c'), /DATA_FOREIGN: The group list knows the member c/);
+		await assert.rejects(group.start('c'), /DATA_MISMATCH: The group list knows the member c/);
 		const replaced = replaceMember(group, { member: 'c', by: 'c', timeoutMs });
 		await until(() => group.start('c').catch(() => undefined));
 		await replaced;

@@ -21,7 +21,7 @@ const readAttempts = 3;
  * Starts one member of a replicated log. The first start waits for all members. A member with a damaged
  * log has forgotten votes, so it waits until the others have replaced it by a learner with a new id.
  *
- * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_DATA_FOREIGN`, `FLOTILLA_DATA_NEWER`,
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_DATA_MISMATCH`, `FLOTILLA_DATA_NEWER`,
  *   `FLOTILLA_CANCELLED`, or an error of the disk.
  */
 export async function startReplica(
@@ -56,7 +56,7 @@ async function identify({ network, folder, group, formats, stateIndex }: Start):
 	const size = identity.founders.length;
 	if (size === 0 && stateIndex > 0) {
 		const message = `The data of ${group} has entry ${stateIndex} of a log that is missing from ${folder}.`;
-		throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
+		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 	}
 	if (size > 0 && size !== members.size) {
 		const message = `The group ${group} has ${size} members, but the list has ${members.size}.`;

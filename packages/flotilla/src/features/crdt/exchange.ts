@@ -27,7 +27,7 @@ export class Exchange {
 		this.#service = service;
 		const written = (difference: ShardState): void => {
 			const body = JSON.stringify({ service, states: [difference] });
-			void parts.peers.tellAll({ service, mayWait: true }, differenceHandler, body);
+			void parts.peers.broadcast({ service, mayWait: true }, differenceHandler, body);
 		};
 		this.store = new CrdtStore({ ...parts, service, written });
 		this.#task = new BackgroundTask({
@@ -82,7 +82,7 @@ export class Exchange {
 		try {
 			for (let from = 0; from < SHARDS; ) {
 				const body = JSON.stringify({ service, from, digests: this.store.digests });
-				const answer = fieldsOf(await peers.ask({ service, instance }, digestsHandler, body));
+				const answer = fieldsOf(await peers.request({ service, instance }, digestsHandler, body));
 				await this.take(answer);
 				from = Math.max(from + 1, whole(answer, 'next'));
 			}

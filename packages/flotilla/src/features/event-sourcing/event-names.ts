@@ -41,7 +41,7 @@ export async function findDeletedEvent(
  * Rejects a start at which an aggregate is new while another one with streams is gone, as after a rename: its states
  * would be empty. Call it before `findDeletedEvent`, which records the aggregates.
  *
- * @throws {FlotillaError} `FLOTILLA_DATA_FOREIGN`
+ * @throws {FlotillaError} `FLOTILLA_DATA_MISMATCH`
  */
 export async function checkRenamed(session: SqlSession, names: readonly string[]): Promise<void> {
 	const { rows } = await session.query(
@@ -56,7 +56,7 @@ export async function checkRenamed(session: SqlSession, names: readonly string[]
 		);
 		if (streams.rows.length === 0) continue;
 		throw new FlotillaError(
-			'FLOTILLA_DATA_FOREIGN',
+			'FLOTILLA_DATA_MISMATCH',
 			`The service did not start: its log has streams of the aggregate '${gone}', which is gone, and '${added}' would start empty. If it was renamed, restore its name. Otherwise keep '${gone}' in \`aggregates\` until '${added}' has started once.`,
 		);
 	}

@@ -152,7 +152,7 @@ test('a renamed aggregate does not start empty', async () => {
 		evolve: { moved: (sum, { by }) => sum + by },
 	});
 	await assert.rejects(bank.restart(Renamed), {
-		code: 'FLOTILLA_DATA_FOREIGN',
+		code: 'FLOTILLA_DATA_MISMATCH',
 		message: /'account', which is gone, and 'ledger' would start empty/,
 	});
 	await bank.restart(V1);

@@ -102,7 +102,7 @@ export class FollowedLog {
 		const { reader, peers } = this.#parts;
 		const emitter = `${this.#parts.emitter.name}@${this.#parts.emitter.version}`;
 		const body = JSON.stringify({ reader, emitter, ...request });
-		return fieldsOf(await peers.ask({ service: emitter }, handler, body));
+		return fieldsOf(await peers.request({ service: emitter }, handler, body));
 	}
 }
 

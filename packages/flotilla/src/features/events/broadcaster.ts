@@ -13,7 +13,7 @@ import { listReaders, type Reader } from './readers.ts';
 export interface BroadcasterParts {
 	/** The database of the emitting service. */
 	readonly database: Database;
-	readonly peers: Pick<Peers, 'tellAll' | 'instances' | 'mesh'>;
+	readonly peers: Pick<Peers, 'broadcast' | 'instances' | 'mesh'>;
 	readonly clock: Clock;
 	readonly telemetry: Telemetry;
 }
@@ -76,7 +76,7 @@ export class Broadcaster {
 		const body = encodeEvent({ subscriber, ...event });
 		this.#waitingLength += body.length;
 		const mayWait = this.#waitingLength <= eventLimits.queuedBroadcastLength;
-		const missed = await peers.tellAll({ service: subscriber, mayWait }, 'event', body);
+		const missed = await peers.broadcast({ service: subscriber, mayWait }, 'event', body);
 		this.#waitingLength -= body.length;
 		if (missed > 0) countLost(telemetry, { event: event.event, subscriber }, missed);
 	}

@@ -94,7 +94,7 @@ class Messaging implements FeatureInstance {
 			telemetry,
 			tell: async (subscription) => {
 				const to = { service: subscription.emitter };
-				await peers.ask(to, 'subscribe', encodeSubscribe(subscription));
+				await peers.request(to, 'subscribe', encodeSubscribe(subscription));
 			},
 		});
 	}
@@ -285,7 +285,7 @@ class Messaging implements FeatureInstance {
 		const deliver = peers.serves(service)
 			? (event: StoredEvent) => this.#deliverHere(service, event)
 			: async ({ position: _, ...event }: StoredEvent) => {
-					await peers.ask({ service }, 'event', encodeEvent({ subscriber: service, ...event }));
+					await peers.request({ service }, 'event', encodeEvent({ subscriber: service, ...event }));
 				};
 		if (peers.mesh === undefined) return { service, deliver };
 		// A rule may be withdrawn after the subscription. The events are parked until it is back.

@@ -64,12 +64,12 @@ export class Member implements GroupMember {
 		this.roster = new Roster(group);
 	}
 
-	/** Also rejects with `FLOTILLA_DATA_FOREIGN`, if the database has entries of a log that is gone. */
+	/** Also rejects with `FLOTILLA_DATA_MISMATCH`, if the database has entries of a log that is gone. */
 	async open(name: string): Promise<Database> {
 		const store = await this.#group.stores.open(name);
 		if (store.index > 0 && !(await this.#parts.host.disk.list(this.#logFolder))?.length) {
 			const message = `Database ${name} has entry ${store.index} of a log that is missing from ${this.#logFolder}.`;
-			throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
+			throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 		}
 		return new ReplicatedDatabase(this.#group, store);
 	}

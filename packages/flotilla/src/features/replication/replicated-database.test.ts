@@ -123,7 +123,7 @@ describe('a replicated database', () => {
 		file.exec('create table t (id int primary key)');
 		file.close();
 		await assert.rejects(own.open('a', 'copied'), {
-			code: 'FLOTILLA_DATA_FOREIGN',
+			code: 'FLOTILLA_DATA_MISMATCH',
 			message: /did not come from the log/,
 		});
 	});

@@ -67,7 +67,7 @@ test('members find each other without a registry, show their group, and refuse f
 	} finally {
 		await Promise.all([a, b, c].map((fleet) => fleet.close()));
 	}
-	const code = 'FLOTILLA_DATA_FOREIGN';
+	const code = 'FLOTILLA_DATA_MISMATCH';
 	await assert.rejects(start('a', 'b'), { code });
 	await assert.rejects(run(tower, { dataDir: `${folder}/a` }), {
 		code,

@@ -34,14 +34,14 @@ export class Store {
 	/**
 	 * Refuses a file that was copied from a single process: the other members would silently lack its rows.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_DATA_FOREIGN`
+	 * @throws {FlotillaError} `FLOTILLA_DATA_MISMATCH`
 	 */
 	static open(file: SqliteFile): Store | Promise<never> {
 		const names = tablesOf(file.writer).map(({ name }) => name);
 		if (names.length === 0 || names.includes('flotilla_applied')) return new Store(file);
 		const message = `The tables in replicated/${file.name}.sqlite did not come from the log of the group. Move the file away.`;
 		return new SqliteDatabase(file).close().then(() => {
-			throw new FlotillaError('FLOTILLA_DATA_FOREIGN', message);
+			throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 		});
 	}
 

@@ -170,7 +170,7 @@ export class SagaCalls {
 			depth,
 			input,
 			idempotencyKey,
-			isOutside: false,
+			isExternal: false,
 			onlyRecorded: false,
 			sent: { input, schemaVersion },
 			saga: `${this.#command.operation.service}/${this.#saga.id}`,

@@ -138,7 +138,7 @@ export class Coordinator {
 		outcome: Outcome,
 	): Promise<void> {
 		const { clock, faults } = this.#parts.host;
-		if (faults?.strikes('point.outcome-untold') === true) return;
+		if (faults?.strikes('point.outcome-unsent') === true) return;
 		await within(
 			clock,
 			commitLimits.visibilityWaitMs,
@@ -157,7 +157,7 @@ export class Coordinator {
 			await Promise.all(
 				participants.map((participant) => {
 					const message: OutcomeMessage = { transaction, participant, outcome };
-					return peers.ask({ service: participant }, outcomeHandler, JSON.stringify(message));
+					return peers.request({ service: participant }, outcomeHandler, JSON.stringify(message));
 				}),
 			);
 			if (outcome === 'commit') await forgetCommit(database, transaction);

@@ -65,7 +65,7 @@ export class Participant {
 	async ask(transaction: string, instance?: string): Promise<Outcome | 'undecided'> {
 		const to = { service: coordinatorOf(transaction), ...(instance && { instance }) };
 		const question: OutcomeQuestion = { transaction };
-		const answer = await this.#parts.peers.ask(to, questionHandler, JSON.stringify(question));
+		const answer = await this.#parts.peers.request(to, questionHandler, JSON.stringify(question));
 		return new TextDecoder().decode(answer) as Outcome | 'undecided';
 	}
 

@@ -66,7 +66,7 @@ test('a request that exceeds the frame limit is refused and leaves no state behi
 	await using opened = new AsyncDisposableStack();
 	const { peers, clock, listeners } = await openPeers(opened);
 	const long = 'x'.repeat(formatLimits.frameBytes);
-	const answered = codeOf(peers.ask({ service: 'mail' }, 'event', long));
+	const answered = codeOf(peers.request({ service: 'mail' }, 'event', long));
 	await meanwhile(clock, (listeners[0] as RawListener).admit('mail'));
 	assert.equal(await meanwhile(clock, answered), 'FLOTILLA_BODY_TOO_LARGE');
 	// The timeout for a response passes although there was no request.
@@ -94,7 +94,7 @@ for (const [name, code, answer] of answers) {
 	test(`a request that is answered with ${name} ends`, async () => {
 		await using opened = new AsyncDisposableStack();
 		const { peers, clock, listeners } = await openPeers(opened);
-		const answered = codeOf(peers.ask({ service: 'mail' }, 'event', '{}'));
+		const answered = codeOf(peers.request({ service: 'mail' }, 'event', '{}'));
 		const peer = await meanwhile(clock, (listeners[0] as RawListener).admit('mail'));
 		const frame = await meanwhile(clock, peer.next());
 		assert.equal(frame?.kind, frameKind.request);
@@ -116,7 +116,7 @@ test('a caller warns when a copy of an instance answers beside it', async () => 
 	const log: LogRecord[] = [];
 	const caller = peersOf(opened, 'caller', [], registry, undefined, log);
 	// The search for an unknown instance connects to all.
-	await codeOf(caller.ask({ service: 'mail', instance: 'mail-3' }, 'name', ''));
+	await codeOf(caller.request({ service: 'mail', instance: 'mail-3' }, 'name', ''));
 	const warnings = log.filter(({ message }) => message === 'two endpoints answer as one instance');
 	assert.equal(warnings.length, 1);
 	assert.match(JSON.stringify(warnings), /mail-1/);
@@ -136,13 +136,20 @@ test('a request reaches the instance that it names, and bytes come back as bytes
 	}
 	const caller = peersOf(opened, 'caller', [], registry);
 	for (const instance of ['mail-2', 'mail-3', 'mail-1', 'mail-2']) {
-		const answer = await caller.ask({ service: 'mail@1', instance }, 'name', Uint8Array.of(0xff));
+		const answer = await caller.request(
+			{ service: 'mail@1', instance },
+			'name',
+			Uint8Array.of(0xff),
+		);
 		assert.equal(answer[0], 0xff);
 		assert.equal(new TextDecoder().decode(answer.subarray(1)), `caller>${instance}`);
 	}
-	const absent = codeOf(caller.ask({ service: 'mail@1', instance: 'mail-4' }, 'name', ''));
+	const absent = codeOf(caller.request({ service: 'mail@1', instance: 'mail-4' }, 'name', ''));
 	assert.equal(await absent, 'FLOTILLA_UNAVAILABLE');
-	assert.equal(await codeOf(caller.ask({ service: 'mail' }, 'other', '')), 'FLOTILLA_UNAVAILABLE');
+	assert.equal(
+		await codeOf(caller.request({ service: 'mail' }, 'other', '')),
+		'FLOTILLA_UNAVAILABLE',
+	);
 });
 
 test('a stopping instance answers the requests that were on their way, and its callers leave', async () => {
@@ -155,7 +162,7 @@ test('a stopping instance answers the requests that were on their way, and its c
 	const caller = peersOf(opened, 'caller', [], registry);
 	await caller.reach('mail');
 	const draining = mail.drain();
-	const answer = caller.ask({ service: 'mail' }, 'event', 'late');
+	const answer = caller.request({ service: 'mail' }, 'event', 'late');
 	await draining;
 	await mail.empty();
 	assert.equal(textOf(await answer), 'late');
@@ -178,10 +185,10 @@ test('an instance gets the same answers from itself as from another one', async 
 	const to = { service: 'mail', instance: 'mail-1' };
 	for (const caller of [mail, peersOf(opened, 'caller', [], registry)]) {
 		log.length = 0;
-		const answer = await caller.ask(to, 'kept', '');
+		const answer = await caller.request(to, 'kept', '');
 		answer.fill(0);
 		assert.deepEqual(kept, Uint8Array.of(1, 2), 'the caller has a copy');
-		await assert.rejects(caller.ask(to, 'broken', ''), {
+		await assert.rejects(caller.request(to, 'broken', ''), {
 			code: 'FLOTILLA_HANDLER_FAILED',
 			message: /RangeError: it fails/,
 		});
@@ -190,9 +197,9 @@ test('an instance gets the same answers from itself as from another one', async 
 			[['error', 'a request of another instance failed', 'broken']],
 		);
 		assert.match(String(log[0]?.fields?.stack), /peers\.test\.ts/);
-		assert.equal(await codeOf(caller.ask(to, 'other', '')), 'FLOTILLA_UNAVAILABLE');
-		await caller.tell(to, 'broken', '');
-		await caller.tell(to, 'other', '');
+		assert.equal(await codeOf(caller.request(to, 'other', '')), 'FLOTILLA_UNAVAILABLE');
+		await caller.send(to, 'broken', '');
+		await caller.send(to, 'other', '');
 	}
 });
 
@@ -201,13 +208,13 @@ test('a handler name that a frame cannot carry is refused where it is given', as
 	const mail = peersOf(opened, 'mail-1', ['mail@1'], staticRegistry({}));
 	const longest = 'x'.repeat(formatLimits.handlerNameLength);
 	mail.handle(longest, () => 'ok');
-	assert.equal((await mail.ask({ service: 'mail' }, longest, '')).length, 2);
+	assert.equal((await mail.request({ service: 'mail' }, longest, '')).length, 2);
 	for (const name of ['', `${longest}x`, 'two\nlines', 'naïve']) {
 		const refused = { name: 'TypeError', message: /must have 1 to 100/ };
 		assert.throws(() => mail.handle(name, () => ''), refused);
 		for (const service of ['mail', 'elsewhere']) {
-			await assert.rejects(mail.ask({ service }, name, ''), refused);
-			await assert.rejects(mail.tell({ service }, name, ''), refused);
+			await assert.rejects(mail.request({ service }, name, ''), refused);
+			await assert.rejects(mail.send({ service }, name, ''), refused);
 		}
 	}
 });
@@ -227,7 +234,7 @@ test('a message gets no answer, and its handler may fail', async () => {
 	await mail.listen();
 	endpoints.push(mail.address as { host: string; port: number });
 	const caller = peersOf(opened, 'caller', [], registry);
-	for (const note of ['a', 'b', 'c']) await caller.tell({ service: 'mail' }, 'note', note);
+	for (const note of ['a', 'b', 'c']) await caller.send({ service: 'mail' }, 'note', note);
 	await all;
 	assert.deepEqual(got, ['a', 'b', 'c']);
 });

@@ -15,7 +15,7 @@ import {
 	type PeerHandler,
 	type RequestHandler,
 } from '../handlers.ts';
-import { type AnswerSink, IncomingRequest } from '../incoming-request.ts';
+import { IncomingRequest, type ResponseSink } from '../incoming-request.ts';
 import type { Mesh } from '../mesh.ts';
 import { TransportServer } from '../server.ts';
 import { Instances } from './instances.ts';
@@ -27,7 +27,7 @@ export interface TransportOptions {
 	readonly listen?: Address;
 	/**
 	 * Lists the instances that run a service. When absent, the database server of `databases` does: each
-	 * process enters itself there while it listens. If the app has services of other programs (`elsewhere`),
+	 * process enters itself there while it listens. If the app has services of other programs (`external`),
 	 * the server also lists those that this registry does not know.
 	 */
 	readonly registry?: Registry;
@@ -175,7 +175,7 @@ export class Peers {
 	 *   `FLOTILLA_CONNECTION_LOST` when no answer arrives within the limit `peerTimeoutMs`, although the handler may
 	 *   have run.
 	 */
-	async ask(to: PeerAddress, name: string, body: Body): Promise<Uint8Array> {
+	async request(to: PeerAddress, name: string, body: Body): Promise<Uint8Array> {
 		checkHandlerName(name);
 		if (this.#isHere(to)) return new Promise((...settle) => this.#askHere(name, body, ...settle));
 		const {
@@ -186,8 +186,8 @@ export class Peers {
 		return ask(await this.#connectionTo(to), request);
 	}
 
-	/** Sends a message without an answer, which may get lost. Throws like `ask` if no instance can be reached. */
-	async tell(to: PeerAddress, name: string, body: Body): Promise<void> {
+	/** Sends a message without an answer, which may get lost. Throws like `request` if no instance can be reached. */
+	async send(to: PeerAddress, name: string, body: Body): Promise<void> {
 		checkHandlerName(name);
 		if (this.#isHere(to)) this.#askHere(name, body);
 		else (await this.#connectionTo(to)).tell(name, body);
@@ -199,7 +199,7 @@ export class Peers {
 	 * @param to.mayWait Whether the message waits for connections that are being opened.
 	 * @returns The number of instances to which it was not sent.
 	 */
-	async tellAll(
+	async broadcast(
 		{ service, mayWait }: { readonly service: string; readonly mayWait: boolean },
 		name: string,
 		body: Body,
@@ -219,7 +219,7 @@ export class Peers {
 		return outcomes.filter((wasSent) => !wasSent).length;
 	}
 
-	/** Resolves when an instance of a service can be reached. Throws like `ask`. */
+	/** Resolves when an instance of a service can be reached. Throws like `request`. */
 	async reach(service: string): Promise<void> {
 		await this.#connectionTo({ service });
 	}
@@ -251,7 +251,7 @@ export class Peers {
 		reject: (error: FlotillaError) => void = () => {},
 	): void {
 		const { instance, serves } = this.#parts;
-		const caller: AnswerSink = {
+		const caller: ResponseSink = {
 			peer: { instance, serves },
 			isHeld: false,
 			answer: (_, kind, answer) => {

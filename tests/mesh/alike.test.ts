@@ -49,7 +49,7 @@ test('each export decides as the library does, and by service on the transport',
 			for (const { from, operation, path } of cases) {
 				const passes = (port: number, name = from) =>
 					allows[to](resources, { from: name, to: 'products', port, path });
-				assert.equal(passes(7402), decide(given, from, 'products', operation) !== 'refused');
+				assert.equal(passes(7402), decide(given, from, 'products', operation) !== 'denied');
 				assert.equal(passes(7400), !given.enforce || mayConnect(given, from, 'products'));
 				assert.equal(passes(7400, 'stranger') || passes(7402, 'stranger'), !given.enforce);
 			}
@@ -119,7 +119,7 @@ test('the transport and the gRPC server decide as `decide` does', async () => {
 						(error) => resolve(error?.code),
 					);
 				});
-				const isRefused = decide(given, from, 'products', operation) === 'refused';
+				const isRefused = decide(given, from, 'products', operation) === 'denied';
 				assert.deepEqual(
 					[overTransport, overGrpc],
 					isRefused ? ['FLOTILLA_FORBIDDEN', status.PERMISSION_DENIED] : [undefined, undefined],

@@ -138,7 +138,7 @@ class Service extends Machine {
 				{ from, principal, principalToken: plane.tokenOf(given) },
 				operation,
 			);
-			return callee.refusal(from, operation.service, operation.name)?.code ?? principal;
+			return callee.denial(from, operation.service, operation.name)?.code ?? principal;
 		} catch (error) {
 			return (error as FlotillaError).code;
 		}

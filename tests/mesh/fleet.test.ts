@@ -38,7 +38,7 @@ for (const processes of [['products', 'orders'], ['products,orders']]) {
 		await assert.rejects(orders.ask(), { effect: 'none' });
 		await mesh.change({ allow: ofGateway, enforce: true });
 		const counted = () => mesh.control.status().calls.find(({ from }) => from === 'orders');
-		assert.partialDeepStrictEqual(counted(), { to: 'products', refused: 1, wouldRefuse: 1 });
+		assert.partialDeepStrictEqual(counted(), { to: 'products', denied: 1, wouldDeny: 1 });
 
 		await products.change({ text: 'b' });
 		await until(() =>

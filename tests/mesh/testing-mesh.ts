@@ -43,7 +43,7 @@ export const contracts = [Products, Orders, Payments];
 
 export const policy: MeshPolicy = {
 	domain: 'shop.internal',
-	foreign: ['erp'],
+	external: ['erp'],
 	allow: [
 		{ from: 'gateway', to: '*' },
 		{ from: 'orders', to: 'products', operations: ['quote'], events: true },

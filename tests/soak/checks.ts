@@ -109,7 +109,7 @@ export const checks: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
 	'the mesh has all processes under one authority, and has refused no call': async ({ fleet }) => {
 		const { mesh } = await consoleOf(fleet).mesh({});
 		assert.ok(mesh?.enforce && mesh.calls.some(({ allowed }) => allowed > 0));
-		const refused = mesh.calls.filter((call) => call.refused > 0);
+		const refused = mesh.calls.filter((call) => call.denied > 0);
 		assert.deepEqual([mesh.processes.length, mesh.authorities.length, refused], [8, 1, []]);
 	},
 };

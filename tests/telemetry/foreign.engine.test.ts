@@ -43,7 +43,7 @@ for (const [name, skip, command, ...args] of [
 			async () => (await store.traces({ from: 'foreign', to: 'gateway' })).rows[0],
 		);
 		const { nodes, edges } = await store.map({});
-		assert.equal(nodes.find((node) => node.name === 'foreign')?.kind, 'foreign');
+		assert.equal(nodes.find((node) => node.name === 'foreign')?.kind, 'external');
 		assert.deepEqual(edges.map(({ from, to, calls }) => `${from} ${to} ${calls}`).sort(), [
 			'gateway stock 1',
 			'foreign gateway 1',

@@ -17,11 +17,15 @@ const listen = { host: '127.0.0.1', port: 0 };
 export async function withControlPlane(options: EchoOptions): Promise<Subject<Message>> {
 	await using opened = new AsyncDisposableStack();
 	const { folder } = (await openScratch(opened, false)).scratch;
-	const foreign = Array.from({ length: 999 }, (_, index) => `other-${index}`);
-	const allow = [...foreign, 'gateway'].map((from) => ({ from, to: 'echo', operations: ['echo'] }));
+	const external = Array.from({ length: 999 }, (_, index) => `other-${index}`);
+	const allow = [...external, 'gateway'].map((from) => ({
+		from,
+		to: 'echo',
+		operations: ['echo'],
+	}));
 	const { url, token } = opened.use(
 		await serveMesh(
-			{ domain: 'bench.internal', foreign, allow },
+			{ domain: 'bench.internal', external, allow },
 			{ dataDir: `${folder}/control`, contracts: [EchoService], listen },
 		),
 	);

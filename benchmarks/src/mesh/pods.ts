@@ -19,7 +19,7 @@ export async function joinPods(): Promise<void> {
 	const [api = ''] = /https:\S+/.exec(await readFile(`${folder}/kubeconfig`, 'utf8')) ?? [];
 	const { url } = opened.use(
 		await serveMesh(
-			{ domain: 'shop.internal', allow: [], foreign: ['orders'] },
+			{ domain: 'shop.internal', allow: [], external: ['orders'] },
 			{
 				dataDir: `${folder}/control`,
 				contracts: [],

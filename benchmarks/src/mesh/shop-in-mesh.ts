@@ -73,7 +73,7 @@ export async function shopInMesh(plan: Plan): Promise<Counts> {
 		calls.some(({ from, to }) => from === 'recommendations' && to === 'products'),
 	);
 	await until(
-		({ calls }) => calls.flatMap(({ to, refused }) => (refused > 0 ? to : [])).join() === 'wallets',
+		({ calls }) => calls.flatMap(({ to, denied }) => (denied > 0 ? to : [])).join() === 'wallets',
 	);
 	return counts;
 }

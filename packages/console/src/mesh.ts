@@ -17,7 +17,7 @@ export const Mesh = z.object({
 		}),
 	),
 	calls: z.array(
-		z.object({ ...pair, allowed: z.number(), refused: z.number(), wouldRefuse: z.number() }),
+		z.object({ ...pair, allowed: z.number(), denied: z.number(), wouldDeny: z.number() }),
 	),
 	authorities: z.array(z.object({ id: z.string(), expiresAtMs: z.number(), signs: z.boolean() })),
 	processes: z.array(

@@ -43,7 +43,7 @@ const pageOf = <Row extends z.ZodType>(row: Row) =>
 	});
 
 /** Rate, errors and duration of all spans, kept or not. Percentiles are within 5 %. */
-export const Figures = z.object({
+export const CallStats = z.object({
 	calls: z.number(),
 	failed: z.number(),
 	perSecond: z.number(),
@@ -52,7 +52,7 @@ export const Figures = z.object({
 	p95Ms: z.number(),
 	p99Ms: z.number(),
 });
-export type Figures = z.infer<typeof Figures>;
+export type CallStats = z.infer<typeof CallStats>;
 
 /** A finished operation of a trace. */
 export const Span = z.object({
@@ -154,14 +154,14 @@ export const queries = {
 		input: z.object(range),
 		output: z.object({
 			nodes: z.array(
-				Figures.extend({
+				CallStats.extend({
 					name: z.string(),
-					kind: z.enum(['service', 'gateway', 'foreign', 'database']),
+					kind: z.enum(['service', 'gateway', 'external', 'database']),
 					instances: z.int(),
 				}),
 			),
 			edges: z.array(
-				Figures.extend({
+				CallStats.extend({
 					from: z.string(),
 					to: z.string(),
 					kind: z.enum(['call', 'message', 'database']),
@@ -207,7 +207,7 @@ export const queries = {
 	operations: {
 		input: z.object({ ...range, ...page, ...operation, run }),
 		output: pageOf(
-			Figures.extend({
+			CallStats.extend({
 				service: z.string(),
 				operation: z.string(),
 				kind,
@@ -219,7 +219,7 @@ export const queries = {
 		input: z.object({ ...range, ...operation, run }),
 		output: z.object({
 			stepMs: z.number(),
-			points: z.array(Figures.extend({ timeMs: z.number() })),
+			points: z.array(CallStats.extend({ timeMs: z.number() })),
 		}),
 	},
 	/** All metrics by name. */

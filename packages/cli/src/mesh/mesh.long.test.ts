@@ -22,7 +22,7 @@ test('the commands run a mesh: an agent outlives its command, and a control plan
 	const write = (to: string) =>
 		writeFile(
 			`${cwd}/mesh.mjs`,
-			`export default { domain: 'a.internal', foreign: ['erp'], allow: [{ from: 'gateway', to: '${to}' }] };`,
+			`export default { domain: 'a.internal', external: ['erp'], allow: [{ from: 'gateway', to: '${to}' }] };`,
 		);
 	await write('erp');
 	using opened = new DisposableStack();

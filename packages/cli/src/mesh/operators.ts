@@ -47,9 +47,9 @@ function textOf({
 			]),
 		]),
 		table([
-			['FROM', 'TO', 'ALLOWED', 'REFUSED', 'WOULD REFUSE'],
-			...calls.map(({ from, to, allowed, refused, wouldRefuse }) =>
-				[from, to, allowed, refused, wouldRefuse].map(String),
+			['FROM', 'TO', 'ALLOWED', 'DENIED', 'WOULD DENY'],
+			...calls.map(({ from, to, allowed, denied, wouldDeny }) =>
+				[from, to, allowed, denied, wouldDeny].map(String),
 			),
 		]),
 	].join('\n\n');

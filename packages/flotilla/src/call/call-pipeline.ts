@@ -295,7 +295,7 @@ export class CallPipeline {
 			parent instanceof CallContext ? parent.service : (options?.remote?.peer ?? options?.peer);
 		const forbidden = target.isRemote
 			? undefined
-			: this.mesh?.refusal(peer, operation.service, operation.name);
+			: this.mesh?.denial(peer, operation.service, operation.name);
 		if (forbidden !== undefined) return forbidden;
 		const unauthorized =
 			isExternal && !target.isRemote ? authorizationError(operation, principal) : undefined;

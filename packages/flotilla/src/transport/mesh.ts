@@ -18,7 +18,7 @@ export interface Mesh {
 	 * @param from `undefined` for the gateway.
 	 * @param operation Its name, or `:events`.
 	 */
-	refusal(from: string | undefined, to: string, operation: string): FlotillaError | undefined;
+	denial(from: string | undefined, to: string, operation: string): FlotillaError | undefined;
 	/** Like `refusal`, for a stream that was allowed when it began. Counts only refusals. */
 	withdrawal(from: string | undefined, operation: Operation): FlotillaError | undefined;
 	/** @throws {FlotillaError} `FLOTILLA_FORBIDDEN`: the sender cannot prove the caller or the principal. */

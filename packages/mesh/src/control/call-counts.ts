@@ -10,7 +10,7 @@ export class CallCounts {
 	of(from: string, to: string): CallCount {
 		const known = this.#byCaller.get(from)?.get(to);
 		if (known !== undefined) return known;
-		const count = { from, to, allowed: 0, refused: 0, wouldRefuse: 0 };
+		const count = { from, to, allowed: 0, denied: 0, wouldDeny: 0 };
 		if (this.list.length >= meshLimits.countedPairs) return count;
 		this.list.push(count);
 		this.#byCaller.set(from, (this.#byCaller.get(from) ?? new Map()).set(to, count));
@@ -18,11 +18,25 @@ export class CallCounts {
 	}
 
 	add(counts: readonly CallCount[]): void {
-		for (const { from, to, allowed, refused, wouldRefuse } of counts) {
+		for (const { from, to, allowed, denied, wouldDeny } of counts) {
 			const sum = this.of(from, to);
 			sum.allowed += allowed;
-			sum.refused += refused;
-			sum.wouldRefuse += wouldRefuse;
+			sum.denied += denied;
+			sum.wouldDeny += wouldDeny;
 		}
 	}
+}
+
+/** A count in a report. The wire keeps the first names of the decisions. */
+interface WireCallCount extends Pick<CallCount, 'from' | 'to' | 'allowed'> {
+	readonly refused: number;
+	readonly wouldRefuse: number;
+}
+
+export function toWireCount({ denied, wouldDeny, ...rest }: CallCount): WireCallCount {
+	return { ...rest, refused: denied, wouldRefuse: wouldDeny };
+}
+
+export function fromWireCount({ refused, wouldRefuse, ...rest }: WireCallCount): CallCount {
+	return { ...rest, denied: refused, wouldDeny: wouldRefuse };
 }

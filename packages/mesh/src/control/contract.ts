@@ -24,7 +24,8 @@ const Instance = z.object({
 
 const Snapshot = z.object({
 	revision: Count,
-	policy: Policy,
+	// Processes do not use `external`. Control planes of earlier releases send it as `foreign`.
+	policy: Policy.omit({ external: true }).extend({ foreign: z.array(ServiceName).exactOptional() }),
 	authorities: z.array(certificate),
 	instances: z.array(Instance),
 });

@@ -4,6 +4,7 @@ import { httpClient } from 'flotilla/client';
 import { connectingTls, transportLimits } from 'flotilla/engine';
 import type { TlsOptions } from 'flotilla/run';
 import { Agent, fetch } from 'undici';
+import { toWireCount } from './call-counts.ts';
 import { Control } from './contract.ts';
 import { type ControlClient, controlPlaneName } from './messages.ts';
 
@@ -38,7 +39,8 @@ export function controlClient(url: string, tls: TlsOptions): ControlClient {
 	return {
 		join: (input) => client.join(input).catch(explained),
 		renew: (input) => client.renew(input).catch(explained),
-		report: (report) => client.report(report as never).catch(explained),
+		report: (report) =>
+			client.report({ ...report, calls: report.calls.map(toWireCount) } as never).catch(explained),
 		status: () => client.status().catch(explained) as never,
 		follow: () => client.follow() as never,
 		close: () => void dispatcher.destroy(),

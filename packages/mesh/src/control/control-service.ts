@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Call, FlotillaError, isFlotillaError, type Service, service } from 'flotilla';
 import { bareMessage } from 'flotilla/engine';
 import { authoritiesIn } from '../identity/join-token.ts';
+import { fromWireCount } from './call-counts.ts';
 import { Control } from './contract.ts';
 import type { ControlStore } from './control-store.ts';
 import { accountOf, type KubernetesOptions } from './kubernetes.ts';
@@ -45,7 +46,10 @@ export function controlService(
 			report: (report, call) =>
 				answer('report', () => {
 					const isKnown = isDeepStrictEqual(state.instanceOf(processOf(call)), report.instance);
-					const result = state.report(processOf(call), report);
+					const result = state.report(processOf(call), {
+						...report,
+						calls: report.calls.map(fromWireCount),
+					});
 					// Only a change of the registry is urgent. The next tick stores the rest.
 					return isKnown ? result : store.saved(result);
 				}),

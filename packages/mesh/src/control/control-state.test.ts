@@ -13,7 +13,7 @@ import { ControlState } from './control-state.ts';
 import { accountIn } from './kubernetes.ts';
 import { Roster } from './roster.ts';
 
-const policy = { domain: 'shop.internal', allow: [], foreign: ['orders', 'products'] };
+const policy = { domain: 'shop.internal', allow: [], external: ['orders', 'products'] };
 const publicKey = publicKeyOf(newPrivateKey());
 
 function open() {

@@ -94,9 +94,10 @@ export class ControlState {
 	}
 
 	get snapshot(): Snapshot {
+		const { external: _, ...policy } = this.#policy;
 		return {
 			revision: this.#revision,
-			policy: this.#policy,
+			policy,
 			authorities: trusted(this.#authorities).map(({ certificate }) => certificate),
 			instances: this.#roster.instances(this.#nowMs),
 		};

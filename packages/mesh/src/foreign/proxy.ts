@@ -70,12 +70,12 @@ function inbound(plane: DataPlane, service: string, to: Address): http.Server {
 				service,
 				'*',
 			);
-			const refusal = plane.refusal(from, service, '*');
+			const refusal = plane.denial(from, service, '*');
 			if (refusal !== undefined) throw refusal;
 			// As in calls, only the gateway and a caller that vouches can name a user.
 			const mayClaim =
 				from === gatewayName ||
-				decideVouched(plane.snapshot.policy, from, service, '*') !== 'refused';
+				decideVouched(plane.snapshot.policy, from, service, '*') !== 'denied';
 			const headers = {
 				...forwardableHeaders(request.headers, () => mayClaim),
 				[peerHeader]: from,

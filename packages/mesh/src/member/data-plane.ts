@@ -16,7 +16,7 @@ export class DataPlane implements Mesh {
 	/** The decisions since the last report. */
 	calls = new CallCounts();
 	/** Called for each call without a rule. */
-	onRefusal: (from: string, to: string, decision: Decision) => void = () => {};
+	onDenial: (from: string, to: string, decision: Decision) => void = () => {};
 	readonly #clock: Clock;
 	readonly #trust: TrustStore;
 	readonly #tls: OwnTls;
@@ -100,11 +100,11 @@ export class DataPlane implements Mesh {
 		return caller;
 	}
 
-	refusal(caller: string | undefined, to: string, operation: string): FlotillaError | undefined {
+	denial(caller: string | undefined, to: string, operation: string): FlotillaError | undefined {
 		const from = caller ?? gatewayName;
 		const decision = decide(this.#snapshot.policy, from, to, operation);
 		this.#count(from, to, decision);
-		if (decision !== 'refused') return undefined;
+		if (decision !== 'denied') return undefined;
 		const deed = operation === ':events' ? `read the events of ${to}` : `call ${to}.${operation}`;
 		return forbidden(`No rule of the mesh allows ${from} to ${deed}.`, { from, to });
 	}
@@ -114,8 +114,8 @@ export class DataPlane implements Mesh {
 		{ service, name, address }: Operation,
 	): FlotillaError | undefined {
 		const from = caller ?? gatewayName;
-		if (decide(this.#snapshot.policy, from, service, name) !== 'refused') return undefined;
-		this.#count(from, service, 'refused');
+		if (decide(this.#snapshot.policy, from, service, name) !== 'denied') return undefined;
+		this.#count(from, service, 'denied');
 		return forbidden(`The mesh no longer allows ${from} to call ${service}.${name}.`, {
 			operation: address,
 		});
@@ -135,7 +135,7 @@ export class DataPlane implements Mesh {
 		if (decision === 'allowed' || decide(policy, from, service, name) !== 'allowed') return;
 		if (token !== undefined && this.#tokens.proves(token, principal, this.meshTimeMs)) return;
 		this.#count(from, service, decision);
-		if (decision === 'wouldRefuse') return;
+		if (decision === 'wouldDeny') return;
 		throw forbidden(
 			`${from} called ${service}.${name} for a principal without a valid token of the gateway. For jobs and sagas, the rule needs \`vouches: true\`.`,
 			{ from, to: service },
@@ -155,7 +155,7 @@ export class DataPlane implements Mesh {
 		// A peer can name any callee.
 		if (!this.#self.services.includes(to)) return;
 		this.calls.of(from, to)[decision]++;
-		if (decision !== 'allowed') this.onRefusal(from, to, decision);
+		if (decision !== 'allowed') this.onDenial(from, to, decision);
 	}
 
 	#changed(): void {

@@ -24,7 +24,7 @@ export interface MeshRunOptions extends RunOptions {
  * Like `run`, with the certificates, the rules and the registry of a mesh. Calls of the program itself count as calls of
  * `gateway`. A process with all services or with none needs that name in its certificate.
  *
- * @throws {FlotillaError} Like `run`. `FLOTILLA_UNAUTHENTICATED`: the join token is refused; `FLOTILLA_UNAVAILABLE`: a first
+ * @throws {FlotillaError} Like `run`. `FLOTILLA_UNAUTHENTICATED`: the join token is rejected; `FLOTILLA_UNAVAILABLE`: a first
  *   start needs the control plane; `FLOTILLA_IDENTITY_EXPIRED`
  */
 export async function runInMesh(app: App, { mesh, ...options }: MeshRunOptions): Promise<Fleet> {
@@ -86,9 +86,9 @@ export async function runInMesh(app: App, { mesh, ...options }: MeshRunOptions):
 }
 
 function measure(plane: DataPlane, { telemetry: { metrics } }: FeatureParts): void {
-	plane.onRefusal = (from, to, decision) => {
+	plane.onDenial = (from, to, decision) => {
 		const help = 'Calls that no rule of the mesh allows.';
-		metrics.counter('flotilla.mesh.refusals', help, { from, to, decision }).value++;
+		metrics.counter('flotilla.mesh.denials', help, { from, to, decision }).value++;
 	};
 	const expiry = metrics.gauge(
 		'flotilla.mesh.certificate.expiry[s]',

@@ -1,7 +1,7 @@
 import { gatewayName, type MeshPolicy, type MeshRule } from './policy.ts';
 
-/** `wouldRefuse`: no rule allows the call, but the policy is not enforced. */
-export type Decision = 'allowed' | 'refused' | 'wouldRefuse';
+/** `wouldDeny`: no rule allows the call, but the policy is not enforced. */
+export type Decision = 'allowed' | 'denied' | 'wouldDeny';
 
 /**
  * Decides whether one service may call an operation of another. The library, the gRPC server and the proxy all ask here.
@@ -67,5 +67,5 @@ export function covers({ operations, events }: MeshRule, operation: string): boo
 
 function decisionOf({ enforce = true }: MeshPolicy, isAllowed: boolean): Decision {
 	if (isAllowed) return 'allowed';
-	return enforce ? 'refused' : 'wouldRefuse';
+	return enforce ? 'denied' : 'wouldDeny';
 }

@@ -16,8 +16,8 @@ import {
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: lists the unknown names, each with the nearest known one.
  */
 export function checkedServices(policy: MeshPolicy, contracts: readonly Contract[]): string[] {
-	const { foreign = [] } = mesh(policy);
-	const operations = new Map<string, string[]>(foreign.map((name) => [name, []]));
+	const { external = [] } = mesh(policy);
+	const operations = new Map<string, string[]>(external.map((name) => [name, []]));
 	for (const { name, operations: own } of contracts) {
 		operations.set(name, [...(operations.get(name) ?? []), ...own.keys()]);
 	}

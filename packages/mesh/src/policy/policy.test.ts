@@ -22,22 +22,22 @@ test('a call needs a rule for its caller, its callee and its operation', () => {
 		['gateway', 'users', 'get', 'allowed'],
 		['gateway', 'users', ':events', 'allowed'],
 		['orders', 'products', 'quote', 'allowed'],
-		['orders', 'products', 'get', 'refused'],
-		['orders', 'products', ':events', 'refused'],
-		['orders', 'products', '*', 'refused'],
-		['users', 'products', 'quote', 'refused'],
+		['orders', 'products', 'get', 'denied'],
+		['orders', 'products', ':events', 'denied'],
+		['orders', 'products', '*', 'denied'],
+		['users', 'products', 'quote', 'denied'],
 		['users', 'orders', ':events', 'allowed'],
-		['users', 'orders', 'events', 'refused'],
+		['users', 'orders', 'events', 'denied'],
 		['users', 'users', 'get', 'allowed'],
 	] as const) {
 		assert.equal(decide(policy, from, to, operation), expected, `${from} ${to} ${operation}`);
 	}
-	assert.equal(decide({ ...policy, enforce: false }, 'users', 'products', 'get'), 'wouldRefuse');
+	assert.equal(decide({ ...policy, enforce: false }, 'users', 'products', 'get'), 'wouldDeny');
 });
 
 test('a service vouches for principals only in the operations of a rule that says so', () => {
 	assert.equal(decideVouched(policy, 'orders', 'products', 'reserve'), 'allowed');
-	assert.equal(decideVouched(policy, 'orders', 'products', 'quote'), 'refused');
+	assert.equal(decideVouched(policy, 'orders', 'products', 'quote'), 'denied');
 });
 
 test('connections go both ways of a rule, but never to the gateway', () => {
@@ -58,11 +58,11 @@ test('a policy with a mistake is refused with the nearest name', () => {
 		[{ allow: [{ ...rule, to: 'products.other.example' }] }, /without a domain/],
 		[{ split: { products: { stable: 95, next: 4 } } }, /add up to 100/],
 		[{ split: { prodcts: { stable: 100 } } }, /Did you mean 'products'/],
-		[{ foreign: ['gateway'] }, /is a reserved name/],
+		[{ external: ['gateway'] }, /is a reserved name/],
 		[{ allow: Array(10_001).fill(rule) }, /10000/],
-		[{ foreign: names(1_000) }, /1001 services/],
+		[{ external: names(1_000) }, /1001 services/],
 	] as const) {
 		assert.throws(() => check(change), { code: 'FLOTILLA_CONFIGURATION', message });
 	}
-	check({ allow: Array(10_000).fill(rule), foreign: names(999) });
+	check({ allow: Array(10_000).fill(rule), external: names(999) });
 });

@@ -28,7 +28,7 @@ export interface MeshPolicy {
 	/** Whole percentages of calls by service and release: `{ products: { stable: 95, next: 5 } }`. */
 	readonly split?: Readonly<Record<string, Readonly<Record<string, number>>>>;
 	/** The names of programs that have no contract. */
-	readonly foreign?: readonly string[];
+	readonly external?: readonly string[];
 	/** With `false`, a call without a rule passes and is counted. `true` when absent. */
 	readonly enforce?: boolean;
 }

@@ -37,6 +37,6 @@ export const Policy = z.strictObject({
 		.regex(/^[a-z0-9-]+(?:\.[a-z0-9-]+)*$/, 'expected a domain name, such as shop.internal'),
 	allow: z.array(Rule).max(meshLimits.rules),
 	split: z.record(ServiceName, Weights).exactOptional(),
-	foreign: z.array(ServiceName).exactOptional(),
+	external: z.array(ServiceName).exactOptional(),
 	enforce: z.boolean().exactOptional(),
 });

@@ -60,7 +60,7 @@ test('each call counts once on its edge, whichever side arrives first or names t
 	assert.deepEqual(Object.fromEntries(nodes.map(({ name, kind }) => [name, kind])), {
 		orders: 'service',
 		payments: 'service',
-		python: 'foreign',
+		python: 'external',
 		'orders (sqlite)': 'database',
 	});
 	assert.equal((await kept.found({ from: 'python', to: 'orders' })).length, 2);

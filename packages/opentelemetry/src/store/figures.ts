@@ -1,6 +1,6 @@
 import { type Attributes, boundedName } from '../batch.ts';
 import { limits } from '../limits.ts';
-import type { Figures, Input, Output } from '../queries.ts';
+import type { CallStats, Input, Output } from '../queries.ts';
 import type { Edge } from './edges.ts';
 import { Period } from './period.ts';
 import { pageOf, type Search } from './search.ts';
@@ -16,7 +16,7 @@ const gatewayNames = new Set(['gateway', 'edge']);
 
 const otherEdge: Edge = { from: 'other', to: 'other', kind: 'call' };
 
-const busiestFirst = (a: Figures, b: Figures): number => b.calls - a.calls;
+const busiestFirst = (a: CallStats, b: CallStats): number => b.calls - a.calls;
 
 export async function map(search: Search, input: Input<'map'>): Promise<Output<'map'>> {
 	const period = new Period(search, input);
@@ -27,7 +27,7 @@ export async function map(search: Search, input: Input<'map'>): Promise<Output<'
 	const runsIn = (name: string, process: number): void => {
 		const { instance = '', run } = period.processes.get(process) ?? {};
 		instances.set(name, (instances.get(name) ?? new Set<string>()).add(instance));
-		kinds.set(name, run === null ? 'foreign' : gatewayNames.has(name) ? 'gateway' : 'service');
+		kinds.set(name, run === null ? 'external' : gatewayNames.has(name) ? 'gateway' : 'service');
 	};
 	for (const { id, services } of period.processes.values()) {
 		for (const name of JSON.parse(services).map(boundedName)) {

@@ -1,4 +1,4 @@
-import type { Figures } from '../queries.ts';
+import type { CallStats } from '../queries.ts';
 
 /** Each bucket ends 4.4 % after the one before. The first ends at a microsecond. */
 const bucketsPerDoubling = 16;
@@ -63,7 +63,7 @@ export class Tally {
 		return 0;
 	}
 
-	figures(overMs: number): Figures {
+	figures(overMs: number): CallStats {
 		return {
 			calls: this.count,
 			failed: this.failed,

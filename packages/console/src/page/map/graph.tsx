@@ -1,4 +1,4 @@
-import type { Figures } from '@flotilla/opentelemetry/queries';
+import type { CallStats } from '@flotilla/opentelemetry/queries';
 import { useMemo } from 'preact/hooks';
 import { linkTo } from '../state/location.ts';
 import { colourOf } from '../view/colours.ts';
@@ -23,10 +23,10 @@ const SCALE_MIN = 0.8;
 const NAME_LENGTH = 17;
 const STRIP_TITLES = { database: 'database', message: 'queue', call: 'itself' };
 
-const toneOf = ({ failed }: Figures): string => (failed > 0 ? 'failing' : 'sound');
-const brief = (figures: Figures): string =>
+const toneOf = ({ failed }: CallStats): string => (failed > 0 ? 'failing' : 'sound');
+const brief = (figures: CallStats): string =>
 	figures.calls === 0 ? 'no calls' : `${rate(figures.perSecond)} · ${duration(figures.p99Ms)}`;
-const failures = (figures: Figures): string => `${percent(failedShare(figures))} failed`;
+const failures = (figures: CallStats): string => `${percent(failedShare(figures))} failed`;
 const described = (edge: Edge): string =>
 	`${edge.from} to ${edge.to}, ${edge.kind}: ${brief(edge)}, ${failures(edge)}`;
 
@@ -151,7 +151,7 @@ function Box({ node, strips, layout }: BoxProps) {
 				<text class={failed > 0 ? 'end strong' : 'end'} x={right} y="48">
 					{failed > 0
 						? percent(failedShare(node))
-						: (kind === 'foreign' || kind === 'database') && kind}
+						: (kind === 'external' || kind === 'database') && kind}
 				</text>
 			</a>
 			{strips.map((edge, place) => (

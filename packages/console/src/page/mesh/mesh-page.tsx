@@ -157,12 +157,12 @@ function Cell({
 		);
 	const {
 		allowed = 0,
-		refused = 0,
-		wouldRefuse = 0,
+		denied = 0,
+		wouldDeny = 0,
 	} = mesh.calls.find((calls) => calls.from === from && calls.to === to) ?? {};
 	const counts = [
-		['bad', refused, 'refused'],
-		['warn', wouldRefuse, 'would be refused'],
+		['bad', denied, 'denied'],
+		['warn', wouldDeny, 'would be denied'],
 		['good', allowed, 'allowed'],
 	] as const;
 	const seen = counts.filter(([, calls]) => calls > 0);

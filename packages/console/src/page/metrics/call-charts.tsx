@@ -1,4 +1,4 @@
-import type { Figures } from '@flotilla/opentelemetry/queries';
+import type { CallStats } from '@flotilla/opentelemetry/queries';
 import { useQuery } from '../state/api.ts';
 import { parameters } from '../state/location.ts';
 import { colourAt, FAILURE_COLOUR } from '../view/colours.ts';
@@ -13,7 +13,7 @@ export function CallCharts({ timeline }: { readonly timeline: Timeline }) {
 	return (
 		<Loaded from={useQuery('history', { service, operation }, { inRange: true })}>
 			{({ stepMs, points }) => {
-				const line = (label: string, colour: string, figure: (point: Figures) => number) => ({
+				const line = (label: string, colour: string, figure: (point: CallStats) => number) => ({
 					label,
 					colour,
 					points: points.map((point) => ({ timeMs: point.timeMs, value: figure(point) })),

@@ -1,4 +1,4 @@
-import type { Figures } from '@flotilla/opentelemetry/queries';
+import type { CallStats } from '@flotilla/opentelemetry/queries';
 import { Chart } from '../metrics/chart.tsx';
 import { type Answer, useQuery } from '../state/api.ts';
 import { linkWith, parameters } from '../state/location.ts';
@@ -20,8 +20,8 @@ const NOTABLE_RATIO = 1.5;
 const NOTABLE_CALLS = 20;
 
 const MEASURES = [
-	{ title: 'p50', of: (figures: Figures) => figures.p50Ms, format: duration },
-	{ title: 'p99', of: (figures: Figures) => figures.p99Ms, format: duration },
+	{ title: 'p50', of: (figures: CallStats) => figures.p50Ms, format: duration },
+	{ title: 'p99', of: (figures: CallStats) => figures.p99Ms, format: duration },
 	{ title: 'Failed', of: failedShare, format: percent },
 ];
 

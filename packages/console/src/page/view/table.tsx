@@ -1,4 +1,4 @@
-import type { Figures } from '@flotilla/opentelemetry/queries';
+import type { CallStats } from '@flotilla/opentelemetry/queries';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { linkWith, parameters } from '../state/location.ts';
@@ -91,10 +91,10 @@ export function Pager({ next }: { readonly next: string | undefined }) {
 	);
 }
 
-export const failedShare = ({ failed, calls }: Figures): number =>
+export const failedShare = ({ failed, calls }: CallStats): number =>
 	calls === 0 ? 0 : failed / calls;
 
-export const figureColumns: readonly Column<Figures>[] = [
+export const figureColumns: readonly Column<CallStats>[] = [
 	['Rate', (row) => rate(row.perSecond), (row) => row.perSecond],
 	[
 		'Failed',

@@ -72,7 +72,7 @@ export class Broadcaster {
 
 	async #tell(subscriber: string, event: LogEvent): Promise<void> {
 		const { peers, telemetry } = this.#parts;
-		if (peers.mesh?.refusal(subscriber, serviceName(event.event), ofEvents)) return;
+		if (peers.mesh?.denial(subscriber, serviceName(event.event), ofEvents)) return;
 		const body = encodeEvent({ subscriber, ...event });
 		this.#waitingLength += body.length;
 		const mayWait = this.#waitingLength <= eventLimits.queuedBroadcastLength;

@@ -12,13 +12,13 @@
 //                            attributes, which the Content-Security-Policy of the gateway refuses
 //   src/page/**/*.tsx, *.ts  Preact and signals, which stand in devDependencies, as they are bundled
 //   src/page/**/*.test.ts    run by Node, so they import no `.tsx`; tests/browser has the others
-//   src/index.ts             `export const folder: URL = new URL('../dist/page/', import.meta.url)`
+//   src/index.ts             `export const directory: URL = new URL('../dist/page/', import.meta.url)`
 //   package.json             "files" without hidden ones: "!dist/**/.*"
 //   tsconfig.json            for Node, "include": ["src/*.ts"]
 //   tsconfig.page.json       for the page, with the DOM and without Node; tsconfig.page-test.json for
 //                            its tests. The tsconfig.json of the root refers to all three
 //
-// and is served by `gateway(fleet, { pages: [{ at: '/', folder }] })`.
+// and is served by `gateway(fleet, { pages: [{ at: '/', directory }] })`.
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -39,7 +39,7 @@ function chosen() {
 	const entries = globSync('{packages,examples/*}/*/src/page/index.html', { cwd: root }).sort();
 	const folders = entries.map((entry) => join(entry, '../../..'));
 	const found = folders.filter(
-		(folder) => positionals.length === 0 || positionals.some((word) => folder.includes(word)),
+		(directory) => positionals.length === 0 || positionals.some((word) => directory.includes(word)),
 	);
 	if (found.length > 0) return found;
 	throw new Error(`no page is called ${positionals.join(', ')}; there are: ${folders.join(', ')}`);
@@ -49,12 +49,12 @@ try {
 	const folders = chosen();
 	if (values.watch && folders.length !== 1)
 		throw new Error('name one page, as in --watch storefront');
-	for (const folder of folders) {
-		if (!values.watch && isFresh(root, join(root, folder, 'dist/page'))) continue;
+	for (const directory of folders) {
+		if (!values.watch && isFresh(root, join(root, directory, 'dist/page'))) continue;
 		// Only now: it takes longer to load than to find out that nothing is to do.
 		const { buildPage, watchPage } = await import('./pages/vite.mjs');
-		if (values.watch) await watchPage(root, folder, values.target);
-		else await buildPage(root, folder);
+		if (values.watch) await watchPage(root, directory, values.target);
+		else await buildPage(root, directory);
 	}
 } catch (error) {
 	console.error(`\npages: ${error.message}\n`);

@@ -23,19 +23,19 @@ render(<p>{word}</p>, document.body);
 
 /** A repository with one page, which imports another workspace, and this one's packages. */
 class Checkout implements Disposable {
-	readonly folder = mkdtempSync(join(tmpdir(), 'flotilla-pages-'));
+	readonly directory = mkdtempSync(join(tmpdir(), 'flotilla-pages-'));
 
 	constructor() {
 		const scripts = fileURLToPath(new URL('.', import.meta.url));
 		for (const name of ['pages.mjs', 'pages']) {
-			cpSync(join(scripts, name), join(this.folder, 'scripts', name), { recursive: true });
+			cpSync(join(scripts, name), join(this.directory, 'scripts', name), { recursive: true });
 		}
 		const modules = fileURLToPath(new URL('../node_modules', import.meta.url));
-		mkdirSync(join(this.folder, 'node_modules'));
+		mkdirSync(join(this.directory, 'node_modules'));
 		for (const name of ['vite', 'preact']) {
-			symlinkSync(join(modules, name), join(this.folder, 'node_modules', name));
+			symlinkSync(join(modules, name), join(this.directory, 'node_modules', name));
 		}
-		symlinkSync('../packages/words', join(this.folder, 'node_modules/words'));
+		symlinkSync('../packages/words', join(this.directory, 'node_modules/words'));
 		this.write('package-lock.json', '{}');
 		this.write('package.json', JSON.stringify({ workspaces: ['packages/*'] }));
 		const shop = { name: 'shop', dependencies: { words: '1' } };
@@ -48,8 +48,8 @@ class Checkout implements Disposable {
 	}
 
 	write(path: string, text: string): void {
-		mkdirSync(dirname(join(this.folder, path)), { recursive: true });
-		writeFileSync(join(this.folder, path), text);
+		mkdirSync(dirname(join(this.directory, path)), { recursive: true });
+		writeFileSync(join(this.directory, path), text);
 	}
 
 	html(head: string): void {
@@ -60,7 +60,7 @@ class Checkout implements Disposable {
 	}
 
 	async pages(...args: string[]): Promise<{ code: number; output: string }> {
-		const child = spawn(process.execPath, ['scripts/pages.mjs', ...args], { cwd: this.folder });
+		const child = spawn(process.execPath, ['scripts/pages.mjs', ...args], { cwd: this.directory });
 		let output = '';
 		for (const stream of [child.stdout, child.stderr]) {
 			stream.on('data', (chunk) => {
@@ -74,14 +74,14 @@ class Checkout implements Disposable {
 
 	/** The one script of the bundle. */
 	get script(): string {
-		const assets = join(this.folder, 'packages/shop/dist/page/assets');
+		const assets = join(this.directory, 'packages/shop/dist/page/assets');
 		const [name = '', ...others] = readdirSync(assets).filter((file) => file.endsWith('.js'));
 		assert.deepEqual(others, []);
 		return readFileSync(join(assets, name), 'utf8');
 	}
 
 	[Symbol.dispose](): void {
-		rmSync(this.folder, { recursive: true, force: true });
+		rmSync(this.directory, { recursive: true, force: true });
 	}
 }
 
@@ -108,7 +108,7 @@ test('commands started together leave one whole bundle', async () => {
 		runs.map(({ output }) => output).join('\n'),
 	);
 	assert.match(checkout.script, /ahoy/);
-	assert.deepEqual(readdirSync(join(checkout.folder, 'packages/shop/dist')), ['page']);
+	assert.deepEqual(readdirSync(join(checkout.directory, 'packages/shop/dist')), ['page']);
 	assert.deepEqual(await checkout.pages(), { code: 0, output: '' });
 });
 
@@ -127,7 +127,7 @@ test('a page that browsers would refuse, or that loads from elsewhere, fails the
 		assert.match(output, complaint);
 		assert.match(checkout.script, /ahoy/);
 	}
-	assert.deepEqual(readdirSync(join(checkout.folder, '.flotilla')), []);
+	assert.deepEqual(readdirSync(join(checkout.directory, '.flotilla')), []);
 });
 
 test('a broken source fails with its place, and an unknown page with those there are', async () => {
@@ -136,7 +136,7 @@ test('a broken source fails with its place, and an unknown page with those there
 	const { code, output } = await checkout.pages();
 	assert.equal(code, 1);
 	assert.match(output, /main\.tsx/);
-	assert.equal(existsSync(join(checkout.folder, 'packages/shop/dist/page')), false);
+	assert.equal(existsSync(join(checkout.directory, 'packages/shop/dist/page')), false);
 	assert.match(
 		(await checkout.pages('nobody')).output,
 		/no page is called nobody; there are: packages.shop/,

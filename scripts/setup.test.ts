@@ -26,21 +26,21 @@ symlinkSync(process.execPath, 'node_modules/.bin/node');
 `;
 
 class Checkout implements Disposable {
-	readonly folder = mkdtempSync(join(tmpdir(), 'flotilla-setup-'));
+	readonly directory = mkdtempSync(join(tmpdir(), 'flotilla-setup-'));
 
 	constructor() {
-		mkdirSync(join(this.folder, 'scripts'));
+		mkdirSync(join(this.directory, 'scripts'));
 		for (const name of ['setup.mjs', 'run-command.mjs']) {
 			const source = fileURLToPath(new URL(name, import.meta.url));
-			copyFileSync(source, join(this.folder, 'scripts', name));
+			copyFileSync(source, join(this.directory, 'scripts', name));
 		}
-		writeFileSync(join(this.folder, 'npm-cli.mjs'), NPM);
+		writeFileSync(join(this.directory, 'npm-cli.mjs'), NPM);
 		this.lock('1.0.0');
 	}
 
 	lock(version: string): void {
 		writeFileSync(
-			join(this.folder, 'package-lock.json'),
+			join(this.directory, 'package-lock.json'),
 			JSON.stringify({ packages: { '': {}, 'node_modules/a': { version } } }),
 		);
 	}
@@ -52,11 +52,11 @@ class Checkout implements Disposable {
 		const env = {
 			...process.env,
 			...extra,
-			npm_execpath: join(this.folder, 'npm-cli.mjs'),
+			npm_execpath: join(this.directory, 'npm-cli.mjs'),
 			npm_node_execpath: process.execPath,
 		};
 		const child = spawn(process.execPath, ['scripts/setup.mjs', ...args], {
-			cwd: this.folder,
+			cwd: this.directory,
 			env,
 		});
 		let output = '';
@@ -72,12 +72,12 @@ class Checkout implements Disposable {
 	}
 
 	get installs(): string[] {
-		const log = join(this.folder, 'npm.log');
+		const log = join(this.directory, 'npm.log');
 		return existsSync(log) ? readFileSync(log, 'utf8').trim().split('\n') : [];
 	}
 
 	[Symbol.dispose](): void {
-		rmSync(this.folder, { recursive: true, force: true });
+		rmSync(this.directory, { recursive: true, force: true });
 	}
 }
 
@@ -95,7 +95,7 @@ test('installs once, then is silent until the lock file changes', async () => {
 
 test('the packages of the benchmarks are installed only on demand, and once', async () => {
 	using checkout = new Checkout();
-	const benchmarks = join(checkout.folder, 'benchmarks');
+	const benchmarks = join(checkout.directory, 'benchmarks');
 	mkdirSync(benchmarks);
 	writeFileSync(join(benchmarks, 'package-lock.json'), '{}');
 	await checkout.setup();
@@ -113,12 +113,12 @@ test('the lockfile of the repository has no framework that the benchmarks compar
 
 test('the command runs on the installed Node, after the pages, and its exit code counts', async () => {
 	using checkout = new Checkout();
-	const pages = join(checkout.folder, 'scripts/pages.mjs');
+	const pages = join(checkout.directory, 'scripts/pages.mjs');
 	writeFileSync(pages, "console.log('pages'); process.exitCode = Number(process.env.PAGES);");
 	const command = ['node', '-e', 'console.log(process.env.PATH); process.exit(3)'];
 	const good = await checkout.setup({ PAGES: '0' }, '--pages', ...command);
 	assert.equal(good.code, 3);
-	const bin = join(checkout.folder, 'node_modules/.bin');
+	const bin = join(checkout.directory, 'node_modules/.bin');
 	assert.ok(good.output.includes(`pages\n${bin}`), good.output);
 	assert.deepEqual(await checkout.setup({ PAGES: '4' }, '--pages', ...command), {
 		code: 4,
@@ -133,7 +133,7 @@ test('a signal reaches the command', async () => {
 	const program =
 		"process.on('SIGTERM', () => process.exit(5)); setInterval(() => {}, 1e6); console.log('up')";
 	const child = spawn(process.execPath, ['scripts/setup.mjs', 'node', '-e', program], {
-		cwd: checkout.folder,
+		cwd: checkout.directory,
 		stdio: ['ignore', 'pipe', 'inherit'],
 	});
 	await once(child.stdout, 'data');
@@ -153,13 +153,13 @@ test('commands started together install once', async () => {
 
 test('the lock of a dead process is taken over', async () => {
 	using checkout = new Checkout();
-	mkdirSync(join(checkout.folder, '.flotilla'));
+	mkdirSync(join(checkout.directory, '.flotilla'));
 	const dead = spawn(process.execPath, ['--version']);
 	await once(dead, 'exit');
-	writeFileSync(join(checkout.folder, '.flotilla/setup.lock'), String(dead.pid));
+	writeFileSync(join(checkout.directory, '.flotilla/setup.lock'), String(dead.pid));
 	assert.equal((await checkout.setup()).code, 0);
 	assert.equal(checkout.installs.length, 1);
-	assert.equal(existsSync(join(checkout.folder, '.flotilla/setup.lock')), false);
+	assert.equal(existsSync(join(checkout.directory, '.flotilla/setup.lock')), false);
 });
 
 test('a failed install says so, and is tried again the next time', async () => {
@@ -175,7 +175,7 @@ test('an install by hand is taken as it is', async () => {
 	using checkout = new Checkout();
 	await checkout.setup();
 	checkout.lock('1.0.1');
-	writeFileSync(join(checkout.folder, 'node_modules/.package-lock.json'), '{}');
+	writeFileSync(join(checkout.directory, 'node_modules/.package-lock.json'), '{}');
 	assert.deepEqual(await checkout.setup(), { code: 0, output: '' });
 	assert.equal(checkout.installs.length, 1);
 	checkout.lock('1.0.2');

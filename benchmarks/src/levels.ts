@@ -17,7 +17,7 @@ export const bench: Bench = {
 		variant: level,
 		start: async ({ trials }) => {
 			const { readsAt } = await import('./levels/members.ts');
-			return startWithScratch(false, ({ folder }) => readsAt(folder, level, trials));
+			return startWithScratch(false, ({ directory }) => readsAt(directory, level, trials));
 		},
 	})),
 	own: ['strong'],

@@ -6,7 +6,7 @@ export interface Package {
 	/** `@flotilla/cli` */
 	readonly name: string;
 	/** Absolute. */
-	readonly folder: string;
+	readonly directory: string;
 	/** The packages of this repository that have to be installed with it. */
 	readonly needs: readonly string[];
 	/** The name that `npm pack` gives it: `flotilla-cli-0.1.0.tgz`. */
@@ -23,26 +23,26 @@ export function publishedPackages(root: string): Package[] {
 			/^(?:@flotilla\/|flotilla$)/.test(need),
 		);
 		const file = `${name.replace('@', '').replace('/', '-')}-${version}.tgz`;
-		return [{ name, folder: join(root, path, '..'), needs, file }];
+		return [{ name, directory: join(root, path, '..'), needs, file }];
 	});
 }
 
 /** Removes compiled files whose sources are gone: the compiler leaves them behind. */
-export function removeLeftovers({ folder }: Package): void {
-	for (const path of globSync('dist/**/*.{js,ts,map}', { cwd: folder })) {
+export function removeLeftovers({ directory }: Package): void {
+	for (const path of globSync('dist/**/*.{js,ts,map}', { cwd: directory })) {
 		const [, source] = /^dist.(?!page\b)(.+?)(?:\.d)?\.[jt]s(?:\.map)?$/.exec(path) ?? [];
 		const isOfSource = ['ts', 'tsx'].some((end) =>
-			existsSync(join(folder, 'src', `${source}.${end}`)),
+			existsSync(join(directory, 'src', `${source}.${end}`)),
 		);
-		if (source !== undefined && !isOfSource) rmSync(join(folder, path));
+		if (source !== undefined && !isOfSource) rmSync(join(directory, path));
 	}
 }
 
 /** Tells whether a package has no tarball, or a file that is newer. */
-export function isStale({ folder }: Package, tarball: string): boolean {
+export function isStale({ directory }: Package, tarball: string): boolean {
 	const packed = statSync(tarball, { throwIfNoEntry: false });
 	if (packed === undefined) return true;
-	return globSync('{*,{bin,dist,src,templates}/**}', { cwd: folder })
-		.map((path) => statSync(join(folder, path)))
+	return globSync('{*,{bin,dist,src,templates}/**}', { cwd: directory })
+		.map((path) => statSync(join(directory, path)))
 		.some((found) => found.isFile() && found.mtimeMs > packed.mtimeMs);
 }

@@ -22,9 +22,9 @@ const GOOD: Manifest = {
 		'!src/**/testing-*',
 	],
 };
-const check = (manifest: Manifest, folder = 'packages/a') => {
+const check = (manifest: Manifest, directory = 'packages/a') => {
 	const files = { 'packages/a/README.md': '', 'packages/a/LICENSE': '' };
-	return checkManifests(sample(files, { workspaces: [{ folder, manifest }] })).map(
+	return checkManifests(sample(files, { workspaces: [{ directory, manifest }] })).map(
 		({ problem }) => problem,
 	);
 };

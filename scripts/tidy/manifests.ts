@@ -18,11 +18,11 @@ const CONDITIONS = 'flotilla-src, types, default';
 /** Every package can be published as it is, and all workspaces have one version. */
 export function checkManifests({ root, workspaces, paths }: Repository): Finding[] {
 	return workspaces.flatMap((workspace) => {
-		const { folder, manifest } = workspace;
-		const missing = folder.startsWith('packages/') ? missingIn(workspace, paths) : [];
+		const { directory, manifest } = workspace;
+		const missing = directory.startsWith('packages/') ? missingIn(workspace, paths) : [];
 		if (manifest.version !== root.version) missing.push(`version ${root.version}`);
 		return missing.map((name) => ({
-			path: `${folder}/package.json`,
+			path: `${directory}/package.json`,
 			line: 1,
 			problem: `lacks ${name}`,
 			remedy: 'add it',
@@ -30,7 +30,7 @@ export function checkManifests({ root, workspaces, paths }: Repository): Finding
 	});
 }
 
-function missingIn({ folder, manifest }: Workspace, paths: readonly string[]): string[] {
+function missingIn({ directory, manifest }: Workspace, paths: readonly string[]): string[] {
 	const { exports = '', files = [] } = manifest;
 	const entries = Object.entries(typeof exports === 'string' ? { '.': exports } : exports);
 	const wanted = {
@@ -47,7 +47,7 @@ function missingIn({ folder, manifest }: Workspace, paths: readonly string[]): s
 		),
 		...Object.fromEntries(FILES.map((file) => [`${file} in files`, files.includes(file)])),
 		...Object.fromEntries(
-			['README.md', 'LICENSE'].map((file) => [file, paths.includes(`${folder}/${file}`)]),
+			['README.md', 'LICENSE'].map((file) => [file, paths.includes(`${directory}/${file}`)]),
 		),
 	};
 	return Object.entries(wanted).flatMap(([name, isThere]) => (isThere ? [] : [name]));

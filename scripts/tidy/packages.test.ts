@@ -16,9 +16,9 @@ const FOLDERS = [
 ];
 
 function check(from: string, to: string, field = 'dependencies'): readonly string[] {
-	const workspaces = FOLDERS.map((folder) => ({
-		folder,
-		manifest: { name: folder, ...(folder === from ? { [field]: { [to]: '1' } } : {}) },
+	const workspaces = FOLDERS.map((directory) => ({
+		directory,
+		manifest: { name: directory, ...(directory === from ? { [field]: { [to]: '1' } } : {}) },
 	}));
 	return checkPackages(sample({}, { workspaces })).map(({ problem }) => problem);
 }

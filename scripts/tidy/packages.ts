@@ -20,7 +20,7 @@ const ROWS: readonly RegExp[] = [
 /** Needed to develop a service, never to run one. */
 const FOR_DEVELOPMENT = /^packages\/(?:conformance|simulator)$/;
 
-const rowOf = (folder: string): number => ROWS.findIndex((row) => row.test(folder));
+const rowOf = (directory: string): number => ROWS.findIndex((row) => row.test(directory));
 const COMMANDS = rowOf('packages/cli');
 
 const TYPE_CHECKED =
@@ -40,18 +40,18 @@ export function checkPlaces({ paths }: Repository): Finding[] {
 
 /** Biome holds that every import is declared; this holds that declarations point downwards. */
 export function checkPackages({ workspaces }: Repository): Finding[] {
-	return workspaces.flatMap(({ folder, manifest }) => {
-		const row = rowOf(folder);
+	return workspaces.flatMap(({ directory, manifest }) => {
+		const row = rowOf(directory);
 		const find = (problem: string, remedy: string): Finding[] => [
-			{ path: `${folder}/package.json`, line: 1, problem, remedy },
+			{ path: `${directory}/package.json`, line: 1, problem, remedy },
 		];
 		if (row === -1) {
-			return /\/(?:templates|peers)\//.test(folder)
+			return /\/(?:templates|peers)\//.test(directory)
 				? []
-				: find(`${folder} has no row`, 'give it one in scripts/tidy/packages.ts');
+				: find(`${directory} has no row`, 'give it one in scripts/tidy/packages.ts');
 		}
 		const { dependencies = {}, devDependencies = {} } = manifest;
-		return workspaces.flatMap(({ folder: target, manifest: { name = '' } }) => {
+		return workspaces.flatMap(({ directory: target, manifest: { name = '' } }) => {
 			if (name in dependencies && FOR_DEVELOPMENT.test(target) && row < COMMANDS) {
 				return find(`depends on ${target} at run time`, 'move it to devDependencies');
 			}

@@ -23,7 +23,7 @@ export interface Manifest {
 
 export interface Workspace {
 	/** Relative to the root: `packages/flotilla`. */
-	readonly folder: string;
+	readonly directory: string;
 	readonly manifest: Manifest;
 }
 
@@ -59,16 +59,16 @@ const SOURCE = /\.(?:tsx?|mts|[cm]?js)$/;
 export const isTest = (path: string): boolean =>
 	/\.test\.tsx?$|(?:^|\/)testing-[^/]+\.tsx?$/.test(path);
 
-export function readRepository(folder: string): Repository {
+export function readRepository(directory: string): Repository {
 	const paths = globSync('**', {
-		cwd: folder,
+		cwd: directory,
 		withFileTypes: true,
 		exclude: ({ name }) => SKIPPED.test(name),
 	})
 		.filter((entry) => entry.isFile())
-		.map((entry) => join(entry.parentPath, entry.name).slice(folder.length))
+		.map((entry) => join(entry.parentPath, entry.name).slice(directory.length))
 		.map((path) => path.replaceAll(sep, '/'));
-	const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
+	const read = (path: string): string => readFileSync(join(directory, path), 'utf8');
 	const readAll = (kind: RegExp): SourceFile[] =>
 		paths.filter((path) => kind.test(path)).map((path) => ({ path, text: read(path) }));
 	const lockedIn = (prefix: string): [string, LockedPackage][] =>
@@ -81,7 +81,7 @@ export function readRepository(folder: string): Repository {
 		pages: readAll(/\.md$/),
 		root: JSON.parse(read('package.json')),
 		workspaces: readAll(/\/package\.json$/).map(({ path, text }) => ({
-			folder: path.slice(0, -'/package.json'.length),
+			directory: path.slice(0, -'/package.json'.length),
 			manifest: JSON.parse(text),
 		})),
 		locked: Object.fromEntries(['', 'benchmarks/'].flatMap(lockedIn)),

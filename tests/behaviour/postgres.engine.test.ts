@@ -26,7 +26,7 @@ if (url === undefined) {
 		await using opened = new AsyncDisposableStack();
 		const { server, world } = open(opened);
 		const { kill, sleep } = await world;
-		const registry = await databasesOn(server).open('flotilla-registry', { folder: '' });
+		const registry = await databasesOn(server).open('flotilla-registry', { directory: '' });
 		opened.defer(() => registry.close());
 		const count = async (): Promise<number> => {
 			const { rows } = await registry.snapshot((session) =>
@@ -42,7 +42,7 @@ if (url === undefined) {
 }
 
 async function dropSchemas(server: { url: string; prefix: string }): Promise<void> {
-	const broom = await databasesOn(server).open('broom', { folder: '' });
+	const broom = await databasesOn(server).open('broom', { directory: '' });
 	const drops = ['callee', 'front', 'flotilla_registry', 'broom'].map(
 		(name) => `drop schema if exists ${server.prefix}${name} cascade`,
 	);

@@ -31,6 +31,6 @@ if (process.argv.includes('--services')) {
 			openings.set(name, opening);
 			return Object.assign(await group.open(memberOf(opening), `${name}-${number}`), { name });
 		};
-		return { databases: { open }, dataDir: `${group.folder}/${number}`, close: async () => {} };
+		return { databases: { open }, dataDir: `${group.directory}/${number}`, close: async () => {} };
 	});
 }

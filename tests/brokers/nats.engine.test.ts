@@ -144,8 +144,8 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 
 	test('an inbound connector skips nothing when its stream has lost its end, and gives the same numbers again', async () => {
 		await using site = await new Site().start();
-		const stream = join(site.folder, 'nats/jetstream/$G/streams/CARRIER');
-		const synced = join(site.folder, 'synced');
+		const stream = join(site.directory, 'nats/jetstream/$G/streams/CARRIER');
+		const synced = join(site.directory, 'synced');
 		await site.publish(messages(0, 2));
 		await site.kill();
 		cpSync(stream, synced, { recursive: true });

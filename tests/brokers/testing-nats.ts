@@ -22,7 +22,7 @@ const streams = {
 };
 
 export class Site implements AsyncDisposable {
-	readonly folder = mkdtempSync(join(tmpdir(), 'flotilla-nats-'));
+	readonly directory = mkdtempSync(join(tmpdir(), 'flotilla-nats-'));
 	readonly logs: LogRecord[] = [];
 	port = '-1';
 	#server: ChildProcess | undefined;
@@ -38,7 +38,7 @@ export class Site implements AsyncDisposable {
 			token,
 			'-js',
 			'-sd',
-			join(this.folder, 'nats'),
+			join(this.directory, 'nats'),
 		];
 		const server = spawn(program as string, args, { stdio: ['ignore', 'ignore', 'pipe'] });
 		this.#server = server;
@@ -73,7 +73,7 @@ export class Site implements AsyncDisposable {
 		};
 		const host = { ...nodeHost(), logs };
 		return run(parcels, {
-			dataDir: join(this.folder, 'data'),
+			dataDir: join(this.directory, 'data'),
 			broker: this.broker(),
 			host,
 			...options,
@@ -120,7 +120,7 @@ export class Site implements AsyncDisposable {
 
 	async [Symbol.asyncDispose](): Promise<void> {
 		await this.kill();
-		rmSync(this.folder, { recursive: true, force: true });
+		rmSync(this.directory, { recursive: true, force: true });
 	}
 }
 

@@ -18,10 +18,10 @@ import { fields, number, otlpRequest, text } from './testing-any-telemetry.ts';
 async function openObserved() {
 	const opened = new AsyncDisposableStack();
 	const { path } = opened.use(scratch());
-	const folder = join(path, 'telemetry');
-	const collector = opened.use(await openCollector({ folder, port: 0 }));
-	const options = { collector, folder, isDevelopment: true, warn: assert.fail };
-	opened.use(openConsole({ ...options, dataFolders: () => [] }));
+	const directory = join(path, 'telemetry');
+	const collector = opened.use(await openCollector({ directory, port: 0 }));
+	const options = { collector, directory, isDevelopment: true, warn: assert.fail };
+	opened.use(openConsole({ ...options, dataDirectories: () => [] }));
 	const api = httpClient(Console, { baseUrl: collector.url });
 	// A connection carries either OTLP or requests for the console.
 	const dispatcher = opened.adopt(new Agent(), (agent) => agent.destroy());

@@ -11,7 +11,7 @@ const config = join(import.meta.dirname, '../../examples/shop/app/src/fleet.conf
 export async function busyShop(data: string, everyMs: number) {
 	await using opened = new AsyncDisposableStack();
 	const up = new RunningCommand(
-		{ folder: data },
+		{ directory: data },
 		'up',
 		'--config',
 		config,

@@ -71,15 +71,15 @@ export async function troubledApp(changes: Partial<ConsoleOptions> = {}) {
 		opened.use(await mkdtempDisposable(join(tmpdir(), 'flotilla-console-'))).path,
 		'travel',
 	);
-	const folder = join(data, 'telemetry');
-	const collector = opened.use(await openCollector({ folder, port: 0 }));
+	const directory = join(data, 'telemetry');
+	const collector = opened.use(await openCollector({ directory, port: 0 }));
 	const folders = [data];
 	opened.use(
 		openConsole({
 			collector,
-			folder,
+			directory,
 			isDevelopment: true,
-			dataFolders: () => folders,
+			dataDirectories: () => folders,
 			warn: console.warn,
 			...changes,
 		}),
@@ -91,7 +91,7 @@ export async function troubledApp(changes: Partial<ConsoleOptions> = {}) {
 			telemetry: collector.feature,
 		}),
 	);
-	const token = (await readFile(tokenFileOf(folder), 'utf8')).trim();
+	const token = (await readFile(tokenFileOf(directory), 'utf8')).trim();
 	const { url } = collector;
 	const api = httpClient(Console, { baseUrl: url, token: () => token });
 	return Object.assign(opened.move(), {

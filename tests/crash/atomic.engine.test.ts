@@ -125,7 +125,7 @@ async function untilAnswered<T>(call: () => Promise<T>): Promise<T> {
 
 async function dropSchemas(url: string, prefix: string): Promise<void> {
 	const databases = postgres({ url, layout: 'schema', prefix });
-	const broom = await databases.open('broom', { folder: '' });
+	const broom = await databases.open('broom', { directory: '' });
 	const drops = [...names, 'broom'].map((name) => `drop schema if exists ${prefix}${name} cascade`);
 	await broom.exclusive((session) => session.script(drops.join(';')));
 	await broom.close();

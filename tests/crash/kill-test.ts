@@ -44,20 +44,20 @@ interface Customer {
  */
 export async function killTest(options: KillTestOptions): Promise<string> {
 	const startMs = performance.now();
-	const folder = await mkdtemp(join(tmpdir(), 'shop-kill-'));
+	const directory = await mkdtemp(join(tmpdir(), 'shop-kill-'));
 	try {
-		const test = new KillTest(options, folder, await freePort());
+		const test = new KillTest(options, directory, await freePort());
 		await test.run();
 		const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
 		return `kill test: ${test.summary()}, ${seconds} s`;
 	} finally {
-		await rm(folder, { recursive: true, force: true });
+		await rm(directory, { recursive: true, force: true });
 	}
 }
 
 class KillTest {
 	readonly #options: KillTestOptions;
-	readonly #folder: string;
+	readonly #directory: string;
 	readonly #port: number;
 	readonly #client: PersistentClient;
 	readonly #random: SeededRandom;
@@ -75,9 +75,9 @@ class KillTest {
 	#done = false;
 	#operator = '';
 
-	constructor(options: KillTestOptions, folder: string, port: number) {
+	constructor(options: KillTestOptions, directory: string, port: number) {
 		this.#options = options;
-		this.#folder = join(folder, 'a');
+		this.#directory = join(directory, 'a');
 		this.#port = port;
 		this.#random = new SeededRandom(options.seed);
 		this.#client = new PersistentClient(`http://127.0.0.1:${port}`);
@@ -89,7 +89,7 @@ class KillTest {
 			await this.#restartOther('b');
 			await this.#restartOther('c');
 			await this.#shop.ready();
-			this.#operator = (await readFile(join(this.#folder, 'operator-token'), 'utf8')).trim();
+			this.#operator = (await readFile(join(this.#directory, 'operator-token'), 'utf8')).trim();
 			await this.#makeScarce();
 			const customers = await Promise.all(Array.from({ length: 4 }, (_, i) => this.#register(i)));
 			await Promise.all([this.#keepKilling(), this.#keepLooking(), this.#order(customers)]);
@@ -123,7 +123,7 @@ class KillTest {
 	}
 
 	#start(): ShopProcess {
-		return new ShopProcess(this.#port, this.#folder, this.#argumentsOf('a'));
+		return new ShopProcess(this.#port, this.#directory, this.#argumentsOf('a'));
 	}
 
 	async #restartOther(member: string): Promise<void> {
@@ -131,7 +131,7 @@ class KillTest {
 		await this.#others.get(member)?.kill();
 		this.#others.set(
 			member,
-			new ShopProcess(0, join(this.#folder, '..', member), this.#argumentsOf(member)),
+			new ShopProcess(0, join(this.#directory, '..', member), this.#argumentsOf(member)),
 		);
 	}
 
@@ -169,7 +169,7 @@ class KillTest {
 				this.#kills[moment]++;
 			}
 			await this.#shop.ready();
-			const pid = Number(await readFile(join(this.#folder, 'pid'), 'utf8'));
+			const pid = Number(await readFile(join(this.#directory, 'pid'), 'utf8'));
 			assert.equal(pid, this.#shop.pid, 'the pid file names the process that holds the port');
 		}
 	}

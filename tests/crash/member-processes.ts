@@ -12,7 +12,7 @@ export const token = 'the token of these members';
 
 /** Members as processes. Each reaches each other one through a link that can be cut; clients come directly. */
 export class MemberProcesses implements AsyncDisposable {
-	readonly folder = mkdtempSync(`${tmpdir()}/flotilla-members-`);
+	readonly directory = mkdtempSync(`${tmpdir()}/flotilla-members-`);
 	names: readonly string[] = ['a', 'b', 'c'];
 	log = '';
 	readonly #ports = new Map<string, number>();
@@ -39,7 +39,7 @@ export class MemberProcesses implements AsyncDisposable {
 			member,
 			members,
 			transport,
-			dataDir: `${this.folder}/${member}`,
+			dataDir: `${this.directory}/${member}`,
 		});
 		const child = fork(new URL('./member-process.ts', import.meta.url), [options], {
 			execArgv: ['--conditions=flotilla-src'],
@@ -89,7 +89,7 @@ export class MemberProcesses implements AsyncDisposable {
 	}
 
 	flipBit(member: string): void {
-		for (const path of globSync(`${this.folder}/${member}/replicated/log/log-*[0-9]`)) {
+		for (const path of globSync(`${this.directory}/${member}/replicated/log/log-*[0-9]`)) {
 			const bytes = readFileSync(path);
 			const at = bytes.length >> 1;
 			writeFileSync(path, bytes.with(at, bytes.readUint8(at) ^ 16));
@@ -99,7 +99,7 @@ export class MemberProcesses implements AsyncDisposable {
 	async [Symbol.asyncDispose](): Promise<void> {
 		for (const member of this.#children.keys()) await this.kill(member);
 		for (const link of this.#links.values()) link[Symbol.dispose]();
-		rmSync(this.folder, { recursive: true });
+		rmSync(this.directory, { recursive: true });
 	}
 
 	async #port(name: string): Promise<number> {

@@ -142,7 +142,7 @@ test(
 				token,
 				registry: staticRegistry({ registers: [await group.transportOf(member)] }),
 			};
-			const dataDir = `${group.folder}/client-${member}`;
+			const dataDir = `${group.directory}/client-${member}`;
 			const fleet = opened.use(
 				await run(registers, { dataDir, serve: [], transport, logLevel: 'error' }),
 			);
@@ -170,7 +170,7 @@ test(
 		const successor = await add('d');
 		const [a, d] = [`a=${await group.addressOf('a')}`, `d=${await group.addressOf('d')}`];
 		const shown = await flotilla(
-			group.folder,
+			group.directory,
 			'members',
 			'replace',
 			'c',
@@ -184,7 +184,7 @@ test(
 		await load.advances(['b', 'd'], signal);
 		await load.readAll(successor, signal);
 
-		writeFileSync(`${group.folder}/history.json`, JSON.stringify(load.events));
-		t.diagnostic(shown + (await flotilla(group.folder, 'verify', 'history.json')));
+		writeFileSync(`${group.directory}/history.json`, JSON.stringify(load.events));
+		t.diagnostic(shown + (await flotilla(group.directory, 'verify', 'history.json')));
 	},
 );

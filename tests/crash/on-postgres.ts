@@ -15,7 +15,7 @@ export function testOnPostgres(
 			await work({ url, prefix });
 		} finally {
 			const databases = postgres({ url, layout: 'schema', prefix });
-			const broom = await databases.open('broom', { folder: '' });
+			const broom = await databases.open('broom', { directory: '' });
 			const drops = [...services, 'broom'].map(
 				(service) => `drop schema if exists ${prefix}${service} cascade`,
 			);

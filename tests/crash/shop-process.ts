@@ -13,7 +13,7 @@ export class ShopProcess {
 	readonly #ended: Promise<void>;
 	#output = '';
 
-	constructor(port: number, folder: string, more: readonly string[] = []) {
+	constructor(port: number, directory: string, more: readonly string[] = []) {
 		this.url = `http://127.0.0.1:${port}`;
 		this.#child = spawn(
 			process.execPath,
@@ -25,7 +25,7 @@ export class ShopProcess {
 				'--port',
 				String(port),
 				'--data',
-				folder,
+				directory,
 				'--log-level',
 				'error',
 				'--requests-per-minute',

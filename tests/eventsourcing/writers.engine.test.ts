@@ -22,15 +22,15 @@ test(
 	options,
 	async () => {
 		await using opened = new AsyncDisposableStack();
-		const folder = opened.use(mkdtempDisposableSync(join(tmpdir(), 'writers-'))).path;
+		const directory = opened.use(mkdtempDisposableSync(join(tmpdir(), 'writers-'))).path;
 		const server = { url, prefix: `test_${randomBytes(4).toString('hex')}_` };
-		const database = await databasesOn(server).open('members', { folder });
+		const database = await databasesOn(server).open('members', { directory });
 		opened.defer(() => database.close());
 		const drop = `drop schema if exists ${server.prefix}members, ${server.prefix}letters cascade`;
 		opened.defer(() => database.exclusive((session) => session.script(drop)));
 		const start = async (name: string) => {
 			const fleet = await run(club, {
-				dataDir: join(folder, name),
+				dataDir: join(directory, name),
 				databases: databasesOn(server),
 				limits: { databaseConnections: 4 },
 				logLevel: 'error',
@@ -77,7 +77,7 @@ test(
 			'events',
 			'verify',
 			'--data',
-			folder,
+			directory,
 		]);
 		assert.match(stdout, /^members: 258 events, intact. Head: members:259:\w{64}\n$/);
 	},

@@ -128,7 +128,7 @@ async function openGateways(
 }
 
 async function dropSchemas(url: string, prefix: string): Promise<void> {
-	const broom = await postgres({ url, layout: 'schema', prefix }).open('broom', { folder: '' });
+	const broom = await postgres({ url, layout: 'schema', prefix }).open('broom', { directory: '' });
 	const drops = ['flotilla_rates', 'broom'].map((name) => `drop schema ${prefix}${name} cascade`);
 	await broom.exclusive((session) => session.script(drops.join(';')));
 	await broom.close();

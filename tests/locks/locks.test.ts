@@ -24,7 +24,7 @@ const times = <T>(length: number, make: (index: number) => T): T[] =>
 const host = nodeHost();
 const migrated = await startInstance();
 await migrated.fleet.close();
-const database = await host.databases.open('notes', { folder: migrated.dataDir });
+const database = await host.databases.open('notes', { directory: migrated.dataDir });
 after(() => database.close().then(() => migrated[Symbol.asyncDispose]()));
 const embedded = new SqlLocks(database, host.clock);
 lockSuite('SQLite', () => embedded);

@@ -24,7 +24,7 @@ const patient = { ttlMs: 120_000, waitMs: 60_000 };
 const postgresPort = (): number => Number(new URL(`${postgresUrl}`).port || 5432);
 const openDatabase = (prefix: string) =>
 	serversOf({ engine: 'PostgreSQL', port: postgresPort(), prefix }).databases.open('notes', {
-		folder: '',
+		directory: '',
 	});
 
 const schemas = new AsyncDisposableStack();
@@ -164,7 +164,8 @@ test('etcd and its client check the certificates of each other', {
 	const { authority: ca, issue } = testAuthority();
 	const { certificate: cert, privateKey: key } = issue('IP:127.0.0.1');
 	const tls = { ca, cert, key };
-	for (const [file, text] of Object.entries(tls)) writeFileSync(`${server.folder}/${file}`, text);
+	for (const [file, text] of Object.entries(tls))
+		writeFileSync(`${server.directory}/${file}`, text);
 	const url = `https://127.0.0.1:${await freePort()}`;
 	const flags = [
 		'--client-cert-auth',

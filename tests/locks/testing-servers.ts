@@ -66,20 +66,20 @@ export const engines: Readonly<Record<string, Engine>> = {
 };
 
 export class LockServer implements AsyncDisposable {
-	readonly folder = mkdtempSync(join(tmpdir(), 'flotilla-locks-'));
+	readonly directory = mkdtempSync(join(tmpdir(), 'flotilla-locks-'));
 	#process: ChildProcess | undefined;
 
 	/** Kills the server if it runs, starts it on the same data, and waits for its first answer. */
 	async start([program = '', ...args]: readonly string[], store: LockStore): Promise<void> {
 		await this.#kill();
-		this.#process = spawn(program, args, { cwd: this.folder, stdio: 'ignore' });
+		this.#process = spawn(program, args, { cwd: this.directory, stdio: 'ignore' });
 		const queues = store.openLocks('probe');
 		await insist(() => queues.list()).finally(() => queues.close());
 	}
 
 	async [Symbol.asyncDispose](): Promise<void> {
 		await this.#kill();
-		rmSync(this.folder, { recursive: true });
+		rmSync(this.directory, { recursive: true });
 	}
 
 	async #kill(): Promise<void> {

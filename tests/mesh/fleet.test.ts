@@ -86,7 +86,7 @@ test('members replicate their databases with the certificates of a mesh', async 
 	);
 	await (await mesh.run('gateway')).client(Products).change({ text: 'a' });
 	await until(() => mesh.heard.includes('changed a'));
-	const identity = await storedIdentity(`${mesh.folder}/products,orders-m0`);
+	const identity = await storedIdentity(`${mesh.directory}/products,orders-m0`);
 	const inspect = () => inspectMembers({ host: mesh.host, members, mesh: identity });
 	await until(async () => (await inspect()).some(({ role }) => role === 'leader'));
 });
@@ -129,7 +129,7 @@ test('without the control plane a process starts from its disk, and no new one j
 	await assert.rejects(mesh.run('gateway-2', { mesh: used }), /used by another process/);
 	await assert.rejects(mesh.run('orders', { mesh: unused }), /names only gateway/);
 	for (const file of ['control/authority/state.json', 'gateway/mesh/member.json']) {
-		assert.equal(statSync(`${mesh.folder}/${file}`).mode & 0o777, 0o600);
+		assert.equal(statSync(`${mesh.directory}/${file}`).mode & 0o777, 0o600);
 	}
 });
 
@@ -138,7 +138,7 @@ test('an expired certificate opens no connection, from its process or to it', as
 	await mesh.run('products');
 	const { clock, network } = mesh.host;
 	const { state } = (
-		await import(`${mesh.folder}/control/authority/state.json`, { with: { type: 'json' } })
+		await import(`${mesh.directory}/control/authority/state.json`, { with: { type: 'json' } })
 	).default;
 	const privateKey = newPrivateKey();
 	const names = { uris: ['spiffe://shop.internal/orders-1'], dnsNames: ['orders.shop.internal'] };

@@ -223,9 +223,9 @@ test('a gateway that also runs services signs only the users who came through it
 
 test('a removed process learns nothing more, and joins again with a new token', async () => {
 	await using own = await TestMesh.open();
-	const { folder, url, token: used } = await own.joining('orders');
+	const { directory, url, token: used } = await own.joining('orders');
 	const start = async (token: string) => {
-		await using member = await joinMesh({ folder, url, token, services: [], host: own.host });
+		await using member = await joinMesh({ directory, url, token, services: [], host: own.host });
 		return member.plane;
 	};
 	const { self, tls } = await start(used);

@@ -99,7 +99,7 @@ function appOf(name: string, heard: string[]) {
 /** A real control plane, and processes of a small app, all in this process. */
 export class TestMesh extends AsyncDisposableStack {
 	control!: ControlPlane;
-	folder = '';
+	directory = '';
 	readonly heard: string[] = [];
 	readonly logs: LogRecord[] = [];
 	readonly host: Host = {
@@ -110,8 +110,8 @@ export class TestMesh extends AsyncDisposableStack {
 
 	static async open(certificateMs?: number): Promise<TestMesh> {
 		const mesh = new TestMesh();
-		mesh.folder = await mkdtemp(`${tmpdir()}/mesh-`);
-		mesh.defer(() => rm(mesh.folder, { recursive: true, force: true }));
+		mesh.directory = await mkdtemp(`${tmpdir()}/mesh-`);
+		mesh.defer(() => rm(mesh.directory, { recursive: true, force: true }));
 		await mesh.serve(0, certificateMs);
 		mesh.defer(() => mesh.control[Symbol.asyncDispose]());
 		return mesh;
@@ -120,7 +120,7 @@ export class TestMesh extends AsyncDisposableStack {
 	async serve(port: number, certificateMs?: number): Promise<void> {
 		const listen = { ...loopback, port };
 		this.control = await serveMesh(policy, {
-			dataDir: `${this.folder}/control`,
+			dataDir: `${this.directory}/control`,
 			contracts,
 			listen,
 			certificateMs,
@@ -129,8 +129,8 @@ export class TestMesh extends AsyncDisposableStack {
 	}
 
 	async joining(...services: string[]) {
-		const folder = `${this.folder}/${++this.#folders}`;
-		return { url: this.control.url, token: await this.control.token(services), folder };
+		const directory = `${this.directory}/${++this.#folders}`;
+		return { url: this.control.url, token: await this.control.token(services), directory };
 	}
 
 	/** @param name The services of the process, and any suffix: `orders,products-2`. */
@@ -140,7 +140,7 @@ export class TestMesh extends AsyncDisposableStack {
 		return this.use(
 			await runInMesh(appOf(name, this.heard), {
 				serve,
-				dataDir: `${this.folder}/${name}`,
+				dataDir: `${this.directory}/${name}`,
 				host: this.host,
 				...options,
 				mesh: options.mesh ?? (await this.joining(...services)),

@@ -62,10 +62,10 @@ describe('xDS', { concurrency: true }, () => {
 
 			const bootstrap = JSON.parse(await readFile(environment.GRPC_XDS_BOOTSTRAP ?? '', 'utf8'));
 			await writeFile(
-				`${mesh.folder}/wrong.json`,
+				`${mesh.directory}/wrong.json`,
 				JSON.stringify({ ...bootstrap, certificate_providers: {} }),
 			);
-			void start({ GRPC_XDS_BOOTSTRAP: `${mesh.folder}/wrong.json` })('products Quote 1');
+			void start({ GRPC_XDS_BOOTSTRAP: `${mesh.directory}/wrong.json` })('products Quote 1');
 			const works = async () =>
 				assert.deepEqual(await ask('products Quote 5'), { 'erp for undefined': 5 });
 			const reason = () => mesh.control.status().processes.find(({ nack }) => nack)?.nack;
@@ -88,7 +88,7 @@ test('an agent serves 1,000 streams, and refuses malformed ones', async () => {
 	const joining = await mesh.joining('erp');
 	mesh.use(await meshAgent('erp', joining));
 	const session = connectHttp2('http://agent', {
-		createConnection: () => connect(`${joining.folder}/xds.sock`),
+		createConnection: () => connect(`${joining.directory}/xds.sock`),
 	});
 	mesh.defer(() => session.destroy());
 	const open = () => session.request({ ':method': 'POST', ':path': adsPath }).resume();

@@ -6,11 +6,11 @@ import { root } from './consumer.ts';
 import { type Running, startInShell } from './running.ts';
 
 /** Returns an environment in which buildah keeps its images in a folder, and is the only builder that works. */
-export function buildahIn(folder: string): NodeJS.ProcessEnv {
-	const storage = join(folder, 'storage.conf');
+export function buildahIn(directory: string): NodeJS.ProcessEnv {
+	const storage = join(directory, 'storage.conf');
 	writeFileSync(
 		storage,
-		`[storage]\ndriver = "vfs"\ngraphroot = "${folder}/images"\nrunroot = "${folder}/run"\n`,
+		`[storage]\ndriver = "vfs"\ngraphroot = "${directory}/images"\nrunroot = "${directory}/run"\n`,
 	);
 	return {
 		...environmentOf(process.execPath),
@@ -28,7 +28,7 @@ export function buildahIn(folder: string): NodeJS.ProcessEnv {
  */
 export async function makeBase(
 	node: string,
-	folder: string,
+	directory: string,
 	env: NodeJS.ProcessEnv,
 ): Promise<number> {
 	const script = `
@@ -43,7 +43,7 @@ export async function makeBase(
 		buildah config --env PATH=/bin --env NODE_EXTRA_CA_CERTS=/etc/authorities.pem $base
 		buildah commit --quiet $base base:1
 		du -sb .`;
-	return bytesOf(await must(script, folder, env));
+	return bytesOf(await must(script, directory, env));
 }
 
 /** Copies a project without its installed packages, and replaces its app by the checkout of the shop. */
@@ -86,19 +86,19 @@ export function shopProject(project: string, to: string): void {
  */
 export async function runReadOnly(
 	image: string,
-	{ folder, env, variables }: { folder: string; env: NodeJS.ProcessEnv; variables: string },
+	{ directory, env, variables }: { directory: string; env: NodeJS.ProcessEnv; variables: string },
 ): Promise<Running & { readonly sizeBytes: number }> {
 	const { User, Env, WorkingDir, Cmd } = JSON.parse(
-		await must(`buildah inspect --type image ${image}`, folder, env),
+		await must(`buildah inspect --type image ${image}`, directory, env),
 	).OCIv1.config;
-	const top = (await must(`buildah mount $(buildah from --quiet ${image})`, folder, env)).trim();
+	const top = (await must(`buildah mount $(buildah from --quiet ${image})`, directory, env)).trim();
 	const sizeBytes = bytesOf(await must('du -sb .', top));
 	const script = `
 		mkdir -p ${top}/dev ${top}/proc; mount --bind ${top} ${top}; cd ${top}
 		mount --bind data data; mount -t tmpfs tmp tmp; mount --rbind /dev dev; mount --rbind /proc proc
 		mount -o remount,bind,ro ${top}
 		exec chroot --userspec=${User} . /usr/bin/env -i -C ${WorkingDir} ${Env.join(' ')} ${variables} ${Cmd.join(' ')}`;
-	return { ...startInShell(`unshare --mount sh -ec '${script}'`, folder, env), sizeBytes };
+	return { ...startInShell(`unshare --mount sh -ec '${script}'`, directory, env), sizeBytes };
 }
 
 function bytesOf(output: string): number {

@@ -12,32 +12,32 @@ import { buildahIn, makeBase, runReadOnly, shopProject } from './image.ts';
 import { startInShell } from './running.ts';
 
 const repository = fileURLToPath(root);
-const folder = join(emptyFolder('new'), 'my-app');
+const directory = join(emptyFolder('new'), 'my-app');
 
 before(async () => {
-	const made = await must(`npx flotilla new ${folder} --json 2>/dev/null`, repository);
+	const made = await must(`npx flotilla new ${directory} --json 2>/dev/null`, repository);
 	const project = JSON.parse(made);
 	assert.equal(project.name, 'my-app');
 	assert.equal(project.packages, 'vendor');
 	assert.ok(project.isInstalled);
-	for (const path of project.files) assert.ok(existsSync(join(folder, path)), path);
+	for (const path of project.files) assert.ok(existsSync(join(directory, path)), path);
 });
 
-after(() => rmSync(dirname(folder), { recursive: true, force: true }));
+after(() => rmSync(dirname(directory), { recursive: true, force: true }));
 
 for (const { name, path } of nodes) {
 	const skip = path === undefined && 'FLOTILLA_NODE_24 is not set: npm run test:all sets it';
 	const env = environmentOf(path ?? '');
 
 	test(`a new project's tests and simulation pass, under ${name}`, { skip }, async () => {
-		assert.match(await must('npm test', folder, env), /pass 3/);
-		assert.match(await must('npm run sim', folder, env), /20 runs[\s\S]*Nothing found/);
+		assert.match(await must('npm test', directory, env), /pass 3/);
+		assert.match(await must('npm run sim', directory, env), /20 runs[\s\S]*Nothing found/);
 	});
 
 	test(`a new project is called while it is developed, under ${name}`, { skip }, async () => {
-		await using dev = startInShell('npm run dev -- --port 0', folder, env);
+		await using dev = startInShell('npm run dev -- --port 0', directory, env);
 		await dev.says(/npx flotilla call cards\.\w+ /);
-		const call = (text: string) => must(`npx flotilla call ${text} --json`, folder, env);
+		const call = (text: string) => must(`npx flotilla call ${text} --json`, directory, env);
 		const card = name.replaceAll(/\W/g, '-').toLowerCase();
 		await call(`cards.topUp '{"card":"${card}","amountMinor":1000}'`);
 		const paid = await call(`cards.pay '{"card":"${card}","amountMinor":350}'`);
@@ -48,7 +48,11 @@ for (const { name, path } of nodes) {
 	test(`a new project runs in production and refuses anonymous calls, under ${name}`, {
 		skip,
 	}, async () => {
-		await using run = startInShell('node_modules/.bin/flotilla run --port 0 --json', folder, env);
+		await using run = startInShell(
+			'node_modules/.bin/flotilla run --port 0 --json',
+			directory,
+			env,
+		);
 		const [, text = ''] = await run.says(/^(\{.*"url".*\})$/m);
 		const { url } = JSON.parse(text);
 		assert.equal((await fetch(`${url}/health/ready`)).status, 200);
@@ -58,8 +62,8 @@ for (const { name, path } of nodes) {
 }
 
 test("a new project's types check, also those of the platform", async () => {
-	await must('npm run check', folder);
-	await must('npx tsc --skipLibCheck false', folder);
+	await must('npm run check', directory);
+	await must('npx tsc --skipLibCheck false', directory);
 });
 
 /** Returns the words of an instruction in a Dockerfile, such as `["node", "app.js"]`. */
@@ -68,7 +72,7 @@ function wordsOf(recipe: string, instruction: RegExp): string[] {
 }
 
 test("the files of the project's image run, and the health check succeeds", async () => {
-	const recipe = readFileSync(join(folder, 'Dockerfile'), 'utf8');
+	const recipe = readFileSync(join(directory, 'Dockerfile'), 'utf8');
 	const [, install = ''] = /^RUN (npm ci .*)$/m.exec(recipe) ?? [];
 	const copied = [...recipe.matchAll(/^COPY (?!--)(?<what>.*) \S+$/gm)].flatMap(
 		({ groups }) => groups?.what?.split(' ') ?? [],
@@ -77,7 +81,7 @@ test("the files of the project's image run, and the health check succeeds", asyn
 	const [, flag, check] = wordsOf(recipe, /^\tCMD (?<words>\[.*\])$/m);
 	const image = emptyFolder('image');
 	try {
-		await must(`cp -r ${copied.join(' ')} ${image}`, folder);
+		await must(`cp -r ${copied.join(' ')} ${image}`, directory);
 		await must(`${install} --prefer-offline --no-audit --no-fund --loglevel=error`, image);
 		const env = environmentOf(process.execPath);
 		await using run = startInShell(`${[command, ...args].join(' ')} --port 0`, image, env);
@@ -96,20 +100,20 @@ test('the image of the shop is small, takes an order as user 1000 on a read-only
 		(process.env.FLOTILLA_BUILDAH === undefined || process.getuid?.() !== 0) &&
 		'needs root, and FLOTILLA_BUILDAH: npm run test:all sets it',
 }, async (t) => {
-	const above = dirname(folder);
+	const above = dirname(directory);
 	const env = buildahIn(above);
 	const baseBytes = await makeBase(process.env.FLOTILLA_NODE_24 ?? process.execPath, above, env);
-	shopProject(folder, join(above, 'shop'));
+	shopProject(directory, join(above, 'shop'));
 	const secrets = ['.env', 'src/.env', 'src/tls.key', 'src/.flotilla'];
 	for (const name of secrets) writeFileSync(join(above, 'shop', name), 'secret');
 	await must(
 		'node_modules/.bin/flotilla image ../shop --tag shop:1 --base localhost/base:1',
-		folder,
+		directory,
 		env,
 	);
 
 	const variables = 'FLOTILLA_HOST=127.0.0.1 FLOTILLA_PORT=0 NODE_DEBUG_NATIVE=COMPILE_CACHE';
-	await using shop = await runReadOnly('shop:1', { folder: above, env, variables });
+	await using shop = await runReadOnly('shop:1', { directory: above, env, variables });
 	const addedMB = Math.round((shop.sizeBytes - baseBytes) / 1e6);
 	t.diagnostic(`${addedMB} MB beyond the base`);
 	assert.ok(addedMB <= 120, `${addedMB} MB`);

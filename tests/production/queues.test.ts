@@ -54,7 +54,7 @@ test('a run that an operator has asked for survives a restart, and so does its s
 		return ended.promise;
 	};
 	const slow = books(1, close, '0 0 29 2 *');
-	const dataDir = join(replay.folder, 'data');
+	const dataDir = join(replay.directory, 'data');
 	await using fleet = await run(slow, { dataDir, logLevel: 'error' });
 	const { token } = JSON.parse(await readFile(join(dataDir, 'operations.json'), 'utf8'));
 	const request = { method: 'POST', headers: { authorization: `Bearer ${token}` } };
@@ -63,7 +63,7 @@ test('a run that an operator has asked for survives a restart, and so does its s
 	while ((await (await fetch(again, request)).text()) === '[]\n');
 	await begun.promise;
 	// The files as a crash would leave them.
-	cpSync(dataDir, join(replay.folder, 'crashed'), { recursive: true });
+	cpSync(dataDir, join(replay.directory, 'crashed'), { recursive: true });
 	ended.resolve();
 	const minutes: number[] = [];
 	const note = () => minutes.push(new Date(replay.clock.wallMs()).getUTCMinutes());

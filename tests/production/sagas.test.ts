@@ -59,7 +59,7 @@ test('a saga whose journal cannot be written tries once a second, and goes on af
 		await s.sleep(5_000);
 		return [await s.step('charge', () => 'charged')];
 	});
-	using file = new DatabaseSync(join(replay.folder, 'data/flows.sqlite'), { timeout: 10_000 });
+	using file = new DatabaseSync(join(replay.directory, 'data/flows.sqlite'), { timeout: 10_000 });
 	await replay.until(() => file.prepare('select 1 from flotilla_saga_steps').all().length > 0);
 	file.exec(`create trigger broken before insert on flotilla_saga_steps
 		begin select raise(abort, 'broken'); end`);

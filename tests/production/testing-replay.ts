@@ -33,12 +33,12 @@ export class Replay implements AsyncDisposable {
 	readonly logs: LogRecord[] = [];
 	readonly sink = { write: (line: LogRecord) => void this.logs.push(line), flush: async () => {} };
 	readonly #fleets: Fleet[] = [];
-	readonly folder: string = mkdtempSync(join(tmpdir(), 'replay-'));
+	readonly directory: string = mkdtempSync(join(tmpdir(), 'replay-'));
 
 	/** @param name The name of the data folder. */
 	async start(app: App, name = 'data', options: Partial<RunOptions> = {}): Promise<Fleet> {
 		const host = { ...nodeHost(), clock: this.clock, logs: this.sink };
-		const fleet = await run(app, { dataDir: join(this.folder, name), host, ...options });
+		const fleet = await run(app, { dataDir: join(this.directory, name), host, ...options });
 		this.#fleets.push(fleet);
 		return fleet;
 	}
@@ -67,6 +67,6 @@ export class Replay implements AsyncDisposable {
 
 	async [Symbol.asyncDispose](): Promise<void> {
 		for (const fleet of this.#fleets.toReversed()) await this.stop(fleet);
-		await rm(this.folder, { recursive: true, force: true });
+		await rm(this.directory, { recursive: true, force: true });
 	}
 }

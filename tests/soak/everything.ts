@@ -43,7 +43,7 @@ setInterval(() => {
 
 try {
 	await using _ = fleet;
-	journal.say(`--minutes ${minutes} --rate ${rate} --seed ${seed}, logs in ${journal.folder}`);
+	journal.say(`--minutes ${minutes} --rate ${rate} --seed ${seed}, logs in ${journal.directory}`);
 	await fleet.open(mailServer.url);
 	await customers.prepare();
 	journal.say(`the console is at ${fleet.consoleUrl}`);
@@ -55,12 +55,12 @@ try {
 } catch (error) {
 	journal.violation(`the soak broke off: ${(error as Error).stack}`);
 }
-const { violations, folder } = journal;
-if (violations.length === 0) rmSync(folder, { recursive: true });
+const { violations, directory } = journal;
+if (violations.length === 0) rmSync(directory, { recursive: true });
 console.log(
 	violations.length === 0
 		? 'PASSED: no acknowledged work is lost or doubled, and no call failed without an excuse.'
-		: `FAILED with ${violations.length} violations. The first: ${violations[0]}\nLogs and telemetry are in ${folder}.`,
+		: `FAILED with ${violations.length} violations. The first: ${violations[0]}\nLogs and telemetry are in ${directory}.`,
 );
 process.exit(violations.length === 0 ? 0 : 1);
 

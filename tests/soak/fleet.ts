@@ -57,7 +57,7 @@ export class Fleet implements AsyncDisposable {
 		add('collector', [
 			'collect',
 			`--port=${collector}`,
-			`--processes=${this.journal.folder}/fleet`,
+			`--processes=${this.journal.directory}/fleet`,
 		]);
 		add('control', [
 			'mesh',

@@ -2,15 +2,15 @@ import { appendFileSync } from 'node:fs';
 
 /** The record of a soak: `soak.log` beside the logs of its processes. */
 export class Journal {
-	readonly folder: string;
+	readonly directory: string;
 	readonly violations: string[] = [];
 
-	constructor(folder: string) {
-		this.folder = folder;
+	constructor(directory: string) {
+		this.directory = directory;
 	}
 
 	note(text: string): void {
-		appendFileSync(`${this.folder}/soak.log`, `${new Date().toISOString()} ${text}\n`);
+		appendFileSync(`${this.directory}/soak.log`, `${new Date().toISOString()} ${text}\n`);
 	}
 
 	/** Notes a line, and prints it. */

@@ -35,7 +35,7 @@ export class Program {
 
 	constructor(journal: Journal, name: string, args: readonly string[], variables: object) {
 		this.name = name;
-		this.data = `${journal.folder}/${args[0] === 'run' ? 'fleet/' : ''}${name}`;
+		this.data = `${journal.directory}/${args[0] === 'run' ? 'fleet/' : ''}${name}`;
 		this.variables = { ...variables };
 		this.#args = [...args, `--data=${this.data}`, '--json'];
 		this.#journal = journal;
@@ -48,7 +48,7 @@ export class Program {
 
 	/** Resolves when the process says that it is ready. */
 	async start(): Promise<void> {
-		const log = openSync(`${this.#journal.folder}/${this.name}.log`, 'a');
+		const log = openSync(`${this.#journal.directory}/${this.name}.log`, 'a');
 		const child = spawnWithUs([process.execPath, flotilla, ...this.#args], {
 			env: { ...process.env, ...this.variables },
 			stdio: ['ignore', 'pipe', log],
@@ -82,9 +82,9 @@ export class Program {
 
 	measure(): void {
 		try {
-			const folder = `/proc/${this.processId}`;
-			const [, kib] = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`${folder}/status`, 'utf8')) ?? [];
-			const descriptors = readdirSync(`${folder}/fd`).length;
+			const directory = `/proc/${this.processId}`;
+			const [, kib] = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`${directory}/status`, 'utf8')) ?? [];
+			const descriptors = readdirSync(`${directory}/fd`).length;
 			const usage = { atMs: performance.now(), memoryMiB: Number(kib) / 1_024, descriptors };
 			if (kib !== undefined) this.lives.at(-1)?.push(usage);
 		} catch {

@@ -15,8 +15,12 @@ import { run } from 'flotilla/run';
 import { logBody, postLogs, runStock, Stock, scratch, until } from './testing-telemetry.ts';
 
 test('the collector takes bodies up to its limits, and keeps nothing of a refused request', async () => {
-	using folder = scratch();
-	await using collector = await openCollector({ folder: folder.path, port: 0, token: 'secret' });
+	using directory = scratch();
+	await using collector = await openCollector({
+		directory: directory.path,
+		port: 0,
+		token: 'secret',
+	});
 	const gzip = { 'content-encoding': 'gzip' };
 	const refused = logBody('refused');
 	for (const [wanted, body, headers] of [
@@ -41,27 +45,27 @@ test('the collector takes bodies up to its limits, and keeps nothing of a refuse
 		(await collector.store.logs({})).rows.map(({ message }) => message),
 		['unpacked', 'packed'],
 	);
-	await assert.rejects(openCollector({ folder: folder.path, port: 0 }), {
+	await assert.rejects(openCollector({ directory: directory.path, port: 0 }), {
 		code: 'FLOTILLA_LOCKED',
 	});
 });
 
 test('a collector closes its folder to other users, and refuses one that they share', async () => {
-	using folder = scratch();
-	chmodSync(folder.path, 0o755);
-	await (await openCollector({ folder: folder.path, port: 0 })).close();
-	assert.equal(statSync(folder.path).mode & 0o777, 0o700);
+	using directory = scratch();
+	chmodSync(directory.path, 0o755);
+	await (await openCollector({ directory: directory.path, port: 0 })).close();
+	assert.equal(statSync(directory.path).mode & 0o777, 0o700);
 	using shared = scratch();
 	writeFileSync(join(shared.path, 'console-token'), 'planted');
 	chmodSync(shared.path, 0o777);
-	await assert.rejects(openCollector({ folder: shared.path, port: 0 }), {
+	await assert.rejects(openCollector({ directory: shared.path, port: 0 }), {
 		code: 'FLOTILLA_DISK_DENIED',
 	});
 });
 
 test('unfinished bodies of an address are bounded, and free their room when they break', async () => {
-	using folder = scratch();
-	await using collector = await openCollector({ folder: folder.path, port: 0 });
+	using directory = scratch();
+	await using collector = await openCollector({ directory: directory.path, port: 0 });
 	const part = Buffer.alloc(4_000_000, ' ');
 	const sockets = Array.from({ length: 8 }, () =>
 		connect(collector.listener.address).on('error', () => {}),
@@ -82,8 +86,8 @@ test('unfinished bodies of an address are bounded, and free their room when they
 });
 
 test('one port serves OTLP by HTTP, OTLP by gRPC, and a gateway that starts at the first visit', async (t) => {
-	using folder = scratch();
-	await using collector = await openCollector({ folder: folder.path, port: 0 });
+	using directory = scratch();
+	await using collector = await openCollector({ directory: directory.path, port: 0 });
 	const client = new Client(new URL(collector.url).host, credentials.createInsecure(), {
 		'grpc.default_compression_algorithm': 2,
 	});
@@ -109,14 +113,18 @@ test('one port serves OTLP by HTTP, OTLP by gRPC, and a gateway that starts at t
 	);
 	const visit = fetch(`${collector.url}/v1/stock/tea`);
 	await collector.visited;
-	await using fleet = await runStock(folder.path, collector.feature);
+	await using fleet = await runStock(directory.path, collector.feature);
 	await using _ = await gateway(fleet, { listener: collector.listener, docs: false });
 	assert.ok((await visit).ok);
 });
 
 test('no request of HTTP/2 that ends together with its headers ends the collector', async () => {
-	using folder = scratch();
-	await using collector = await openCollector({ folder: folder.path, port: 0, token: 'secret' });
+	using directory = scratch();
+	await using collector = await openCollector({
+		directory: directory.path,
+		port: 0,
+		token: 'secret',
+	});
 	const frame = (type: number, flags: number, stream: number, body: readonly number[]) =>
 		Buffer.from([0, 0, body.length, type, flags, 0, 0, 0, stream, ...body]);
 	const text = (one: string) => [one.length, ...Buffer.from(one)];
@@ -141,10 +149,14 @@ test('no request of HTTP/2 that ends together with its headers ends the collecto
 });
 
 test('telemetry waits for a collector that is away, and tells failures from refusals', async () => {
-	using folder = scratch();
+	using directory = scratch();
 	// A port whose connections break, until it leads to a collector.
 	await using door = await listen({ port: 0 });
-	await using collector = await openCollector({ folder: folder.path, port: 0, token: 'secret' });
+	await using collector = await openCollector({
+		directory: directory.path,
+		port: 0,
+		token: 'secret',
+	});
 	const records: LogRecord[] = [];
 	door.attach((socket) => {
 		const end = () => socket.destroy();
@@ -156,7 +168,7 @@ test('telemetry waits for a collector that is away, and tells failures from refu
 				.pipe(socket);
 	});
 	const telemetry = openTelemetry({ url: door.url, headers: { authorization: 'Bearer secret' } });
-	await using fleet = await runStock(folder.path, telemetry, records);
+	await using fleet = await runStock(directory.path, telemetry, records);
 	for (const sku of ['tea', 'none', 'bug'])
 		await fleet
 			.client(Stock)
@@ -178,9 +190,9 @@ test('telemetry waits for a collector that is away, and tells failures from refu
 });
 
 test('a collector that never answers holds up neither calls nor the end of a process', async () => {
-	using folder = scratch();
+	using directory = scratch();
 	await using silent = await listen({ port: 0 });
-	await using fleet = await runStock(folder.path, openTelemetry({ url: silent.url }));
+	await using fleet = await runStock(directory.path, openTelemetry({ url: silent.url }));
 	await new Promise<void>((resolve) =>
 		silent.attach((socket) => resolve(void socket.on('error', () => {}).unref())),
 	);
@@ -188,11 +200,14 @@ test('a collector that never answers holds up neither calls nor the end of a pro
 });
 
 test('an app keeps its telemetry though port and folder are taken, and tells of lines that it drops', async () => {
-	using folder = scratch();
+	using directory = scratch();
 	await using taken = await listen({ port: 0 });
-	writeFileSync(join(folder.path, 'file'), '');
-	const own = embeddedCollector({ folder: join(folder.path, 'file'), port: taken.address.port });
-	await using fleet = await runStock(folder.path, own.feature);
+	writeFileSync(join(directory.path, 'file'), '');
+	const own = embeddedCollector({
+		directory: join(directory.path, 'file'),
+		port: taken.address.port,
+	});
+	await using fleet = await runStock(directory.path, own.feature);
 	const { store, url } = own.collector ?? assert.fail();
 	assert.notEqual(url, taken.url);
 	for (let count = 0; count < 1_500; count++) fleet.telemetry.log('info', 'chatter');
@@ -205,14 +220,14 @@ test('an app keeps its telemetry though port and folder are taken, and tells of 
 });
 
 test('an impossible SLO, URL or header is refused', async () => {
-	using folder = scratch();
+	using directory = scratch();
 	const Bad = contract('bad', {
 		version: 1,
 		queries: { get: { slo: { latencyMs: 300, target: 99 } } },
 	});
 	const bad = app('bad', [service(Bad, () => ({ queries: { get: () => {} } }))]);
 	await assert.rejects(
-		run(bad, { dataDir: folder.path }),
+		run(bad, { dataDir: directory.path }),
 		/bad@1\/get is invalid.*between 0 and 1/,
 	);
 	for (const options of [
@@ -226,8 +241,8 @@ test('an impossible SLO, URL or header is refused', async () => {
 
 test('connections and searches beyond their limits are refused, until others end', async (t) => {
 	t.mock.property(limits, 'connections', 4);
-	using folder = scratch();
-	await using collector = await openCollector({ folder: folder.path, port: 0 });
+	using directory = scratch();
+	await using collector = await openCollector({ directory: directory.path, port: 0 });
 	const sockets = [1, 2].map(() => connect(collector.listener.address));
 	await Promise.all(sockets.map((socket) => once(socket, 'connect')));
 	await assert.rejects(postLogs(collector.url, '{}'));

@@ -9,16 +9,16 @@ import type { Output } from '@flotilla/opentelemetry/queries';
 import { RunningCommand } from '../../packages/cli/src/run/testing-running-command.ts';
 import { logBody, postLogs, scratch } from './testing-telemetry.ts';
 
-const collect = (folder: string) =>
-	new RunningCommand({ folder }, 'collect', '--data', '.', '--port', '0', '--json');
+const collect = (directory: string) =>
+	new RunningCommand({ directory }, 'collect', '--data', '.', '--port', '0', '--json');
 const started = async (command: RunningCommand): Promise<{ url: string; processId: number }> =>
 	JSON.parse(await command.says('stdout', /^.*\n/));
 
 test('kill -9 during writes loses nothing that the collector has acknowledged', async () => {
-	using folder = scratch();
+	using directory = scratch();
 	const acknowledged: string[] = [];
 	for (const killAt of [40, 130]) {
-		await using command = collect(folder.path);
+		await using command = collect(directory.path);
 		const { url, processId } = await started(command);
 		const send = async (): Promise<never> => {
 			for (;;) {
@@ -31,13 +31,16 @@ test('kill -9 during writes loses nothing that the collector has acknowledged', 
 		await command.ended();
 		assert.equal(command.stderr, '');
 	}
-	await using store = await openStore({ folder: join(folder.path, 'telemetry'), readOnly: true });
+	await using store = await openStore({
+		directory: join(directory.path, 'telemetry'),
+		readOnly: true,
+	});
 	const kept = new Set((await store.logs({})).rows.map(({ message }) => message));
 	assert.deepEqual(
 		acknowledged.filter((text) => !kept.has(text)),
 		[],
 	);
-	using database = new DatabaseSync(join(folder.path, 'telemetry/telemetry.db'));
+	using database = new DatabaseSync(join(directory.path, 'telemetry/telemetry.db'));
 	assert.equal(database.prepare('pragma integrity_check').get()?.integrity_check, 'ok');
 });
 
@@ -46,10 +49,10 @@ const skip = spawnSync('prlimit', ['--version']).status !== 0 && 'needs prlimit'
 test('when the disk takes no more, the collector goes on with one warning, and its file stays whole', {
 	skip,
 }, async () => {
-	using folder = scratch();
-	await using command = collect(folder.path);
+	using directory = scratch();
+	await using command = collect(directory.path);
 	const { url, processId } = await started(command);
-	const token = readFileSync(join(folder.path, 'telemetry/console-token'), 'utf8').trim();
+	const token = readFileSync(join(directory.path, 'telemetry/console-token'), 'utf8').trim();
 	// OTLP cannot reuse a connection of the console.
 	const messages = async (): Promise<string[]> => {
 		const response = await fetch(`${url}/api/v1/logs`, {
@@ -64,7 +67,7 @@ test('when the disk takes no more, the collector goes on with one warning, and i
 	assert.deepEqual(await messages(), Array(5).fill('after'));
 	assert.equal(await command.stop('SIGTERM'), 0);
 	assert.equal(command.stderr.match(/stays in memory/g)?.length, 1);
-	await using store = await openStore({ folder: join(folder.path, 'telemetry') });
+	await using store = await openStore({ directory: join(directory.path, 'telemetry') });
 	assert.deepEqual(
 		(await store.logs({})).rows.map(({ message }) => message),
 		['before'],

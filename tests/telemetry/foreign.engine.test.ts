@@ -25,9 +25,9 @@ for (const [name, skip, command, ...args] of [
 	test(`OpenTelemetry's SDK in ${name} appears on the map, with its trace, line and metrics`, {
 		skip,
 	}, async () => {
-		using folder = scratch();
-		await using collector = await openCollector({ folder: folder.path, port: 0 });
-		await using fleet = await runStock(folder.path, collector.feature);
+		using directory = scratch();
+		await using collector = await openCollector({ directory: directory.path, port: 0 });
+		await using fleet = await runStock(directory.path, collector.feature);
 		await using api = await gateway(fleet, { port: 0, docs: false });
 		const env = {
 			OTEL_SERVICE_NAME: 'foreign',
@@ -76,7 +76,7 @@ print(MessageToJson(Request.FromString(sys.stdin.buffer.read())))`;
 }
 
 test("OpenTelemetry's own messages read what the exporter sends", { skip: noPython }, async () => {
-	using folder = scratch();
+	using directory = scratch();
 	const bodies = new Map<unknown, Buffer[]>();
 	await using server = createServer(async (request, response) => {
 		bodies.set(request.url, [...(bodies.get(request.url) ?? []), await buffer(request)]);
@@ -84,7 +84,7 @@ test("OpenTelemetry's own messages read what the exporter sends", { skip: noPyth
 	}).listen(0, '127.0.0.1');
 	await once(server, 'listening');
 	const fleet = await runStock(
-		folder.path,
+		directory.path,
 		openTelemetry({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }),
 	);
 	await assert.rejects(fleet.client(Stock).count({ sku: 'bug' }));

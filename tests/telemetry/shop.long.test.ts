@@ -45,7 +45,7 @@ function wholeTrace(store: Store, traceId: string, last: RegExp, failed = false)
 }
 
 test("in one process, an order's trace reaches its receipt over kill -9", async () => {
-	using folder = scratch();
+	using directory = scratch();
 	let status = 503;
 	await using mail = createServer((_, response) => response.writeHead(status).end()).listen(
 		0,
@@ -58,14 +58,15 @@ test("in one process, an order's trace reaches its receipt over kill -9", async 
 		SHOP_MAIL_URL: `http://127.0.0.1:${(mail.address() as AddressInfo).port}`,
 	};
 	const start = () =>
-		new RunningCommand({ folder: folder.path, variables }, 'run', source('main.ts'));
-	const open = () => openStore({ folder: join(folder.path, 'data/telemetry'), readOnly: true });
+		new RunningCommand({ directory: directory.path, variables }, 'run', source('main.ts'));
+	const open = () =>
+		openStore({ directory: join(directory.path, 'data/telemetry'), readOnly: true });
 	await using first = start();
 	const traceId = await order(await first.url());
 	await using store = await until(() => open().catch(() => undefined));
 	await until(() => store.status({}).catch(() => undefined));
 	await wholeTrace(store, traceId, /receipt/, true);
-	process.kill(Number(readFileSync(join(folder.path, 'data/pid'), 'utf8')), 'SIGKILL');
+	process.kill(Number(readFileSync(join(directory.path, 'data/pid'), 'utf8')), 'SIGKILL');
 	await first.ended();
 	status = 200;
 	await using _second = start();
@@ -83,17 +84,20 @@ test("in one process, an order's trace reaches its receipt over kill -9", async 
 });
 
 test("in four processes, an order's trace reaches its last delivery over a restart", async (t) => {
-	using folder = scratch();
-	await using collector = await openCollector({ folder: join(folder.path, 'telemetry'), port: 0 });
+	using directory = scratch();
+	await using collector = await openCollector({
+		directory: join(directory.path, 'telemetry'),
+		port: 0,
+	});
 	await using running = new AsyncDisposableStack();
 	const { store } = collector;
-	const start = starter(folder.path, collector.url, running);
+	const start = starter(directory.path, collector.url, running);
 	await Promise.all([start('users,products'), start('orders')]);
 	const [gateway, payments] = await Promise.all([start('none'), start('payments')]);
 	const ports = () =>
 		['users,products', 'orders', 'payments', 'none'].map(
 			(data): string =>
-				JSON.parse(readFileSync(join(folder.path, data, 'operations.json'), 'utf8')).url,
+				JSON.parse(readFileSync(join(directory.path, data, 'operations.json'), 'utf8')).url,
 		);
 	for (const url of ports()) await until(async () => (await fetch(`${url}/health/ready`)).ok);
 	await payments.command.stop('SIGTERM');
@@ -118,7 +122,7 @@ test("in four processes, an order's trace reaches its last delivery over a resta
 			);
 			assert.deepEqual([status, stdout + stderr], [0, '']);
 		}
-		const count = await scrape(folder.path, ports(), running);
+		const count = await scrape(directory.path, ports(), running);
 		for (const query of [
 			'process_cpu_time_seconds_total > 0',
 			'v8js_memory_heap_used_bytes > 0',
@@ -133,9 +137,9 @@ test("in four processes, an order's trace reaches its last delivery over a resta
 });
 
 /** Makes a function that starts some services of the shop, and enters them in the registry. */
-function starter(folder: string, telemetry: string, running: AsyncDisposableStack) {
+function starter(directory: string, telemetry: string, running: AsyncDisposableStack) {
 	const instances: Record<string, object[]> = {};
-	const registry = join(folder, 'registry.json');
+	const registry = join(directory, 'registry.json');
 	const config = {
 		app: source('app-by-events.ts'),
 		registry,
@@ -143,7 +147,7 @@ function starter(folder: string, telemetry: string, running: AsyncDisposableStac
 		fleetToken: 'the secret of this test',
 	};
 	writeFileSync(
-		join(folder, 'config.mjs'),
+		join(directory, 'config.mjs'),
 		`import { customerTokens } from ${JSON.stringify(source('customer-tokens.ts'))};
 		export default { ...${JSON.stringify(config)}, auth: { verifier: customerTokens } };`,
 	);
@@ -158,7 +162,7 @@ function starter(folder: string, telemetry: string, running: AsyncDisposableStac
 			'--telemetry',
 			telemetry,
 		];
-		const command = running.use(new RunningCommand({ folder }, 'run', ...args, '--json'));
+		const command = running.use(new RunningCommand({ directory }, 'run', ...args, '--json'));
 		const { url, address } = JSON.parse(await command.says('stdout', /^.*\n/));
 		for (const name of address ? serve.split(',') : [])
 			instances[name] = [{ host: '127.0.0.1', port: Number(address.split(':')[1]) }];

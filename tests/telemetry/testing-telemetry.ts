@@ -46,13 +46,13 @@ const stock = service(Stock, ({ log }) => ({
 
 /** Runs a small app. Its log goes to `records`. */
 export function runStock(
-	folder: string,
+	directory: string,
 	telemetry: FeatureFactory,
 	records: LogRecord[] = [],
 ): ReturnType<typeof run> {
 	const logs = { write: (record: LogRecord) => void records.push(record), flush: async () => {} };
 	return run(app('depot', [stock]), {
-		dataDir: join(folder, 'app'),
+		dataDir: join(directory, 'app'),
 		telemetry,
 		host: { ...nodeHost(), logs },
 	});

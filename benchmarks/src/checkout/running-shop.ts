@@ -37,19 +37,19 @@ export interface RunningShop {
 export async function startShop(kind: ShopKind): Promise<RunningShop> {
 	await using opened = new AsyncDisposableStack();
 	const { scratch, database } = await openScratch(opened, kind.onPostgres ?? false);
-	const { folder } = scratch;
+	const { directory } = scratch;
 	const names = [...services, 'gateway'].flatMap((name) => [name, `${name}-node`]);
 	const ports = await freePorts(names.length);
 	const port = ports[names.indexOf('gateway')] ?? 0;
 	const operatorToken = randomBytes(32).toString('base64url');
-	const catalogueFile = join(folder, 'catalogue.json');
+	const catalogueFile = join(directory, 'catalogue.json');
 	await writeFile(catalogueFile, JSON.stringify(catalogue));
 	const start = (serve: readonly string[]): ChildProcess => {
 		const env = {
 			...process.env,
 			STORE_SERVE: serve.join(','),
 			STORE_PORTS: names.map((name, index) => `${name}=${ports[index]}`).join(','),
-			STORE_DATA: join(folder, serve.join('-')),
+			STORE_DATA: join(directory, serve.join('-')),
 			...(database && { STORE_DATABASE: database.url }),
 			STORE_CATALOGUE: catalogueFile,
 			STORE_OPERATOR_TOKEN: operatorToken,
@@ -57,7 +57,7 @@ export async function startShop(kind: ShopKind): Promise<RunningShop> {
 		};
 		return spawnWithUs(kind.command, { env, stdio: ['ignore', 'ignore', 'inherit'] });
 	};
-	for (const serve of kind.processes) await mkdir(join(folder, serve.join('-')));
+	for (const serve of kind.processes) await mkdir(join(directory, serve.join('-')));
 	const startMs = performance.now();
 	const children = kind.processes.map(start);
 	const client = new HttpClient(port);
@@ -85,7 +85,7 @@ export async function startShop(kind: ShopKind): Promise<RunningShop> {
 		},
 		rows: async (service, sql) => {
 			if (database !== undefined) return rowsAt(database.url, service, sql);
-			const file = join(folder, service, `${service}.sqlite`);
+			const file = join(directory, service, `${service}.sqlite`);
 			using sqlite = new DatabaseSync(file, { readOnly: true });
 			return sqlite.prepare(sql).all();
 		},

@@ -18,12 +18,12 @@ export interface Way {
 }
 
 export async function open(
-	folder: string,
+	directory: string,
 	{ command, databases, isSpread }: Way,
 ): Promise<Subject<number>> {
 	await using opening = new AsyncDisposableStack();
 	const start = async (name: string, options: object): Promise<ServerChild> => {
-		const option = JSON.stringify({ dataDir: `${folder}/${name}`, ...options });
+		const option = JSON.stringify({ dataDir: `${directory}/${name}`, ...options });
 		return opening.adopt(await forkServer(import.meta.resolve('./store.ts'), option), (one) =>
 			one.kill(),
 		);
@@ -36,7 +36,7 @@ export async function open(
 		const registry = staticRegistry({
 			store: servers.map(({ port }) => ({ host: '127.0.0.1', port })),
 		});
-		const options = { dataDir: `${folder}/${name}`, serve: [], transport: { token, registry } };
+		const options = { dataDir: `${directory}/${name}`, serve: [], transport: { token, registry } };
 		return opened.use(await run(stores, { ...options, logLevel: 'error' })).client(Store);
 	};
 	const client = await clientOf('callers', group && isSpread ? group.servers : [leader]);

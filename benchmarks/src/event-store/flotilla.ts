@@ -83,7 +83,7 @@ export async function open({ use, ...scratch }: StoreOptions): Promise<FlotillaS
 				if (!closing.signal.aborted) throw error;
 			}),
 		rebuild: async () => {
-			await askForRebuild(scratch.folder);
+			await askForRebuild(scratch.directory);
 			// The route for the progress also reads the log, which would slow the build down.
 			while (
 				(await count(sql`select count(*) as count from flotilla_views where state = 'building'`)) >
@@ -103,8 +103,8 @@ export async function open({ use, ...scratch }: StoreOptions): Promise<FlotillaS
 }
 
 /** Does the same as `flotilla events rebuild sales`. */
-async function askForRebuild(folder: string): Promise<void> {
-	const { url, token } = JSON.parse(await readFile(join(folder, 'operations.json'), 'utf8'));
+async function askForRebuild(directory: string): Promise<void> {
+	const { url, token } = JSON.parse(await readFile(join(directory, 'operations.json'), 'utf8'));
 	const headers = { authorization: `Bearer ${token}` };
 	const response = await fetch(`${url}/events/rebuild?projection=sales`, {
 		method: 'POST',

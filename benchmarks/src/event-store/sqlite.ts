@@ -4,8 +4,8 @@ import { DatabaseSync } from 'node:sqlite';
 import { setImmediate } from 'node:timers/promises';
 import type { Appender, Line, StoreOptions } from './event-store.ts';
 
-export async function open({ folder }: StoreOptions): Promise<Appender> {
-	const database = new DatabaseSync(join(folder, 'events.sqlite'));
+export async function open({ directory }: StoreOptions): Promise<Appender> {
+	const database = new DatabaseSync(join(directory, 'events.sqlite'));
 	database.exec(`
 		pragma journal_mode = wal; pragma synchronous = full;
 		create table events (position integer primary key, stream text, version integer, data text, unique (stream, version))`);

@@ -17,7 +17,7 @@ export async function raceWriters({ module }: System, goesOn: (appends: number) 
 	const { open } = (await import(module)) as StoreModule;
 	const instance = async (name: string) =>
 		opened.adopt(
-			await open({ ...scratch, folder: join(scratch.folder, name), use: 'replays' }),
+			await open({ ...scratch, directory: join(scratch.directory, name), use: 'replays' }),
 			(one) => one.close(),
 		);
 	const [first, second] = [await instance('first'), await instance('second')];

@@ -33,8 +33,10 @@ export async function serve(option: string): Promise<MeasuredServer> {
 		commands: { basket: (input) => quotes.basket(input) },
 	}));
 	const dataDir = processFolder();
-	const folder = join(dataDir, 'telemetry');
-	const kept = option === 'kept' && { telemetry: embeddedCollector({ folder, port: 0 }).feature };
+	const directory = join(dataDir, 'telemetry');
+	const kept = option === 'kept' && {
+		telemetry: embeddedCollector({ directory, port: 0 }).feature,
+	};
 	const fleet = await run(app('gateway', [quoting]), { dataDir, logLevel: 'error', ...kept });
 	const { address } = await gateway(fleet, {
 		port: 0,
@@ -57,7 +59,7 @@ export async function serve(option: string): Promise<MeasuredServer> {
 			assert.ok(served.length > 0 && called.length > 0, 'spans of the gateway and of the call');
 			if (!kept) return;
 			await fleet.close();
-			await using store = await openStore({ folder });
+			await using store = await openStore({ directory });
 			const { rows } = await store.operations({ operation: 'quotes@1/quote' });
 			assert.ok((rows[0]?.calls ?? 0) >= quotes.runs, 'the store counts every call');
 		},

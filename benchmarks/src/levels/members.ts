@@ -9,7 +9,7 @@ import { latencies } from './distance.ts';
 
 /** Reads at one level from three real members. */
 export async function readsAt(
-	folder: string,
+	directory: string,
 	consistency: Consistency,
 	trials: number,
 ): Promise<Subject<number | undefined>> {
@@ -19,7 +19,7 @@ export async function readsAt(
 	let runs = 0;
 	const starting = Object.keys(members).map((member) =>
 		run(sums, {
-			dataDir: join(folder, member),
+			dataDir: join(directory, member),
 			logLevel: 'error',
 			transport: { token: 'the token of this benchmark' },
 			databases: replicated({ member, members }),

@@ -9,12 +9,12 @@ export const timeoutMs = 60_000;
 /** Runs an app with its databases in this place. */
 export function runWithScratch(
 	app: App,
-	{ folder, databaseUrl }: Scratch,
+	{ directory, databaseUrl }: Scratch,
 	options: Partial<RunOptions> = {},
 ): Promise<Fleet> {
 	return run(app, {
 		...options,
-		dataDir: folder,
+		dataDir: directory,
 		logLevel: 'error',
 		...(databaseUrl && { databases: postgres({ url: databaseUrl, layout: 'schema' }) }),
 	});

@@ -7,7 +7,7 @@ import type { Subject } from '../harness/subject.ts';
 /** The place where a subject keeps its data. */
 export interface Scratch {
 	/** An empty folder. */
-	readonly folder: string;
+	readonly directory: string;
 	/** An empty database on the shared PostgreSQL server, if the subject wants one. */
 	readonly databaseUrl?: string;
 }
@@ -37,17 +37,17 @@ export async function startWithScratch<Answer>(
 
 /** Makes a place that lasts as long as `opened`. */
 export async function openScratch(opened: AsyncDisposableStack, onPostgres: boolean) {
-	const folder = await mkdtemp(join(tmpdir(), 'flotilla-bench-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'flotilla-bench-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const database = onPostgres
 		? await (await import('../checkout/postgres-server.ts')).newDatabase(opened)
 		: undefined;
-	return { scratch: { folder, ...(database && { databaseUrl: database.url }) }, database };
+	return { scratch: { directory, ...(database && { databaseUrl: database.url }) }, database };
 }
 
 /** Makes an empty folder that lasts as long as this process. */
 export function processFolder(): string {
-	const folder = mkdtempSync(join(tmpdir(), 'flotilla-bench-'));
-	process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-	return folder;
+	const directory = mkdtempSync(join(tmpdir(), 'flotilla-bench-'));
+	process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
+	return directory;
 }

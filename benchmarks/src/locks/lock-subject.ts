@@ -60,7 +60,7 @@ export async function lockSubject(
 /** Returns the URL of the server when it answers. */
 async function startServer(
 	store: 'Redis' | 'etcd',
-	{ folder }: Scratch,
+	{ directory }: Scratch,
 	opened: AsyncDisposableStack,
 ): Promise<string> {
 	const port = await freePort();
@@ -70,7 +70,7 @@ async function startServer(
 		etcd: `etcd --listen-client-urls ${url} --advertise-client-urls ${url} --listen-peer-urls http://127.0.0.1:0`,
 	};
 	const server = spawnIn(opened, commands[store].split(' '), {
-		cwd: folder,
+		cwd: directory,
 		stdio: ['ignore', 'pipe', 'ignore'],
 	});
 	if (store === 'etcd') await whenAnswering(port, '/health', 30_000, { status: 200 });

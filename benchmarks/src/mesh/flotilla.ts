@@ -16,7 +16,7 @@ const listen = { host: '127.0.0.1', port: 0 };
 /** Starts a control plane, and gives both sides of a subject the way into its mesh as their option. */
 export async function withControlPlane(options: EchoOptions): Promise<Subject<Message>> {
 	await using opened = new AsyncDisposableStack();
-	const { folder } = (await openScratch(opened, false)).scratch;
+	const { directory } = (await openScratch(opened, false)).scratch;
 	const external = Array.from({ length: 999 }, (_, index) => `other-${index}`);
 	const allow = [...external, 'gateway'].map((from) => ({
 		from,
@@ -26,13 +26,13 @@ export async function withControlPlane(options: EchoOptions): Promise<Subject<Me
 	const { url, token } = opened.use(
 		await serveMesh(
 			{ domain: 'bench.internal', external, allow },
-			{ dataDir: `${folder}/control`, contracts: [EchoService], listen },
+			{ dataDir: `${directory}/control`, contracts: [EchoService], listen },
 		),
 	);
 	const joining = async (name: string) => ({
 		url,
 		token: await token([name]),
-		folder: `${folder}/${name}`,
+		directory: `${directory}/${name}`,
 	});
 	const option = JSON.stringify({ echo: await joining('echo'), gateway: await joining('gateway') });
 	const subject = await echoSubject({ ...options, option });
@@ -45,7 +45,7 @@ export async function serve(option: string): Promise<MeasuredServer> {
 	const mesh = JSON.parse(option).echo;
 	const fleet = await runInMesh(echoes, {
 		mesh,
-		dataDir: mesh.folder,
+		dataDir: mesh.directory,
 		serve: ['echo'],
 		transport: { listen },
 		logLevel: 'warn',
@@ -57,7 +57,7 @@ export async function connect(_port: number, option: string): Promise<EchoClient
 	const mesh = JSON.parse(option).gateway;
 	const fleet = await runInMesh(echoes, {
 		mesh,
-		dataDir: mesh.folder,
+		dataDir: mesh.directory,
 		serve: [],
 		logLevel: 'warn',
 	});
@@ -69,5 +69,7 @@ export async function connect(_port: number, option: string): Promise<EchoClient
 export async function certificatesOf(name: string, option: string): Promise<Buffer[]> {
 	const joining = JSON.parse(option)[name];
 	await using _agent = await meshAgent(name, joining);
-	return ['authorities', 'identity'].map((file) => readFileSync(`${joining.folder}/${file}.pem`));
+	return ['authorities', 'identity'].map((file) =>
+		readFileSync(`${joining.directory}/${file}.pem`),
+	);
 }

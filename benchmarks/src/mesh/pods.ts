@@ -8,32 +8,32 @@ import { kubectl, startControlPlane } from '../scaling/control-plane.ts';
 /** Joins a mesh with tokens of service accounts, which a real API server of Kubernetes makes and reviews. */
 export async function joinPods(): Promise<void> {
 	await using opened = new AsyncDisposableStack();
-	const { folder } = (await openScratch(opened, false)).scratch;
-	await startControlPlane(opened, folder);
+	const { directory } = (await openScratch(opened, false)).scratch;
+	await startControlPlane(opened, directory);
 	const tokenOf = async (line: string) =>
 		(await execute(`kubectl create token ${line}`.split(' '))).stdout;
 	for (const account of ['mesh', 'orders', 'orders -n kube-system'])
 		await kubectl(`create serviceaccount ${account}`);
-	await writeFile(`${folder}/token`, await tokenOf('mesh'));
-	await copyFile(`${folder}/apiserver.crt`, `${folder}/ca.crt`);
-	const [api = ''] = /https:\S+/.exec(await readFile(`${folder}/kubeconfig`, 'utf8')) ?? [];
+	await writeFile(`${directory}/token`, await tokenOf('mesh'));
+	await copyFile(`${directory}/apiserver.crt`, `${directory}/ca.crt`);
+	const [api = ''] = /https:\S+/.exec(await readFile(`${directory}/kubeconfig`, 'utf8')) ?? [];
 	const { url } = opened.use(
 		await serveMesh(
 			{ domain: 'shop.internal', allow: [], external: ['orders'] },
 			{
-				dataDir: `${folder}/control`,
+				dataDir: `${directory}/control`,
 				contracts: [],
 				listen: { host: '127.0.0.1', port: 0 },
 				logLevel: 'error',
-				kubernetes: { namespace: 'default', url: api, folder },
+				kubernetes: { namespace: 'default', url: api, directory },
 			},
 		),
 	);
 	const joining = {
 		url,
-		token: `${folder}/pod-token`,
-		authorities: `${folder}/control/authority/authorities.pem`,
-		folder: `${folder}/pod`,
+		token: `${directory}/pod-token`,
+		authorities: `${directory}/control/authority/authorities.pem`,
+		directory: `${directory}/pod`,
 	};
 	for (const [account, expected] of Object.entries({
 		orders: 'FLOTILLA_UNAUTHENTICATED',

@@ -18,21 +18,21 @@ export class ShopProcesses extends AsyncDisposableStack {
 	/** The end of all logs. */
 	log = '';
 	killControlPlane = async (): Promise<void> => {};
-	#folder = '';
+	#directory = '';
 	#serve: readonly string[] = [];
 
 	async start(certificateSeconds: number): Promise<void> {
-		const { folder } = (await openScratch(this, false)).scratch;
-		this.#folder = folder;
+		const { directory } = (await openScratch(this, false)).scratch;
+		this.#directory = directory;
 		const [control = '', python = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
 		await this.changePolicy((policy) => policy);
 		// Without the rates, which would refuse the load, and with the registry of the mesh.
 		const config = `import c from '${shop}/fleet.config.ts'; export default { app: '${shop}/fleet.ts', auth: c.auth, docs: false, logLevel: 'warn', port: 0 };`;
-		await writeFile(`${folder}/config.mjs`, config);
+		await writeFile(`${directory}/config.mjs`, config);
 		this.#serve = [
-			`${folder}/mesh.mjs`,
+			`${directory}/mesh.mjs`,
 			`--app=${shop}/fleet.ts`,
-			`--data=${folder}/control`,
+			`--data=${directory}/control`,
 			`--listen=${control}`,
 			`--certificate-seconds=${certificateSeconds}`,
 		];
@@ -50,9 +50,9 @@ export class ShopProcesses extends AsyncDisposableStack {
 		};
 		const run = (serve: string) => [
 			'run',
-			`--config=${folder}/config.mjs`,
+			`--config=${directory}/config.mjs`,
 			`--serve=${serve}`,
-			`--data=${folder}/${serve}`,
+			`--data=${directory}/${serve}`,
 		];
 		const [{ environment }] = await Promise.all([
 			join('recommendations', [
@@ -60,7 +60,7 @@ export class ShopProcesses extends AsyncDisposableStack {
 				'join',
 				'recommendations',
 				'--foreground',
-				`--out=${folder}/agent`,
+				`--out=${directory}/agent`,
 				`--listen=${python}`,
 			]),
 			...['users,wallets,cards', 'products', 'orders', 'payments'].map((services) =>
@@ -73,7 +73,7 @@ export class ShopProcesses extends AsyncDisposableStack {
 				'-B',
 				`${root}examples/shop/recommendations/main.py`,
 				`--listen=${python}`,
-				`--data=${folder}/python.sqlite`,
+				`--data=${directory}/python.sqlite`,
 			],
 			environment,
 		);
@@ -89,7 +89,7 @@ export class ShopProcesses extends AsyncDisposableStack {
 	async changePolicy(change: (policy: MeshPolicy) => MeshPolicy): Promise<void> {
 		const { default: policy } = await import(`${shop}/mesh.ts`);
 		await writeFile(
-			`${this.#folder}/mesh.mjs`,
+			`${this.#directory}/mesh.mjs`,
 			`export default ${JSON.stringify(change(policy))};`,
 		);
 	}
@@ -97,7 +97,7 @@ export class ShopProcesses extends AsyncDisposableStack {
 	/** Asks the operations port of the control plane. */
 	async ask<Answer = MeshStatus>(method: string, path: string): Promise<Answer> {
 		const { url, token } = JSON.parse(
-			await readFile(`${this.#folder}/control/operations.json`, 'utf8'),
+			await readFile(`${this.#directory}/control/operations.json`, 'utf8'),
 		);
 		const response = await fetch(url + path, {
 			method,

@@ -26,17 +26,20 @@ spec:
  */
 export async function startControlPlane(
 	opened: AsyncDisposableStack,
-	folder: string,
+	directory: string,
 ): Promise<string> {
 	const [client, peer, secure, plain] = await freePorts(4);
 	const start = (line: string) =>
-		spawnIn(opened, line.split(/\s+/), { cwd: folder, stdio: 'ignore' });
+		spawnIn(opened, line.split(/\s+/), { cwd: directory, stdio: 'ignore' });
 	const token = randomUUID();
 	const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-	writeFileSync(join(folder, 'key'), privateKey.export({ type: 'sec1', format: 'pem' }));
-	writeFileSync(join(folder, 'tokens'), `${token},admin,admin,system:masters\n`);
-	writeFileSync(join(folder, 'routes.yaml'), ROUTES);
-	Object.assign(process.env, { KUBECONFIG: join(folder, 'kubeconfig'), KUBECACHEDIR: folder });
+	writeFileSync(join(directory, 'key'), privateKey.export({ type: 'sec1', format: 'pem' }));
+	writeFileSync(join(directory, 'tokens'), `${token},admin,admin,system:masters\n`);
+	writeFileSync(join(directory, 'routes.yaml'), ROUTES);
+	Object.assign(process.env, {
+		KUBECONFIG: join(directory, 'kubeconfig'),
+		KUBECACHEDIR: directory,
+	});
 	await kubectl(
 		`config set-cluster here --server https://127.0.0.1:${secure} --insecure-skip-tls-verify`,
 	);
@@ -57,7 +60,7 @@ export async function startControlPlane(
 	}
 	start(`kube-controller-manager --kubeconfig kubeconfig --secure-port 0 --leader-elect=false
 		--controllers deployment,replicaset,statefulset,job,serviceaccount`);
-	await kubectl(`apply --filename ${folder}/routes.yaml`);
+	await kubectl(`apply --filename ${directory}/routes.yaml`);
 	return `http://127.0.0.1:${plain}`;
 }
 

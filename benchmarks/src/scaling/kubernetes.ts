@@ -37,17 +37,18 @@ export default app('visits', [service(Visits, { migrations }, ({ tx }) => ({
 /** Runs the generated `rollout.sh` against the real controllers of Kubernetes, with good and bad versions, under load. */
 export async function kubernetes(storage: keyof typeof PROCESSES): Promise<void> {
 	await using opened = new AsyncDisposableStack();
-	const { folder, databaseUrl = '' } = (await openScratch(opened, storage === 'postgres')).scratch;
+	const { directory, databaseUrl = '' } = (await openScratch(opened, storage === 'postgres'))
+		.scratch;
 	const config = `export default ${JSON.stringify({ logLevel: 'error', processes: PROCESSES[storage] })};`;
 	for (const rollout of ROLLOUTS) {
-		mkdirSync(join(folder, rollout.image));
-		writeFileSync(join(folder, rollout.image, 'app.mjs'), appOf(rollout));
-		writeFileSync(join(folder, rollout.image, 'flotilla.config.mjs'), config);
+		mkdirSync(join(directory, rollout.image));
+		writeFileSync(join(directory, rollout.image, 'app.mjs'), appOf(rollout));
+		writeFileSync(join(directory, rollout.image, 'flotilla.config.mjs'), config);
 	}
 	await flotilla([
 		'deploy',
 		'kubernetes',
-		`${folder}/visits:1`,
+		`${directory}/visits:1`,
 		'--image',
 		'visits:1',
 		'--storage',
@@ -55,18 +56,18 @@ export async function kubernetes(storage: keyof typeof PROCESSES): Promise<void>
 		'--trusted-proxies',
 		'10.0.0.0/8',
 		'--out',
-		folder,
+		directory,
 	]);
-	const api = await startControlPlane(opened, folder);
+	const api = await startControlPlane(opened, directory);
 	await kubectl('create namespace visits');
 	await kubectl('label namespace visits pod-security.kubernetes.io/enforce=restricted');
 	await kubectl('create secret generic visits --namespace visits');
 	const secret = { FLOTILLA_DATABASE: databaseUrl, FLOTILLA_FLEET_TOKEN: randomUUID() };
 	const pods = opened.use(
-		new PodRunner({ pods: `${api}/api/v1/namespaces/visits/pods`, folder, secret }),
+		new PodRunner({ pods: `${api}/api/v1/namespaces/visits/pods`, directory, secret }),
 	);
 	for (const { image, serving } of ROLLOUTS) {
-		const script = execute(['sh', join(folder, 'rollout.sh'), image], {
+		const script = execute(['sh', join(directory, 'rollout.sh'), image], {
 			TIMEOUT: image === serving ? '5m' : '40s',
 		});
 		const answers = pods.ready.length === 0 ? [] : await callDuring(script, pods);

@@ -28,7 +28,7 @@ interface PodRunnerOptions {
 	/** The URL of the pods of a namespace. */
 	readonly pods: string;
 	/** Has a folder for each image. */
-	readonly folder: string;
+	readonly directory: string;
 	readonly secret: Readonly<Record<string, string>>;
 }
 
@@ -83,18 +83,18 @@ export class PodRunner implements AsyncDisposable {
 	}
 
 	#start(pod: Pod): void {
-		const { folder, secret } = this.#options;
+		const { directory, secret } = this.#options;
 		const { name } = pod.metadata;
 		const [{ image, command, env }] = pod.spec.containers;
 		const local = (value = ''): string =>
 			value
 				.replace(/\$\(POD_IP\)|0\.0\.0\.0/, this.#addressOf(name))
 				.replace('$(POD_NAME)', name)
-				.replace(/^\/data/, join(folder, name))
+				.replace(/^\/data/, join(directory, name))
 				.replaceAll(/(?<==)([\w-]+)\.[\w-]+/g, (_, member) => this.#addressOf(member));
 		const variables = env.map((one) => [one.name, secret[one.name] ?? local(one.value)]);
 		const child = spawnWithUs([...FLOTILLA, ...command.slice(2)], {
-			cwd: join(folder, image),
+			cwd: join(directory, image),
 			env: { PATH: process.env.PATH, ...Object.fromEntries(variables) },
 			stdio: ['ignore', 'ignore', 'inherit'],
 		});

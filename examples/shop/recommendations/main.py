@@ -98,8 +98,8 @@ if __name__ == "__main__":
     given = parser.parse_args()
     host, port = given.listen.rsplit(":", 1)
     database = open_database(given.data)
-    if "FLOTILLA_MESH_FOLDER" in os.environ:
-        mesh = Mesh(os.environ["FLOTILLA_MESH_FOLDER"])
+    if "FLOTILLA_MESH_DIR" in os.environ:
+        mesh = Mesh(os.environ["FLOTILLA_MESH_DIR"])
         asyncio.run(recommendations.run(host, int(port), mesh.registry, None, mesh))
     else:
         asyncio.run(recommendations.run(host, int(port), given.registry, fleet_token()))

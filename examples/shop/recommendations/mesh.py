@@ -18,9 +18,9 @@ def covers(rule, operation):
 
 
 class Mesh:
-    def __init__(self, folder):
-        self.folder, self.material, self.read_at = Path(folder), None, float("-inf")
-        self.registry = self.folder / "instances.json"
+    def __init__(self, directory):
+        self.directory, self.material, self.read_at = Path(directory), None, float("-inf")
+        self.registry = self.directory / "instances.json"
 
     def context(self, protocol):
         """The TLS context of one side. A renewal makes another one."""
@@ -66,8 +66,8 @@ class Mesh:
     def _refresh(self):
         if time.monotonic() - self.read_at < REFRESH_SECONDS:
             return
-        self.policy = json.loads((self.folder / "policy.json").read_text())
-        material = [(self.folder / name).read_text() for name in ("identity.pem", "authorities.pem")]
+        self.policy = json.loads((self.directory / "policy.json").read_text())
+        material = [(self.directory / name).read_text() for name in ("identity.pem", "authorities.pem")]
         if material != self.material:
             self.contexts = {one: self._load(one) for one in (ssl.PROTOCOL_TLS_CLIENT, ssl.PROTOCOL_TLS_SERVER)}
             self.issuers = [one["subject"] for one in self.contexts[ssl.PROTOCOL_TLS_CLIENT].get_ca_certs()]
@@ -77,6 +77,6 @@ class Mesh:
         context = ssl.SSLContext(protocol)
         # `certified` checks the names.
         context.check_hostname, context.verify_mode = False, ssl.CERT_REQUIRED
-        context.load_cert_chain(self.folder / "identity.pem")
-        context.load_verify_locations(self.folder / "authorities.pem")
+        context.load_cert_chain(self.directory / "identity.pem")
+        context.load_verify_locations(self.directory / "authorities.pem")
         return context

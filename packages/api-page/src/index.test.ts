@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import { folder } from './index.ts';
+import { directory } from './index.ts';
 
 /** The page and all that it names. Scripts that these load later are for those who use them. */
 const MOST_BYTES = 25_000;
 
 test('the whole page is smaller than most pictures', () => {
-	const root = fileURLToPath(folder);
+	const root = fileURLToPath(directory);
 	const page = readFileSync(join(root, 'index.html'), 'utf8');
 	const named = [...page.matchAll(/(?:src|href)="\.\/([^"]+)"/g)].map(([, file = '']) => file);
 	const files = ['index.html', ...named];

@@ -7,6 +7,6 @@ export type { Json, JsonObject } from './document/json.ts';
  * `/openapi.json` of its own origin.
  *
  * @example
- * await gateway(fleet, { docs: false, pages: [{ at: '/internal/api', folder }] });
+ * await gateway(fleet, { docs: false, pages: [{ at: '/internal/api', directory }] });
  */
-export const folder: URL = new URL('../dist/page/', import.meta.url);
+export const directory: URL = new URL('../dist/page/', import.meta.url);

@@ -60,7 +60,7 @@ function delivery(scenario: Register): void {
 			await relay.arrived('alpha', 20);
 			await relay.arrived('beta', 20);
 			await relay.fleet.close();
-			const database = await engine.databases.open('sender', { folder: engine.dataDir });
+			const database = await engine.databases.open('sender', { directory: engine.dataDir });
 			const query = (sql: string) =>
 				database.snapshot(
 					async (session) => (await session.query({ strings: [sql], values: [] })).rows,

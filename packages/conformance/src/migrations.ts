@@ -241,7 +241,7 @@ async function refusal(
 }
 
 function open({ databases, dataDir }: EngineUnderTest): Promise<Database> {
-	return databases.open('shelf', { folder: dataDir });
+	return databases.open('shelf', { directory: dataDir });
 }
 
 async function query(engine: EngineUnderTest, text: string) {

@@ -14,14 +14,14 @@ for (const rerunShare of [0, 0.5]) {
 	databaseSuite(
 		`SQLite with a share of ${rerunShare} run twice`,
 		async (): Promise<DatabaseUnderTest> => {
-			const folder = await mkdtemp(join(tmpdir(), 'flotilla-sqlite-'));
-			const database = await databases.open('test', { folder, rerunShare });
+			const directory = await mkdtemp(join(tmpdir(), 'flotilla-sqlite-'));
+			const database = await databases.open('test', { directory, rerunShare });
 			return {
 				database,
-				reopen: () => databases.open('test', { folder, rerunShare }),
+				reopen: () => databases.open('test', { directory, rerunShare }),
 				async close() {
 					await database.close();
-					await rm(folder, { recursive: true });
+					await rm(directory, { recursive: true });
 				},
 			};
 		},

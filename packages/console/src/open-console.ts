@@ -8,8 +8,8 @@ import type { ConsoleOptions } from './options.ts';
 const RETRY_MS = 5_000;
 
 /** Returns the path of the operator's token in the folder of a collector. Only its owner can read the file. */
-export function tokenFileOf(folder: string): string {
-	return join(folder, 'console-token');
+export function tokenFileOf(directory: string): string {
+	return join(directory, 'console-token');
 }
 
 /**
@@ -17,7 +17,7 @@ export function tokenFileOf(folder: string): string {
  * before. It never throws: an app runs without its console.
  *
  * @example
- * await using _ = openConsole({ collector, folder, isDevelopment: true, dataFolders: () => [data], warn });
+ * await using _ = openConsole({ collector, directory, isDevelopment: true, dataDirectories: () => [data], warn });
  */
 export function openConsole(options: ConsoleOptions): AsyncDisposable {
 	const closing = new AbortController();
@@ -37,7 +37,7 @@ async function startWhenVisited(
 	const wanted = Promise.race([options.collector.visited, once(signal, 'abort')]);
 	for (let tries = 0; !signal.aborted; tries++) {
 		try {
-			const token = keptToken(tokenFileOf(options.folder));
+			const token = keptToken(tokenFileOf(options.directory));
 			await wanted;
 			if (signal.aborted) break;
 			const { serveConsole } = await import('./server.ts');

@@ -7,13 +7,13 @@ export interface ConsoleOptions {
 	/** Has the telemetry and the port. Close the console before it. */
 	readonly collector: Collector;
 	/** The folder of the collector. The console keeps its token and its audit log there. */
-	readonly folder: string;
+	readonly directory: string;
 	/** Whether everybody on this machine is an operator; never with `NODE_ENV=production`. Others always need the scope `operator`. */
 	readonly isDevelopment: boolean;
 	/** Verifies other credentials than the console's own token, so that the audit log names people. */
 	readonly auth?: Verifier | undefined;
 	/** Returns the data folders of the processes whose work it shows. No other user may be able to write to them. */
-	readonly dataFolders: () => readonly string[];
+	readonly dataDirectories: () => readonly string[];
 	/** Breaks one of these processes; when absent, none can be broken. */
 	readonly injectFault?: InjectFault | undefined;
 	/** Reports that the console cannot start. It tries again every 5 seconds. */

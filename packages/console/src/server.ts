@@ -17,7 +17,7 @@ export async function serveConsole(
 	options: ConsoleOptions,
 	token: string,
 ): Promise<AsyncDisposable> {
-	const { collector, folder, injectFault } = options;
+	const { collector, directory, injectFault } = options;
 	const isDevelopment = options.isDevelopment && process.env.NODE_ENV !== 'production';
 	const { store, listener } = collector;
 	const auth = credentials(
@@ -28,13 +28,13 @@ export async function serveConsole(
 	await using opened = new AsyncDisposableStack();
 	const service = consoleService({
 		store,
-		processes: () => processesOn(options.dataFolders()),
-		audit: opened.use(new AuditLog(join(folder, 'audit.sqlite'))),
+		processes: () => processesOn(options.dataDirectories()),
+		audit: opened.use(new AuditLog(join(directory, 'audit.sqlite'))),
 		faults: opened.use(injectFault && new Faults(injectFault, store)),
 	});
 	const fleet = opened.use(
 		await run(app('console', [service]), {
-			dataDir: join(folder, 'console'),
+			dataDir: join(directory, 'console'),
 			operations: false,
 			logLevel: 'error',
 		}),
@@ -44,7 +44,7 @@ export async function serveConsole(
 			listener,
 			auth,
 			title: 'Flotilla console',
-			pages: [{ at: '/', folder: page }],
+			pages: [{ at: '/', directory: page }],
 			limits: { drainMs: 1_000 },
 		}),
 	);

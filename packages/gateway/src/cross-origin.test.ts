@@ -100,9 +100,9 @@ test('without the option no page of another origin may read anything', async () 
 });
 
 test('pages depend on the encoding and on the origin', async () => {
-	await using folder = await testFolder({ 'a.txt': 'ahoy '.repeat(1_000) });
+	await using directory = await testFolder({ 'a.txt': 'ahoy '.repeat(1_000) });
 	await using pages = await openTestGateway({
-		pages: [{ at: '/', folder: folder.path }],
+		pages: [{ at: '/', directory: directory.path }],
 		cors: { origins: [origin] },
 	});
 	const response = await pages.fetch('/a.txt', { headers: { origin } });

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { folder } from '@flotilla/api-page';
+import { directory } from '@flotilla/api-page';
 import { FlotillaError } from 'flotilla';
 import type { Databases, RateStore } from 'flotilla/engine';
 import type { ContractsLock } from 'flotilla/gateway';
@@ -269,9 +269,9 @@ function pagesOf(fleet: Fleet, { pages = [], docs }: GatewayOptions): readonly P
 	}
 	if (docs === false) return pages;
 	// Packages contain the page. In a checkout it may not be built yet; the API is served anyway.
-	if (docs === undefined && !existsSync(folder)) {
+	if (docs === undefined && !existsSync(directory)) {
 		fleet.telemetry.log('warn', 'the page at /docs is missing', { error: 'run npm run pages' });
 		return pages;
 	}
-	return [{ at: '/docs', folder }, ...pages];
+	return [{ at: '/docs', directory }, ...pages];
 }

@@ -27,7 +27,7 @@ test('one wrong rule keeps all others from taking over', async () => {
 		{ rates: [{ by: 'address', requests: 0, perSeconds: 1 }] },
 		{ trustedProxies: ['nobody'] },
 		{ cors: { origins: ['*'] } },
-		{ pages: [{ at: '/', folder: '/no/such/folder' }] },
+		{ pages: [{ at: '/', directory: '/no/such/folder' }] },
 		{ auth: clientCertificates({ authority: 'other.pem', scopes: {} }) },
 	];
 	for (const rules of wrong) {
@@ -67,7 +67,7 @@ test('changes under load take over in their order, and lose no request', async (
 		gateway.gateway.reconfigure({
 			routes: [saying(number)],
 			docs: false,
-			pages: number % 2 === 0 ? [] : [{ at: '/files', folder: `${import.meta.dirname}/http2` }],
+			pages: number % 2 === 0 ? [] : [{ at: '/files', directory: `${import.meta.dirname}/http2` }],
 		}),
 	);
 	await Promise.all([...changes, ask(), ask(), ask()]);

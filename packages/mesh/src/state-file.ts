@@ -6,11 +6,11 @@ const FORMAT = 1;
 
 /** A JSON file that only its owner can read, and that is replaced whole. One write may run at a time. */
 export class StateFile<State> {
-	readonly #place: readonly [disk: Disk, folder: string, name: string];
+	readonly #place: readonly [disk: Disk, directory: string, name: string];
 	#written: string | undefined;
 
-	constructor(disk: Disk, folder: string, name: string) {
-		this.#place = [disk, folder, name];
+	constructor(disk: Disk, directory: string, name: string) {
+		this.#place = [disk, directory, name];
 	}
 
 	/** @throws {FlotillaError} `FLOTILLA_DATA_MISMATCH`: the file is damaged, or a newer version wrote it. */
@@ -20,8 +20,8 @@ export class StateFile<State> {
 		// The message of a syntax error would quote a private key.
 		const content = await Promise.try(() => JSON.parse(text)).catch(() => undefined);
 		if (content?.format === FORMAT) return content.state;
-		const [, folder, name] = this.#place;
-		const message = `The file ${folder}/${name} is damaged, or a newer version wrote it.`;
+		const [, directory, name] = this.#place;
+		const message = `The file ${directory}/${name} is damaged, or a newer version wrote it.`;
 		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 	}
 

@@ -22,9 +22,9 @@ const WITHOUT_INTERFACE = new Set([
 /**
  * Compiles the declarations of all published packages.
  *
- * @param folder An empty one inside of the repository, so that packages are found from there.
+ * @param directory An empty one inside of the repository, so that packages are found from there.
  */
-export function compileEntries(root: string, folder: string): Entry[] {
+export function compileEntries(root: string, directory: string): Entry[] {
 	const manifests = globSync('packages/{*,engines/*}/package.json', { cwd: root }).sort();
 	const entries = manifests.flatMap((path) => {
 		const manifest = JSON.parse(readFileSync(join(root, path), 'utf8'));
@@ -39,10 +39,10 @@ export function compileEntries(root: string, folder: string): Entry[] {
 				name: join(name, entry),
 				packageName: name,
 				description,
-				declarations: join(folder, dirname(path), source.replace(/\.ts$/, '.d.ts')),
+				declarations: join(directory, dirname(path), source.replace(/\.ts$/, '.d.ts')),
 			}));
 	});
-	const up = relative(folder, root);
+	const up = relative(directory, root);
 	const config = {
 		extends: join(up, 'tsconfig.base.json'),
 		compilerOptions: {
@@ -64,10 +64,10 @@ export function compileEntries(root: string, folder: string): Entry[] {
 			)
 			.map((path) => join(up, path)),
 	};
-	writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(config));
+	writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify(config));
 	const compiler = join(root, 'node_modules/.bin/tsc');
 	const options = { encoding: 'utf8' } as const;
-	const { status, stdout } = spawnSync(compiler, ['-p', folder, '--pretty', 'false'], options);
+	const { status, stdout } = spawnSync(compiler, ['-p', directory, '--pretty', 'false'], options);
 	if (status !== 0) throw new Error(`the declarations do not compile:\n${stdout}`);
 	return entries;
 }

@@ -17,7 +17,7 @@ import { readBytes } from '../../../packages/flotilla/src/host/whole-file.ts';
 import { Lists } from './contract.ts';
 
 const Settings = z.object({ protocol: z.enum(['raft', 'paxos']), size: z.int() });
-const folder = '/data/list';
+const directory = '/data/list';
 const victim = 'lists-1';
 
 class SlowList extends List {
@@ -63,17 +63,17 @@ const lists = service(Lists, { settings: Settings }, (environment) => {
 async function harm({ disk }: Host): Promise<boolean> {
 	const kind = await readWhole(disk, '/data', 'harm');
 	if (kind === undefined) return (await disk.list('/data'))?.includes('harmed') === true;
-	for (const name of (await disk.list(folder)) ?? []) {
-		if (kind === 'empty the folder') await disk.remove(`${folder}/${name}`);
+	for (const name of (await disk.list(directory)) ?? []) {
+		if (kind === 'empty the folder') await disk.remove(`${directory}/${name}`);
 		else if (/^log-[\d-]+$/.test(name)) {
-			const bytes = await readBytes(disk, `${folder}/${name}`);
+			const bytes = await readBytes(disk, `${directory}/${name}`);
 			const at = Math.floor(Math.random() * bytes.length);
-			await writeWhole(disk, folder, name, bytes.with(at, (bytes[at] ?? 0) ^ 4), 0o600);
+			await writeWhole(disk, directory, name, bytes.with(at, (bytes[at] ?? 0) ^ 4), 0o600);
 		}
 	}
-	await disk.syncFolder(folder);
+	await disk.syncDirectory(directory);
 	await disk.rename('/data/harm', '/data/harmed');
-	await disk.syncFolder('/data');
+	await disk.syncDirectory('/data');
 	return true;
 }
 
@@ -107,7 +107,7 @@ const member: FeatureFactory = ({ host, peers: { instance } }) => ({
 		if (isHarmed) void whileWaiting(replace);
 		replica = await startReplica(network, {
 			group: 'list',
-			folder,
+			directory,
 			state,
 			protocol: settings.protocol,
 			snapshotAfter: { entries: Math.random() < 0.5 ? 8 : 200, bytes: Infinity },

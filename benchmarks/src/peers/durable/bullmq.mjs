@@ -6,12 +6,12 @@ import { spawnWithUs } from '../../load/spawn-with-us.ts';
 import { workers } from '../../queue/messages.ts';
 
 /** @type {import('../../queue/messages.ts').QueueModule['open']} */
-export async function open({ folder, handle }) {
+export async function open({ directory, handle }) {
 	const port = await freePort();
 	const settings = {
 		port,
 		bind: '127.0.0.1',
-		dir: folder,
+		dir: directory,
 		appendonly: 'yes',
 		appendfsync: 'always',
 	};

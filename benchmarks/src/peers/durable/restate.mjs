@@ -13,7 +13,7 @@ const START_LIMIT_MS = 60_000;
 const REFUSED = 409;
 
 /** @type {import('../../saga/trips.ts').TripsModule['open']} */
-export async function open({ folder, callsServices, work }) {
+export async function open({ directory, callsServices, work }) {
 	// Each service keeps an object for a trip, whose state is durable.
 	const suppliers = steps.map((name) =>
 		restate.object({
@@ -55,12 +55,12 @@ export async function open({ folder, callsServices, work }) {
 			},
 		},
 	});
-	const [port, ingress, admin, node] = await portsOf(folder);
+	const [port, ingress, admin, node] = await portsOf(directory);
 	// Otherwise it prints two lines for each invocation.
 	const endpoint = restate.endpoint().setLogger(() => {});
 	for (const one of [agency, ...suppliers]) endpoint.bind(one);
 	await endpoint.listen(port);
-	const server = await startServer(folder, { ingress, admin, node });
+	const server = await startServer(directory, { ingress, admin, node });
 	const registered = await fetch(`http://127.0.0.1:${admin}/deployments`, {
 		method: 'POST',
 		headers: { 'content-type': 'application/json' },
@@ -89,17 +89,17 @@ export async function open({ folder, callsServices, work }) {
 }
 
 /** The ports stay the same after a restart, because an invocation continues at the address where it began. */
-async function portsOf(folder) {
-	const file = join(folder, 'ports.json');
+async function portsOf(directory) {
+	const file = join(directory, 'ports.json');
 	if (!existsSync(file)) writeFileSync(file, JSON.stringify(await freePorts(4)));
 	return JSON.parse(readFileSync(file, 'utf8'));
 }
 
-async function startServer(folder, { ingress, admin, node }) {
+async function startServer(directory, { ingress, admin, node }) {
 	const program = `@restatedev/restate-server-${process.platform}-${process.arch}/bin/restate-server`;
 	const env = {
 		...process.env,
-		RESTATE_BASE_DIR: folder,
+		RESTATE_BASE_DIR: directory,
 		RESTATE_DISABLE_TELEMETRY: 'true',
 		RESTATE_LISTEN_MODE: 'tcp',
 		RESTATE_BIND_IP: '127.0.0.1',

@@ -1,5 +1,5 @@
 import type { Config } from '@flotilla/server';
-import { fallback, folder as storefront } from '@shop/storefront';
+import { fallback, directory as storefront } from '@shop/storefront';
 import { staticRegistry } from 'flotilla/run';
 import { customerTokens } from './customer-tokens.ts';
 import { links } from './links.ts';
@@ -16,5 +16,5 @@ export default {
 		{ by: 'address', requests: 1_200, perSeconds: 60 },
 		{ by: 'principal', requests: 600, perSeconds: 60 },
 	],
-	pages: [{ at: '/', folder: storefront, fallback }],
+	pages: [{ at: '/', directory: storefront, fallback }],
 } satisfies Config;

@@ -19,15 +19,15 @@ export interface OperatorToken {
  * default that an operator could forget to change. To replace it, stop the shop and delete the
  * file.
  *
- * @param folder The data folder of the fleet, which this process has locked.
+ * @param directory The data folder of the fleet, which this process has locked.
  */
-export async function operatorToken(fleet: Fleet, folder: string): Promise<OperatorToken> {
+export async function operatorToken(fleet: Fleet, directory: string): Promise<OperatorToken> {
 	const { disk } = fleet.host;
-	const path = join(folder, name);
-	const kept = (await readWhole(disk, folder, name))?.trim();
+	const path = join(directory, name);
+	const kept = (await readWhole(disk, directory, name))?.trim();
 	if (kept === undefined) {
 		const token = randomBytes(32).toString('base64url');
-		await writeWhole(disk, folder, name, `${token}\n`, 0o600);
+		await writeWhole(disk, directory, name, `${token}\n`, 0o600);
 		return { token, path, fresh: true };
 	}
 	check(kept, path);
@@ -35,8 +35,8 @@ export async function operatorToken(fleet: Fleet, folder: string): Promise<Opera
 }
 
 /** Refuses a wrong file before the services start their work. They report a folder that cannot be read. */
-export async function checkOperatorToken(folder: string): Promise<void> {
-	const path = join(folder, name);
+export async function checkOperatorToken(directory: string): Promise<void> {
+	const path = join(directory, name);
 	const kept = await readFile(path, 'utf8').catch(() => undefined);
 	if (kept !== undefined) check(kept.trim(), path);
 }

@@ -36,7 +36,7 @@ function freshSchemas(
 	return {
 		databases,
 		[Symbol.asyncDispose]: async () => {
-			const broom = await databases.open('broom', { folder: '' });
+			const broom = await databases.open('broom', { directory: '' });
 			const names = ['users', 'products', 'orders', 'payments', 'cards', 'wallets', 'broom'];
 			const drops = names.map((name) => `drop schema if exists ${prefix}${name} cascade`);
 			await broom.exclusive((session) => session.script(drops.join(';')));

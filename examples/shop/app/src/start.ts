@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { openConsole } from '@flotilla/console';
 import { bearerToken, credentials, type GatewayListener, gateway, listen } from '@flotilla/gateway';
 import { type EmbeddedCollector, embeddedCollector } from '@flotilla/opentelemetry/collector';
-import { fallback, folder as storefront } from '@shop/storefront';
+import { fallback, directory as storefront } from '@shop/storefront';
 import { tokenIssuer } from '@shop/users';
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { replicated } from 'flotilla/replication';
@@ -38,27 +38,27 @@ export interface OpenShop extends AsyncDisposable {
  */
 export async function openShop(settings: Settings, processId: number): Promise<OpenShop> {
 	await using opened = new AsyncDisposableStack();
-	const folder = resolve(settings.data);
-	await checkOperatorToken(folder);
+	const directory = resolve(settings.data);
+	await checkOperatorToken(directory);
 	const listener = opened.use(await listenAt(settings));
 	const catcher = settings.mailUrl === undefined ? opened.use(await openMailCatcher()) : undefined;
 	const mailUrl = settings.mailUrl ?? catcher?.url;
 	const { checkout, declineAboveMinor } = settings;
-	const telemetry = await telemetryOf(settings, folder);
+	const telemetry = await telemetryOf(settings, directory);
 	const fleet = opened.use(
 		await run(configuredShop({ checkout, declineAboveMinor, ...(mailUrl && { mailUrl }) }), {
-			dataDir: folder,
+			dataDir: directory,
 			logLevel: settings.logLevel,
 			...(telemetry && { telemetry: telemetry.feature }),
 			...(await databasesOf(settings)),
 		}),
 	);
-	const operator = await operatorToken(fleet, folder);
+	const operator = await operatorToken(fleet, directory);
 	const { disk } = fleet.host;
 	// Written before the gateway opens, so that the file exists for every script that waits for the
 	// shop.
-	await writeWhole(disk, folder, 'pid', `${processId}\n`, 0o644);
-	opened.defer(() => disk.remove(join(folder, 'pid')));
+	await writeWhole(disk, directory, 'pid', `${processId}\n`, 0o644);
+	opened.defer(() => disk.remove(join(directory, 'pid')));
 
 	const auth = credentials(
 		bearerToken({ token: operator.token, principal: operatorPrincipal }),
@@ -70,7 +70,7 @@ export async function openShop(settings: Settings, processId: number): Promise<O
 			auth,
 			transforms,
 			graphql: { links },
-			pages: [{ at: '/', folder: storefront, fallback }],
+			pages: [{ at: '/', directory: storefront, fallback }],
 			rates: [
 				{ by: 'address', requests: settings.requestsPerMinute, perSeconds: 60 },
 				{ by: 'principal', requests: Math.ceil(settings.requestsPerMinute / 2), perSeconds: 60 },
@@ -84,11 +84,11 @@ export async function openShop(settings: Settings, processId: number): Promise<O
 		opened.use(
 			openConsole({
 				collector: telemetry.collector,
-				folder: join(folder, 'telemetry'),
+				directory: join(directory, 'telemetry'),
 				auth,
 				// Once other machines can reach the shop, its console asks for the operator's token.
 				isDevelopment: listener.address.host === '127.0.0.1' && settings.trustedProxies === '',
-				dataFolders: () => [folder],
+				dataDirectories: () => [directory],
 				warn: (message) => fleet.telemetry.log('warn', message),
 			}),
 		);
@@ -109,7 +109,7 @@ async function telemetryOf(
 	data: string,
 ): Promise<EmbeddedCollector | undefined> {
 	if (url === 'off') return undefined;
-	if (url === undefined) return embeddedCollector({ folder: join(data, 'telemetry') });
+	if (url === undefined) return embeddedCollector({ directory: join(data, 'telemetry') });
 	const { openTelemetry } = await import('@flotilla/opentelemetry');
 	return { feature: openTelemetry({ url }), collector: undefined };
 }

@@ -4,14 +4,16 @@ import { basename, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import { folder } from './index.ts';
+import { directory } from './index.ts';
 
 /** Most of it is zod with its JSON Schemas, 24 kB; contracts and client, 10 kB; Preact, 8 kB. */
 const SCRIPTS_GZIP_BYTES_MAX = 60_000;
 const STYLES_GZIP_BYTES_MAX = 6_000;
 
 function gzipBytes(pattern: string): number {
-	const files = globSync(pattern, { cwd: folder }).map((path) => join(fileURLToPath(folder), path));
+	const files = globSync(pattern, { cwd: directory }).map((path) =>
+		join(fileURLToPath(directory), path),
+	);
 	assert.ok(files.length > 0, `there is no ${pattern} of the page: npm run pages`);
 	return files.reduce((sum, path) => sum + gzipSync(readFileSync(path), { level: 9 }).length, 0);
 }
@@ -24,9 +26,9 @@ test('the page is small enough for a slow line', () => {
 });
 
 test('the page is two files and an icon, none of them of another origin', () => {
-	const files = globSync('**/*.*', { cwd: folder }).map((path) => basename(path));
+	const files = globSync('**/*.*', { cwd: directory }).map((path) => basename(path));
 	const kinds = files.map((name) => name.slice(name.lastIndexOf('.'))).sort();
 	assert.deepEqual(kinds, ['.css', '.html', '.js', '.svg']);
-	const html = readFileSync(new URL('index.html', folder), 'utf8');
+	const html = readFileSync(new URL('index.html', directory), 'utf8');
 	assert.doesNotMatch(html, /(?:src|href)="(?:https?:)?\/\//);
 });

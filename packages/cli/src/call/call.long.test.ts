@@ -11,16 +11,20 @@ import { type Ended, ended, flotilla, inFolder, start, startWith } from '../sim/
 
 /** A running greeter, and how a test calls it. */
 interface Place {
-	readonly folder: string;
+	readonly directory: string;
 	readonly url: string;
 	readonly call: (...args: readonly string[]) => Promise<Ended>;
 }
 
 test('calls of an app that runs', async (t) => {
-	await inFolder({ 'app.ts': GREETER }, async (folder) => {
-		await using dev = new RunningCommand({ folder }, 'dev', '--port', '0');
+	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
 		const url = await dev.url();
-		const place: Place = { folder, url, call: (...args) => flotilla(folder, 'call', ...args) };
+		const place: Place = {
+			directory,
+			url,
+			call: (...args) => flotilla(directory, 'call', ...args),
+		};
 		await answers(t, place);
 		await refusals(t, place);
 		await unknowns(t, place);
@@ -29,7 +33,7 @@ test('calls of an app that runs', async (t) => {
 	});
 });
 
-async function answers(t: TestContext, { call, folder, url }: Place): Promise<void> {
+async function answers(t: TestContext, { call, directory, url }: Place): Promise<void> {
 	await t.test('a call finds the app, and prints its answer', async () => {
 		const answer = await call('greeter.greet', '{"name":"Ada & Co/1"}');
 		assert.deepEqual(answer, {
@@ -49,7 +53,7 @@ async function answers(t: TestContext, { call, folder, url }: Place): Promise<vo
 		assert.equal(json.stdout.trimEnd().split('\n').length, 1);
 		const again = await call('greeter.keep', JSON.stringify(kept), '--idempotency-key', 'k');
 		assert.equal(again.code, 0, 'the same key gets the first answer');
-		const child = start(folder, 'call', 'greeter.greet', '-', '--json');
+		const child = start(directory, 'call', 'greeter.greet', '-', '--json');
 		child.stdin?.end('{"name":"Ada"}');
 		assert.equal((await ended(child)).stdout, '{"text":"Hello, Ada!"}\n');
 		const elsewhere = await ended(
@@ -67,7 +71,7 @@ async function answers(t: TestContext, { call, folder, url }: Place): Promise<vo
 			'greeter.greet',
 			'{"name":"Ada"}',
 			'--data',
-			`${folder}/.flotilla/hello`,
+			`${directory}/.flotilla/hello`,
 		);
 		assert.equal(byFolder.code, 0, byFolder.stderr);
 	});
@@ -119,7 +123,7 @@ async function unknowns(t: TestContext, { call }: Place): Promise<void> {
 	});
 }
 
-async function streams(t: TestContext, { call, folder }: Place): Promise<void> {
+async function streams(t: TestContext, { call, directory }: Place): Promise<void> {
 	await t.test('a streaming result is printed item by item, until it ends or Ctrl-C', async () => {
 		const all = await call('greeter.count', '{"to":3}');
 		assert.deepEqual(all, {
@@ -129,7 +133,7 @@ async function streams(t: TestContext, { call, folder }: Place): Promise<void> {
 		});
 		const some = await call('greeter.tick', '--timeout', '2s');
 		assert.deepEqual(some, { code: 0, stdout: '{"count":1}\n', stderr: '' });
-		await using endless = new RunningCommand({ folder }, 'call', 'greeter.tick', '--json');
+		await using endless = new RunningCommand({ directory }, 'call', 'greeter.tick', '--json');
 		await endless.says('stdout', /\{"count":1\}\n/);
 		assert.equal(await endless.stop('SIGINT'), 130);
 	});

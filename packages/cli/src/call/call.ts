@@ -30,7 +30,7 @@ export async function call(
 	json: string | undefined,
 	typed: CallArguments,
 ): Promise<number> {
-	const target = findTarget(typed, { folder: process.cwd(), environment: process.env });
+	const target = findTarget(typed, { directory: process.cwd(), environment: process.env });
 	const input = await readInput(json);
 	using interruption = new Interruption();
 	const { timeout: timeoutMs = TIMEOUT_MS } = typed;

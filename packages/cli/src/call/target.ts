@@ -36,19 +36,22 @@ export interface CallTarget {
  */
 export function findTarget(
 	typed: TargetArguments,
-	{ folder, environment }: { readonly folder: string; readonly environment: NodeJS.ProcessEnv },
+	{
+		directory,
+		environment,
+	}: { readonly directory: string; readonly environment: NodeJS.ProcessEnv },
 ): CallTarget {
 	const { FLOTILLA_URL, FLOTILLA_TOKEN } = environment;
 	const given = typed.url ?? (typed.data === undefined ? FLOTILLA_URL : undefined);
 	if (typed.url !== undefined && typed.data !== undefined) {
 		throw new UsageError('--url and --data both name the app: leave out one of them.');
 	}
-	const candidates = typed.data === undefined ? findRunning(folder) : [runningOn(typed.data)];
+	const candidates = typed.data === undefined ? findRunning(directory) : [runningOn(typed.data)];
 	const url = given === undefined ? undefined : addressOf(given);
 	const running =
 		url === undefined ? onlyOne(candidates) : candidates.find((one) => one.url === url);
 	if (url === undefined && running === undefined) {
-		refuseGone(folder);
+		refuseGone(directory);
 		if (typed.token === undefined && FLOTILLA_TOKEN !== undefined) refuseToken();
 	}
 	return {
@@ -64,7 +67,7 @@ export function findTarget(
 function runningOn(data: string): RunningProcess {
 	const root = resolve(data);
 	// `flotilla up` gives the gateway a folder in its own.
-	const found = [root, ...foldersIn(root)].flatMap((folder) => readRunning(folder) ?? []);
+	const found = [root, ...foldersIn(root)].flatMap((directory) => readRunning(directory) ?? []);
 	if (found.length > 0) return onlyOne(found) as RunningProcess;
 	throw new UsageError(
 		`No app of yours is running on ${data}. Start it with \`flotilla dev\` or \`flotilla run\`.`,
@@ -79,8 +82,8 @@ function onlyOne(candidates: readonly RunningProcess[]): RunningProcess | undefi
 }
 
 /** Refuses the default address after an app stopped: another user's app may use it now. */
-function refuseGone(folder: string): void {
-	const gone = findGone(folder);
+function refuseGone(directory: string): void {
+	const gone = findGone(directory);
 	if (gone === undefined) return;
 	throw new UsageError(
 		`The app that ran on ${shownPath(gone)} is gone. Start it with \`flotilla dev\`, or name another address with --url.`,

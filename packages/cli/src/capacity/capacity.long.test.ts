@@ -14,15 +14,15 @@ const once = () => { for (const end = usedUs() + 20_000; usedUs() < end; ); retu
 export default app('working', [service(Work, { migrations: [] }, () => ({ queries: { once } }))]);`;
 
 test('a load test and the telemetry both tell the cost of a call, and that one SQLite writer is too few', () =>
-	inFolder({ 'app.ts': APP }, async (folder) => {
+	inFolder({ 'app.ts': APP }, async (directory) => {
 		const capacity = (...args: readonly string[]) =>
-			flotilla(folder, 'capacity', '--rate', '500', '--json', ...args);
+			flotilla(directory, 'capacity', '--rate', '500', '--json', ...args);
 		assert.match((await capacity()).stderr, /has no telemetry/);
 		assert.match((await capacity('--from', 'app.ts')).stderr, /app.ts is no measurement/);
-		await using run = new RunningCommand({ folder }, 'run', '--port', '0');
+		await using run = new RunningCommand({ directory }, 'run', '--port', '0');
 		await run.url();
 		const load = await flotilla(
-			folder,
+			directory,
 			'load',
 			'work.once',
 			'--rate',

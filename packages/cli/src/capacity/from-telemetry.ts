@@ -26,11 +26,11 @@ export async function measurementOfTelemetry(
 	lastMs: number,
 ): Promise<Measurement> {
 	const usual = [`${app.name}.fleet`, app.name].map((name) =>
-		join(project.folder, '.flotilla', name),
+		join(project.directory, '.flotilla', name),
 	);
-	const folder = (settings.data ? [settings.data] : usual).map(telemetryFolder).find(existsSync);
-	if (folder === undefined) refuse(`'${app.name}' has no telemetry here`);
-	await using store = await openStore({ folder, readOnly: true });
+	const directory = (settings.data ? [settings.data] : usual).map(telemetryFolder).find(existsSync);
+	if (directory === undefined) refuse(`'${app.name}' has no telemetry here`);
+	await using store = await openStore({ directory, readOnly: true });
 	const runs = (await allRows((page) => store.runs(page))).filter((run) => run.app === app.name);
 	const toMs = Math.max(0, ...runs.map((run) => run.lastMs));
 	// Processes that were started one by one are several runs.
@@ -43,7 +43,7 @@ export async function measurementOfTelemetry(
 	const routes = await allRows((page) => store.operations({ ...range, ...page, service: GATEWAY }));
 	const rate = sum(routes, ({ calls }) => calls * 1_000) / (toMs - range.fromMs);
 	if (!(rate > 0 && toMs > range.fromMs))
-		refuse(`The last telemetry in ${shownPath(folder)} has no requests`);
+		refuse(`The last telemetry in ${shownPath(directory)} has no requests`);
 	return { rate, processes: await usagesOf(store, app.name, range) };
 }
 

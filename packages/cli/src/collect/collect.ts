@@ -20,8 +20,8 @@ export async function collect(request: CollectRequest): Promise<void> {
 	const data = resolve(request.data);
 	await main(async ({ environment, id: processId, print }) => {
 		const token = environment.FLOTILLA_TELEMETRY_TOKEN || undefined;
-		const folder = telemetryFolder(data);
-		const collector = await openCollector({ folder, host, port, token, webhook, warn });
+		const directory = telemetryFolder(data);
+		const collector = await openCollector({ directory, host, port, token, webhook, warn });
 		const { url, listener } = collector;
 		if (token === undefined && !isLoopback(listener.address.host)) {
 			warn(

@@ -8,9 +8,9 @@ for (const [command, NODE_ENV] of [
 	['collect', 'production'],
 ] as const) {
 	test(`the console of \`${command}\` with NODE_ENV=${NODE_ENV} wants a token, also from this machine`, async () => {
-		await inFolder({}, async (folder) => {
+		await inFolder({}, async (directory) => {
 			await using running = new RunningCommand(
-				{ folder, variables: { NODE_ENV } },
+				{ directory, variables: { NODE_ENV } },
 				command,
 				'--port',
 				'0',

@@ -17,8 +17,14 @@ export function serveConsole(
 	collector: Collector,
 	{ data, processes, ...options }: ServedConsole,
 ): AsyncDisposable {
-	const dataFolders = () => processes.flatMap(runningOn);
-	return openConsole({ ...options, collector, folder: telemetryFolder(data), dataFolders, warn });
+	const dataDirectories = () => processes.flatMap(runningOn);
+	return openConsole({
+		...options,
+		collector,
+		directory: telemetryFolder(data),
+		dataDirectories,
+		warn,
+	});
 }
 
 /** Adds the console to an app that has its own collector. Closing the result closes both. */
@@ -31,9 +37,9 @@ export function withConsole(running: RunningApp, isDevelopment: boolean): Runnin
 	return { ...running, [Symbol.asyncDispose]: () => opened.disposeAsync() };
 }
 
-function runningOn(folder: string | undefined): readonly string[] {
+function runningOn(directory: string | undefined): readonly string[] {
 	try {
-		const folders = findOperationsPorts(folder).map(({ data }) => data);
+		const folders = findOperationsPorts(directory).map(({ data }) => data);
 		// The folders within that of a process belong to its threads.
 		return folders.filter((data) => !folders.includes(dirname(data)));
 	} catch {

@@ -15,7 +15,7 @@ export interface FoundContracts {
 	/** The exported services, also those of exported apps. */
 	readonly services: readonly Service[];
 	/** The folder of the project, which holds its lock. */
-	readonly folder: string;
+	readonly directory: string;
 }
 
 /**
@@ -59,7 +59,7 @@ export async function findContracts(path: string | undefined): Promise<FoundCont
 			...apps.flatMap(({ services }) => services),
 			...Object.values(exported).filter((one) => hasBrand<Service>(one, 'service')),
 		],
-		folder: project.folder,
+		directory: project.directory,
 	};
 }
 

@@ -21,8 +21,8 @@ export default app('shop', [items]);
 const FILES = { 'app.ts': appWith('note: z.string()') };
 
 test('a changed contract is judged against the lock, and locked anew', async () => {
-	await inFolder(FILES, async (folder) => {
-		const run = (...args: readonly string[]) => flotilla(folder, 'contract', ...args);
+	await inFolder(FILES, async (directory) => {
+		const run = (...args: readonly string[]) => flotilla(directory, 'contract', ...args);
 		const missing = await run('diff');
 		assert.equal(missing.code, 2);
 		assert.match(missing.stderr, /There is no lock .*contracts\.lock\.json/);
@@ -31,7 +31,7 @@ test('a changed contract is judged against the lock, and locked anew', async () 
 		const same = await run('diff');
 		assert.deepEqual(same, { code: 0, stdout: 'The contracts have not changed.\n', stderr: '' });
 
-		writeFileSync(join(folder, 'app.ts'), appWith('total: z.int()'));
+		writeFileSync(join(directory, 'app.ts'), appWith('total: z.int()'));
 		const broken = await run('diff');
 		assert.equal(broken.code, 1, broken.stderr);
 		assert.deepEqual(broken.stdout.split('\n'), [
@@ -43,8 +43,8 @@ test('a changed contract is judged against the lock, and locked anew', async () 
 		assert.equal(others.code, 0, others.stdout);
 		assert.match((await run('diff', '--without', 'soap')).stderr, /There is no party 'soap'/);
 		assert.equal((await run('lock', '--check')).code, 1);
-		const path = join(folder, 'contracts.lock.json');
-		writeFileSync(join(folder, 'old.json'), readFileSync(path));
+		const path = join(directory, 'contracts.lock.json');
+		writeFileSync(join(directory, 'old.json'), readFileSync(path));
 		assert.equal((await run('lock')).code, 0);
 		const { fields } = JSON.parse(readFileSync(path, 'utf8')).contracts['items.v1'];
 		assert.deepEqual(fields.Item, ['id', null, 'total']);
@@ -74,41 +74,41 @@ export default app('bank', [accounts]);
 
 test('a private event of an aggregate changes only with an upcaster', async () => {
 	const files = { 'app.ts': bankWith('z.object({ note: z.string().optional() })') };
-	await inFolder(files, async (folder) => {
-		await flotilla(folder, 'contract', 'lock');
+	await inFolder(files, async (directory) => {
+		await flotilla(directory, 'contract', 'lock');
 		const data = 'z.object({ memo: z.string().optional() })';
-		writeFileSync(join(folder, 'app.ts'), bankWith(data));
-		const { code, stdout } = await flotilla(folder, 'contract', 'diff');
+		writeFileSync(join(directory, 'app.ts'), bankWith(data));
+		const { code, stdout } = await flotilla(directory, 'contract', 'diff');
 		assert.equal(code, 1);
 		assert.match(
 			stdout,
 			/breaking +accounts\/account booked\.data\.note +is gone \(stored events\)/,
 		);
 		const upcast = `{ data: ${data}, from: ({ note }) => ({ memo: note }) }`;
-		writeFileSync(join(folder, 'app.ts'), bankWith(upcast));
-		assert.equal((await flotilla(folder, 'contract', 'diff')).code, 0);
+		writeFileSync(join(directory, 'app.ts'), bankWith(upcast));
+		assert.equal((await flotilla(directory, 'contract', 'diff')).code, 0);
 	});
 });
 
 test('run refuses an app with a field that its lock lacks, and dev adds the field', async () => {
-	await inFolder(FILES, async (folder) => {
-		const path = join(folder, 'contracts.lock.json');
-		await flotilla(folder, 'contract', 'lock');
+	await inFolder(FILES, async (directory) => {
+		const path = join(directory, 'contracts.lock.json');
+		await flotilla(directory, 'contract', 'lock');
 		const locked = readFileSync(path, 'utf8');
-		writeFileSync(join(folder, 'app.ts'), appWith('note: z.string(), total: z.int()'));
-		const refused = await flotilla(folder, 'run', '--port', '0');
+		writeFileSync(join(directory, 'app.ts'), appWith('note: z.string(), total: z.int()'));
+		const refused = await flotilla(directory, 'run', '--port', '0');
 		assert.equal(refused.code, 1);
 		assert.match(refused.stderr, /lacks items\.v1 Item\.total\. Run `flotilla contract lock`/);
 		assert.equal(readFileSync(path, 'utf8'), locked);
 
-		await using dev = new RunningCommand({ folder }, 'dev', '--port', '0');
+		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
 		await dev.url();
 		await dev.stop('SIGTERM');
 		const { fields } = JSON.parse(readFileSync(path, 'utf8')).contracts['items.v1'];
 		assert.deepEqual(fields.Item, ['id', 'note', 'total']);
-		const { stdout } = await flotilla(folder, 'contract', 'diff');
+		const { stdout } = await flotilla(directory, 'contract', 'diff');
 		assert.match(stdout, /compatible +items\.v1 Item\.total +is new/, 'it is not locked yet');
-		await using run = new RunningCommand({ folder }, 'run', '--port', '0');
+		await using run = new RunningCommand({ directory }, 'run', '--port', '0');
 		await run.url();
 	});
 });

@@ -37,7 +37,7 @@ export async function lock(
 	{ check, json }: LockArguments,
 ): Promise<number> {
 	const found = await findContracts(app);
-	const path = lockPath(found.folder);
+	const path = lockPath(found.directory);
 	const old = readLock(path);
 	const now = lockOf(found, old);
 	const isCurrent = firstDifference(old, JSON.parse(JSON.stringify(now))) === undefined;
@@ -65,8 +65,8 @@ export async function diff(
 	if (now?.endsWith('.json')) after = await lockAt(now);
 	else {
 		const found = await findContracts(now);
-		const own = readLock(lockPath(found.folder));
-		before ??= own ?? noLock(lockPath(found.folder));
+		const own = readLock(lockPath(found.directory));
+		before ??= own ?? noLock(lockPath(found.directory));
 		after = lockOf(found, own ?? before);
 	}
 	const changes = compareLocks(before ?? noLock('contracts.lock.json'), after, absent);

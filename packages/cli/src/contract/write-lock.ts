@@ -26,8 +26,8 @@ function lockText(value: unknown, indent = ''): string {
 }
 
 /** Numbers the fields that the lock of an app lacks, if it has a lock. */
-export function extendLock(app: App, folder: string): void {
-	const path = lockPath(folder);
+export function extendLock(app: App, directory: string): void {
+	const path = lockPath(directory);
 	const old = readLock(path);
 	if (old === undefined) return;
 	const { lock, added } = addFields(old, contractsIn(app));

@@ -11,11 +11,11 @@ const PLAIN_PATH = /^(?!-|\.\.\/)[\w@+./-]+$/;
  * @throws {UsageError} A file is outside of the project, or has special characters in its path.
  */
 export function argumentsOf(
-	{ folder, module }: Pick<Project, 'folder' | 'module'>,
+	{ directory, module }: Pick<Project, 'directory' | 'module'>,
 	config: string | undefined,
 ): readonly string[] {
 	// The folder of a named configuration may be `src`.
-	const root = config === undefined ? folder : (packageFolderOf(folder) ?? folder);
+	const root = config === undefined ? directory : (packageFolderOf(directory) ?? directory);
 	const inside = (file: string): string => {
 		const path = relative(root, file).replaceAll(sep, '/');
 		if (PLAIN_PATH.test(path)) return path;

@@ -57,30 +57,30 @@ test('processes that cannot run are refused', () => {
 });
 
 test('up and deploy refuse two instances on SQLite with the line of the file, and write nothing', () =>
-	inFolder({ 'flotilla.config.ts': CONFIG }, async (folder) => {
+	inFolder({ 'flotilla.config.ts': CONFIG }, async (directory) => {
 		for (const args of [['up'], KUBERNETES]) {
-			const { code, stderr } = await flotilla(folder, ...args);
+			const { code, stderr } = await flotilla(directory, ...args);
 			assert.equal(code, 2);
 			assert.match(
 				stderr,
 				/flotilla.config.ts:7: processes.back.instances: .* PostgreSQL .* replicated/,
 			);
 		}
-		assert.ok(!existsSync(join(folder, 'k8s')) && !existsSync(join(folder, '.flotilla')));
+		assert.ok(!existsSync(join(directory, 'k8s')) && !existsSync(join(directory, '.flotilla')));
 	}));
 
 test('two runs make the same files, without secrets, and --check finds a change', () => {
 	const secrets = "database: 'postgres://a:hunter2@db/a', fleetToken: 'hunter2-hunter2-hunter2',";
 	return inFolder(
 		{ 'flotilla.config.ts': CONFIG.replace('default {', `$& ${secrets}`) },
-		async (folder) => {
-			assert.equal((await flotilla(folder, ...KUBERNETES)).code, 0);
-			const files = globSync(join(folder, 'k8s/**/*.*'));
+		async (directory) => {
+			assert.equal((await flotilla(directory, ...KUBERNETES)).code, 0);
+			const files = globSync(join(directory, 'k8s/**/*.*'));
 			assert.equal(files.length, 4);
 			for (const file of files) assert.doesNotMatch(readFileSync(file, 'utf8'), /hunter2/);
-			assert.equal((await flotilla(folder, ...KUBERNETES, '--check')).code, 0);
-			appendFileSync(join(folder, 'k8s/migrate.yaml'), '# changed\n');
-			const { code, stdout } = await flotilla(folder, ...KUBERNETES, '--check');
+			assert.equal((await flotilla(directory, ...KUBERNETES, '--check')).code, 0);
+			appendFileSync(join(directory, 'k8s/migrate.yaml'), '# changed\n');
+			const { code, stdout } = await flotilla(directory, ...KUBERNETES, '--check');
 			assert.equal(code, 1);
 			assert.match(stdout, /^stale +k8s.migrate.yaml$/m);
 		},
@@ -88,18 +88,18 @@ test('two runs make the same files, without secrets, and --check finds a change'
 });
 
 test('manifests with a route require valid trusted proxies, and pass them to the gateway', () =>
-	inFolder({}, async (folder) => {
+	inFolder({}, async (directory) => {
 		for (const [more, expected] of [
 			[[], /trustedProxies is not set.* FLOTILLA_TRUSTED_PROXIES/],
 			[['--trusted-proxies', '10.0.0.0/'], /is no address or subnet/],
 		] as const) {
-			const { code, stderr } = await flotilla(folder, ...WITHOUT_PROXIES, ...more);
-			assert.deepEqual([code, existsSync(join(folder, 'k8s'))], [2, false]);
+			const { code, stderr } = await flotilla(directory, ...WITHOUT_PROXIES, ...more);
+			assert.deepEqual([code, existsSync(join(directory, 'k8s'))], [2, false]);
 			assert.match(stderr, expected);
 		}
-		assert.equal((await flotilla(folder, ...KUBERNETES)).code, 0);
+		assert.equal((await flotilla(directory, ...KUBERNETES)).code, 0);
 		assert.match(
-			readFileSync(join(folder, 'k8s/processes/app.yaml'), 'utf8'),
+			readFileSync(join(directory, 'k8s/processes/app.yaml'), 'utf8'),
 			/FLOTILLA_TRUSTED_PROXIES\s+value: "?10.0.0.0\/8,fd00::1/,
 		);
 		const release = { ...releaseOn('sqlite'), trustedProxies: ['10.0.0.1'] };
@@ -165,8 +165,9 @@ test('each instance with CRDTs gets a lasting volume, also on PostgreSQL', () =>
 
 test('a configuration is named from the root of its package, by a path that no reader expands', () =>
 	inFolder({ 'package.json': '{}', 'src/live.ts': '' }, async (root) => {
-		const folder = join(root, 'src');
-		const naming = (name: string) => argumentsOf({ folder, module: undefined }, join(folder, name));
+		const directory = join(root, 'src');
+		const naming = (name: string) =>
+			argumentsOf({ directory, module: undefined }, join(directory, name));
 		assert.deepEqual(naming('live.ts'), ['--config', 'src/live.ts']);
 		for (const name of ['../../a.ts', 'a\nExecStartPre=+id', '%h.ts', '$(FLOTILLA_DATABASE)']) {
 			assert.throws(() => naming(name), /cannot be deployed/);

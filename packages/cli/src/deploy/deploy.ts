@@ -93,8 +93,8 @@ function requireTrustedProxies({ trustedProxies }: Release): void {
 
 /** Imports the `mesh.ts` beside the configuration or the app, if there is one. */
 async function meshOf({ project, settings }: OpenProject): Promise<MeshPolicy | undefined> {
-	const folders = [project.folder, dirname(moduleOf(project, settings.app))];
-	const file = folders.map((folder) => join(folder, 'mesh.ts')).find(existsSync);
+	const folders = [project.directory, dirname(moduleOf(project, settings.app))];
+	const file = folders.map((directory) => join(directory, 'mesh.ts')).find(existsSync);
 	if (file === undefined) return undefined;
 	requireOwn(file);
 	return loadPolicy(file);

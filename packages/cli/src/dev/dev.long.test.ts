@@ -12,17 +12,17 @@ const WAITING = /Waiting for a change/;
 const AGAIN = /^hello runs\n$/m;
 
 /** Reads the description of the running process from the data folder. */
-function runningIn(folder: string): { readonly processId: number; readonly url: string } {
-	return JSON.parse(readFileSync(join(folder, '.flotilla/hello/running.json'), 'utf8'));
+function runningIn(directory: string): { readonly processId: number; readonly url: string } {
+	return JSON.parse(readFileSync(join(directory, '.flotilla/hello/running.json'), 'utf8'));
 }
 
 test('a change starts the app anew, at the same port, and a broken file waits for the next change', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (folder) => {
-		await using dev = new RunningCommand({ folder }, 'dev', '--port', '0');
+	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
 		const url = await dev.url();
 		const greet = async (): Promise<unknown> => {
 			const { stdout } = await flotilla(
-				folder,
+				directory,
 				'call',
 				'greeter.greet',
 				'{"name":"Ada"}',
@@ -31,26 +31,26 @@ test('a change starts the app anew, at the same port, and a broken file waits fo
 			return JSON.parse(stdout).text;
 		};
 		assert.equal(await greet(), 'Hello, Ada!');
-		const first = runningIn(folder).processId;
+		const first = runningIn(directory).processId;
 
-		writeFileSync(join(folder, 'app.ts'), GREETER.replace('Hello,', 'Good day,'));
+		writeFileSync(join(directory, 'app.ts'), GREETER.replace('Hello,', 'Good day,'));
 		await dev.says('stderr', /app\.ts changed/);
 		await dev.says('stdout', AGAIN);
-		assert.equal(runningIn(folder).url, url);
+		assert.equal(runningIn(directory).url, url);
 		assert.equal(await greet(), 'Good day, Ada!');
-		assert.notEqual(runningIn(folder).processId, first);
+		assert.notEqual(runningIn(directory).processId, first);
 		await gone(first);
 
-		writeFileSync(join(folder, 'app.ts'), `${GREETER}\nconst broken = ;\n`);
+		writeFileSync(join(directory, 'app.ts'), `${GREETER}\nconst broken = ;\n`);
 		const told = await dev.says('stderr', /app\.ts changed[\s\S]*Waiting for a change/);
 		assert.match(told, /app\.ts:\d+\n\s*const broken = ;/);
 		assert.match(told, /SyntaxError/);
 		assert.ok(!told.includes('node:internal'), told);
 
-		writeFileSync(join(folder, 'app.ts'), `import './more.ts';\n${GREETER}`);
+		writeFileSync(join(directory, 'app.ts'), `import './more.ts';\n${GREETER}`);
 		assert.match(await dev.says('stderr', /Cannot find module[\s\S]*?Waiting/), /more\.ts/);
 		writeFileSync(
-			join(folder, 'more.ts'),
+			join(directory, 'more.ts'),
 			"function f() { throw new Error('at its start'); }\nf();\n",
 		);
 		const thrown = await dev.says('stderr', /more\.ts changed[\s\S]*?Waiting/);
@@ -59,13 +59,13 @@ test('a change starts the app anew, at the same port, and a broken file waits fo
 			/Error: at its start\n\s+at f \(.*more\.ts:1:\d+\)\n\s+at .*more\.ts:2:1\n/,
 		);
 		assert.ok(!thrown.includes('node:'), thrown);
-		writeFileSync(join(folder, 'more.ts'), '');
+		writeFileSync(join(directory, 'more.ts'), '');
 		await dev.says('stdout', AGAIN);
-		assert.equal(runningIn(folder).url, url);
-		unlinkSync(join(folder, 'more.ts'));
+		assert.equal(runningIn(directory).url, url);
+		unlinkSync(join(directory, 'more.ts'));
 		await dev.says('stderr', WAITING);
 
-		const last = () => runningIn(folder);
+		const last = () => runningIn(directory);
 		assert.throws(last, 'no app runs, so none is described');
 		assert.equal(await dev.stop('SIGINT'), 130);
 	});
@@ -73,14 +73,14 @@ test('a change starts the app anew, at the same port, and a broken file waits fo
 
 test('its configuration is watched too, and a setting that is wrong is told', async () => {
 	const config = (port: string): string => `export default { port: ${port} };`;
-	await inFolder({ 'app.ts': GREETER, 'flotilla.config.ts': config('0') }, async (folder) => {
-		await using dev = new RunningCommand({ folder }, 'dev');
+	await inFolder({ 'app.ts': GREETER, 'flotilla.config.ts': config('0') }, async (directory) => {
+		await using dev = new RunningCommand({ directory }, 'dev');
 		await dev.url();
-		writeFileSync(join(folder, 'flotilla.config.ts'), config('true'));
+		writeFileSync(join(directory, 'flotilla.config.ts'), config('true'));
 		await dev.says('stderr', /flotilla\.config\.ts changed/);
 		// The port of the first start becomes an argument and overrides that of the file.
 		await dev.says('stdout', AGAIN);
-		writeFileSync(join(folder, 'flotilla.config.ts'), 'export default { colour: 1 };');
+		writeFileSync(join(directory, 'flotilla.config.ts'), 'export default { colour: 1 };');
 		const told = await dev.says('stderr', /FLOTILLA_CONFIGURATION: [\s\S]*?Waiting/);
 		assert.match(told, /'colour' in .* is unknown/);
 		assert.equal(await dev.stop('SIGTERM'), 0);
@@ -88,10 +88,10 @@ test('its configuration is watched too, and a setting that is wrong is told', as
 });
 
 test('Ctrl-C at a terminal reaches both processes, which end in peace', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (folder) => {
-		await using dev = new RunningCommand({ folder }, 'dev', '--port', '0');
+	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
 		await dev.url();
-		const child = runningIn(folder).processId;
+		const child = runningIn(directory).processId;
 		process.kill(child, 'SIGINT');
 		assert.equal(await dev.stop('SIGINT'), 130);
 		await gone(child);
@@ -100,27 +100,27 @@ test('Ctrl-C at a terminal reaches both processes, which end in peace', async ()
 });
 
 test('the app ends when the command is killed', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (folder) => {
-		const dev = new RunningCommand({ folder }, 'dev', '--port', '0');
+	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+		const dev = new RunningCommand({ directory }, 'dev', '--port', '0');
 		await dev.url();
-		const child = runningIn(folder).processId;
+		const child = runningIn(directory).processId;
 		dev.child.kill('SIGKILL');
 		await once(dev.child, 'exit');
 		await gone(child);
-		assert.throws(() => runningIn(folder), 'it ended in peace');
+		assert.throws(() => runningIn(directory), 'it ended in peace');
 	});
 });
 
 test('the line that is printed calls an operation, and the developer may call every other', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (folder) => {
-		await using dev = new RunningCommand({ folder }, 'dev', '--port', '0');
+	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
 		const url = await dev.url();
 		const [, words = ''] = /npx flotilla (call .*)\n/.exec(dev.stdout) ?? [];
 		const [command = '', operation = '', input] = words.split(' ');
 		const json = input === undefined ? [] : [input.replaceAll("'", '')];
-		const answer = await flotilla(folder, command, operation, ...json);
+		const answer = await flotilla(directory, command, operation, ...json);
 		assert.equal(answer.code, 0, `${words}\n${answer.stderr}`);
-		const token = join(folder, '.flotilla/hello/developer-token');
+		const token = join(directory, '.flotilla/hello/developer-token');
 		assert.equal(statSync(token).mode & 0o777, 0o600);
 		const authorization = `Bearer ${readFileSync(token, 'utf8').trim()}`;
 		const greeting = await fetch(`${url}/v1/greetings/Ada`, { headers: { authorization } });
@@ -132,11 +132,11 @@ test('the line that is printed calls an operation, and the developer may call ev
 });
 
 test('an address that others reach has no developer', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (folder) => {
-		await using dev = new RunningCommand({ folder }, 'dev', '--port', '0', '--host', '0.0.0.0');
+	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0', '--host', '0.0.0.0');
 		await dev.says('stdout', /No developer's token: 0\.0\.0\.0 can be reached/);
-		assert.throws(() => statSync(join(folder, '.flotilla/hello/developer-token')));
-		const refused = await flotilla(folder, 'call', 'greeter.greet', '{"name":"Ada"}');
+		assert.throws(() => statSync(join(directory, '.flotilla/hello/developer-token')));
+		const refused = await flotilla(directory, 'call', 'greeter.greet', '{"name":"Ada"}');
 		assert.equal(refused.code, 1);
 		assert.match(refused.stderr, /FLOTILLA_UNAUTHENTICATED/);
 		assert.equal(await dev.stop('SIGTERM'), 0);
@@ -144,8 +144,8 @@ test('an address that others reach has no developer', async () => {
 });
 
 test('with --json the addresses are an object a start, and log lines stay as they are', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (folder) => {
-		await using dev = new RunningCommand({ folder }, 'dev', '--port', '0', '--json');
+	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0', '--json');
 		const { url, app, call } = JSON.parse(await dev.says('stdout', /^(.*)\n/));
 		assert.equal(app, 'hello');
 		assert.match(call, /^npx flotilla call greeter\./);
@@ -165,18 +165,18 @@ test('a program of its own is started anew too, with its arguments', async () =>
 			process.print('${word} ' + process.arguments.join());
 			return { [Symbol.asyncDispose]: async () => { server.close(); process.print('closed'); } };
 		});`;
-	await inFolder({ 'main.ts': program('one') }, async (folder) => {
-		await using dev = new RunningCommand({ folder }, 'dev', 'main.ts', '--', '--port', '0');
+	await inFolder({ 'main.ts': program('one') }, async (directory) => {
+		await using dev = new RunningCommand({ directory }, 'dev', 'main.ts', '--', '--port', '0');
 		await dev.says('stdout', /one --port,0\n/);
-		writeFileSync(join(folder, 'main.ts'), program('two'));
+		writeFileSync(join(directory, 'main.ts'), program('two'));
 		await dev.says('stdout', /closed\ntwo --port,0\n/);
 		assert.equal(await dev.stop('SIGINT'), 130);
 	});
 });
 
 test('what is not there is told at once', async () => {
-	await inFolder({}, async (folder) => {
-		const { code, stderr } = await ended(start(folder, 'dev', 'nothing.ts'));
+	await inFolder({}, async (directory) => {
+		const { code, stderr } = await ended(start(directory, 'dev', 'nothing.ts'));
 		assert.equal(code, 2);
 		assert.match(stderr, /There is no file or folder nothing\.ts/);
 	});

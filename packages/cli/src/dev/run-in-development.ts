@@ -34,7 +34,7 @@ async function run(request: DevRequest, tell: (message: DevMessage) => void): Pr
 		arguments: request.arguments,
 		onProgram: () => tell({ kind: 'program' }),
 		start: async (app, settings, { id }) => {
-			extendLock(app, project.folder);
+			extendLock(app, project.directory);
 			const running = await startApp(app, settings, {
 				project,
 				drainMs: DRAIN_MS,

@@ -8,12 +8,12 @@ import { PROCESSES } from '../up/testing-processes.ts';
 import type { Outcome } from './outcome.ts';
 
 test('a drill breaks one process of a real fleet, and measures what its callers notice', async () => {
-	await inFolder({ 'app.ts': PROCESSES }, async (folder) => {
-		await using up = new RunningCommand({ folder }, 'up', '--port', '0', '--instances', 'who=2');
+	await inFolder({ 'app.ts': PROCESSES }, async (directory) => {
+		await using up = new RunningCommand({ directory }, 'up', '--port', '0', '--instances', 'who=2');
 		await up.url();
 		const drill = async (...args: readonly string[]): Promise<Outcome> => {
 			const options = ['--rate', '50', '--for', '3s', '--json'];
-			const { code, stdout, stderr } = await flotilla(folder, 'drill', ...args, ...options);
+			const { code, stdout, stderr } = await flotilla(directory, 'drill', ...args, ...options);
 			// On a busy machine, calls may be slow until the end.
 			assert.ok(code === 0 || code === 1, stderr);
 			const outcome = JSON.parse(stdout) as Outcome;
@@ -40,7 +40,7 @@ test('a drill breaks one process of a real fleet, and measures what its callers 
 		await up.says('stderr', /^who-1 +ended with exit code 0/m);
 		await up.says('stderr', /^who-2 +ended with exit code 0/m);
 
-		const refused = await flotilla(folder, 'drill', 'kill', 'nobody', 'asker.ask');
+		const refused = await flotilla(directory, 'drill', 'kill', 'nobody', 'asker.ask');
 		assert.equal(refused.code, 2);
 		assert.match(
 			refused.stderr,
@@ -51,10 +51,10 @@ test('a drill breaks one process of a real fleet, and measures what its callers 
 });
 
 test('a process continues when the drill that froze it is interrupted', async () => {
-	await inFolder({ 'app.ts': PROCESSES }, async (folder) => {
-		await using up = new RunningCommand({ folder }, 'up', '--port', '0');
+	await inFolder({ 'app.ts': PROCESSES }, async (directory) => {
+		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.url();
-		await using drill = new RunningCommand({ folder }, 'drill', 'freeze', 'who', 'asker.ask');
+		await using drill = new RunningCommand({ directory }, 'drill', 'freeze', 'who', 'asker.ask');
 		const victim = await drill.says('stderr', /freeze who \(process (\d+)\)/);
 		const isStopped = (): boolean =>
 			/^State:\tT/m.test(readFileSync(`/proc/${victim}/status`, 'utf8'));
@@ -83,12 +83,12 @@ const MIDDLEWARE =
 	"export default { middleware: (call, next) => call.operation.kind === 'query' ? undefined : next() };";
 
 test('calls fail while a disk is full or the network is cut, and succeed afterwards', async () => {
-	await inFolder({ 'app.ts': NOTES, 'flotilla.config.ts': MIDDLEWARE }, async (folder) => {
-		await using up = new RunningCommand({ folder }, 'up', '--port', '0');
+	await inFolder({ 'app.ts': NOTES, 'flotilla.config.ts': MIDDLEWARE }, async (directory) => {
+		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.url();
 		const drill = async (...args: readonly string[]): Promise<void> => {
 			const options = ['--rate', '10', '--for', '3s', '--json'];
-			const { stdout, stderr } = await flotilla(folder, 'drill', ...args, ...options);
+			const { stdout, stderr } = await flotilla(directory, 'drill', ...args, ...options);
 			assert.notEqual(stdout, '', stderr);
 			const [before, during, after] = (JSON.parse(stdout) as Outcome).phases;
 			assert.equal(before?.failed, 0, stdout);

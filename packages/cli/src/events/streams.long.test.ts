@@ -31,21 +31,21 @@ const people = service(People, { migrations: [], aggregates: [Person] }, ({ tx, 
 	queries: { get: ({ id }) => read(async (t) => (await Person.at(t, id)).state.name) },
 }));
 
-async function start(opened: AsyncDisposableStack, folder: string, name: string) {
-	const dataDir = join(folder, name);
+async function start(opened: AsyncDisposableStack, directory: string, name: string) {
+	const dataDir = join(directory, name);
 	const fleet = opened.use(await run(app('people', [people]), { dataDir, logLevel: 'error' }));
 	return {
 		client: fleet.client(People),
 		clientOf: (subject: string) =>
 			fleet.client(People, { principal: { subject, issuer: 'test', scopes: [] } }),
-		events: (...args: string[]) => flotilla(folder, 'events', ...args, '--data', dataDir),
+		events: (...args: string[]) => flotilla(directory, 'events', ...args, '--data', dataDir),
 	};
 }
 
 test('an operator shows a stream, and verifies the log after an erasure and after a forgery', async () => {
-	await inFolder({}, async (folder) => {
+	await inFolder({}, async (directory) => {
 		await using opened = new AsyncDisposableStack();
-		const { client, events } = await start(opened, folder, 'data');
+		const { client, events } = await start(opened, directory, 'data');
 		for (const name of ['Ada', 'Bea']) await client.name({ id: 'a', name });
 		assert.match(
 			(await events('show', 'person/a')).stdout,
@@ -65,7 +65,7 @@ test('an operator shows a stream, and verifies the log after an erasure and afte
 			(await events('verify', '--head', head)).stdout,
 			`people: 2 events, intact. Head: ${head}\n`,
 		);
-		using file = new DatabaseSync(join(folder, 'data/people.sqlite'));
+		using file = new DatabaseSync(join(directory, 'data/people.sqlite'));
 		file.exec('update flotilla_log set emitted_at_ms = 0 where version = 1');
 		const { code, stdout } = await events('verify', '--head', head.replace(':2:', ':1:'));
 		assert.equal(code, 1);
@@ -77,11 +77,11 @@ test('an operator shows a stream, and verifies the log after an erasure and afte
 });
 
 test('an import checks each line, may be repeated, and brings no erased person back', async () => {
-	await inFolder({}, async (folder) => {
+	await inFolder({}, async (directory) => {
 		await using opened = new AsyncDisposableStack();
 		const [source, target] = [
-			await start(opened, folder, 'source'),
-			await start(opened, folder, 'target'),
+			await start(opened, directory, 'source'),
+			await start(opened, directory, 'target'),
 		];
 		const long = 'x'.repeat(300_000);
 		for (const [id, name] of Object.entries({ a: 'Ada', b: long, c: 'Cyd' }))
@@ -89,7 +89,7 @@ test('an import checks each line, may be repeated, and brings no erased person b
 		await target.client.forget({ id: 'c' });
 		const names = () => Promise.all(['a', 'b', 'c'].map((id) => target.client.get({ id })));
 		const importing = async (text: string) => {
-			await writeFile(join(folder, 'events.jsonl'), text);
+			await writeFile(join(directory, 'events.jsonl'), text);
 			const { stdout, stderr } = await target.events('import', 'people', 'events.jsonl');
 			return stdout + stderr;
 		};
@@ -116,9 +116,9 @@ test('an import checks each line, may be repeated, and brings no erased person b
 });
 
 test('a caller cannot add or hide a line of the shown history', async () => {
-	await inFolder({}, async (folder) => {
+	await inFolder({}, async (directory) => {
 		await using opened = new AsyncDisposableStack();
-		const { clientOf, events } = await start(opened, folder, 'data');
+		const { clientOf, events } = await start(opened, directory, 'data');
 		await clientOf('eve\u001b[2K\n2').name({ id: 'a' });
 		assert.match((await events('show', 'person/a')).stdout, / eve\\u001b\[2K\\u000a2 /);
 	});

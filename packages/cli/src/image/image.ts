@@ -23,10 +23,10 @@ const ANSWER_MS = 30_000;
  * @throws {UsageError} There is no builder, or no Dockerfile.
  */
 export function buildImage(path: string | undefined, { tag, base, json }: ImageOptions): number {
-	const { folder } = findProject(path);
-	if (!existsSync(join(folder, 'Dockerfile'))) {
+	const { directory } = findProject(path);
+	if (!existsSync(join(directory, 'Dockerfile'))) {
 		throw new UsageError(
-			`${shownPath(folder)} has no Dockerfile. Copy it and .dockerignore from a project of \`flotilla new\`.`,
+			`${shownPath(directory)} has no Dockerfile. Copy it and .dockerignore from a project of \`flotilla new\`.`,
 		);
 	}
 	// Docker may be installed while its engine does not run.
@@ -46,7 +46,7 @@ export function buildImage(path: string | undefined, { tag, base, json }: ImageO
 		...(builder === 'docker' ? [] : ['--format', 'docker']),
 		...(base === undefined ? [] : ['--build-arg', `BASE=${base}`]),
 	];
-	const { status } = spawnSync(builder, [...args, folder], { stdio: ['ignore', 2, 2] });
+	const { status } = spawnSync(builder, [...args, directory], { stdio: ['ignore', 2, 2] });
 	if (status !== 0) return exitCodes.found;
 	printRows(
 		[{ image: tag, builder }],

@@ -14,7 +14,7 @@ export async function callerOf(
 	app: TargetArguments,
 ): Promise<() => Promise<string | undefined>> {
 	const target = findTarget(app, {
-		folder: process.cwd(),
+		directory: process.cwd(),
 		environment: process.env,
 	});
 	const input = await readInput(json);

@@ -97,7 +97,7 @@ function projectOrNone(typed: TypedSettings): Project {
 	} catch (error) {
 		if (configNamed(typed) !== undefined) throw error;
 		return {
-			folder: process.cwd(),
+			directory: process.cwd(),
 			configFile: undefined,
 			module: undefined,
 			usualModule: undefined,

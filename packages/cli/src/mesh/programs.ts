@@ -31,7 +31,7 @@ interface ProxyOptions extends Options {
 export async function join(service: string, options: JoinOptions): Promise<void> {
 	const joining = joiningOf(service, options);
 	if (!options.foreground) {
-		const line = await startDetached(joining.folder).catch((error: unknown) => {
+		const line = await startDetached(joining.directory).catch((error: unknown) => {
 			// `eval "$(…)" && program` would take an empty output for success.
 			if (!options.json) console.log('false');
 			throw error;
@@ -43,7 +43,7 @@ export async function join(service: string, options: JoinOptions): Promise<void>
 	await main(async ({ id: processId }) => {
 		await using opened = new AsyncDisposableStack();
 		const { environment } = opened.use(await meshAgent(service, { ...joining, listen }));
-		const file = `${joining.folder}/agent.pid`;
+		const file = `${joining.directory}/agent.pid`;
 		await writeFile(file, `${processId}\n`);
 		opened.defer(() => rm(file, { force: true }));
 		const quoted = Object.entries(environment).map(
@@ -55,11 +55,11 @@ export async function join(service: string, options: JoinOptions): Promise<void>
 }
 
 /** Runs this command again in a process that outlives it, and returns its first line. */
-async function startDetached(folder: string): Promise<string> {
+async function startDetached(directory: string): Promise<string> {
 	const { disk } = nodeHost();
-	await disk.makeFolder(folder);
-	await disk.protectFolder(folder, 'member.json');
-	const path = `${folder}/agent.log`;
+	await disk.makeDirectory(directory);
+	await disk.protectDirectory(directory, 'member.json');
+	const path = `${directory}/agent.log`;
 	await using log = await open(path, 'a', 0o600);
 	const { size } = await log.stat();
 	// A program that npm has started stops with npm.
@@ -109,5 +109,5 @@ function joiningOf(
 	{ mesh: url, out = `.flotilla/mesh-${service}`, release }: Options,
 ) {
 	const { FLOTILLA_JOIN_TOKEN: token, FLOTILLA_MESH_AUTHORITIES: authorities } = process.env;
-	return { url, token: token || undefined, authorities, release, folder: resolve(out) };
+	return { url, token: token || undefined, authorities, release, directory: resolve(out) };
 }

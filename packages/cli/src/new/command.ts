@@ -20,15 +20,15 @@ export function addNew(program: Command): void {
 			'after',
 			'\nExamples:\n  flotilla new my-app\n  flotilla new my-app --database postgres\n  flotilla new ../orders --no-install',
 		)
-		.action(async (folder: string, options: ProjectOptions & { readonly json?: boolean }) => {
+		.action(async (directory: string, options: ProjectOptions & { readonly json?: boolean }) => {
 			const { createProject } = await import('./create-project.ts');
-			const project = await createProject(folder, options);
+			const project = await createProject(directory, options);
 			console.log(options.json === true ? JSON.stringify(project) : nextSteps(project));
 		});
 }
 
-function nextSteps({ name, folder, isInstalled }: NewProject): string {
-	const place = folder === process.cwd() ? '' : shownPath(folder);
+function nextSteps({ name, directory, isInstalled }: NewProject): string {
+	const place = directory === process.cwd() ? '' : shownPath(directory);
 	const steps: readonly (readonly [command: string, what: string])[] = [
 		...(place === '' ? [] : [[`cd ${shellWord(place)}`, ''] as const]),
 		...(isInstalled ? [] : [['npm install', ''] as const]),

@@ -15,7 +15,7 @@ export interface ProjectOptions {
 
 /** The project that `flotilla new` created, as `--json` prints it. */
 export interface NewProject extends ProjectFolder {
-	/** Paths of the files written, relative to `folder`. */
+	/** Paths of the files written, relative to `directory`. */
 	readonly files: readonly string[];
 	/** The source of the platform's packages: tarballs in `vendor`, or npm. */
 	readonly packages: 'vendor' | 'registry';
@@ -35,7 +35,7 @@ export async function createProject(path: string, options: ProjectOptions): Prom
 	const names = database === 'postgres' ? [...PLATFORM, POSTGRES] : PLATFORM;
 	const packages = platformPackages(names);
 	const files = writeProject(project, packages, path, database);
-	if (options.install) await install(project.folder);
+	if (options.install) await install(project.directory);
 	return {
 		...project,
 		files,
@@ -44,18 +44,18 @@ export async function createProject(path: string, options: ProjectOptions): Prom
 	};
 }
 
-async function install(folder: string): Promise<void> {
+async function install(directory: string): Promise<void> {
 	console.error('Installing dependencies (npm install) ...');
-	if (await npmInstall(folder)) return;
+	if (await npmInstall(directory)) return;
 	throw new UsageError(
-		`npm install failed in ${shownPath(folder)}; its output is above. ` +
+		`npm install failed in ${shownPath(directory)}; its output is above. ` +
 			'All files of the project were written: run npm install there again.',
 	);
 }
 
 /** @returns The paths of the files written, relative to the project. */
 function writeProject(
-	{ folder, name }: ProjectFolder,
+	{ directory, name }: ProjectFolder,
 	{ wanted: platform, tarballs }: PlatformPackages,
 	path: string,
 	database: DatabaseKind,
@@ -69,12 +69,12 @@ function writeProject(
 	const copies = tarballs.map((from) => [from, join('vendor', basename(from))] as const);
 	try {
 		for (const [file, text] of texts) {
-			mkdirSync(dirname(join(folder, file)), { recursive: true });
-			writeFileSync(join(folder, file), text, { flag: 'wx' });
+			mkdirSync(dirname(join(directory, file)), { recursive: true });
+			writeFileSync(join(directory, file), text, { flag: 'wx' });
 		}
 		for (const [from, to] of copies) {
-			mkdirSync(dirname(join(folder, to)), { recursive: true });
-			copyFileSync(from, join(folder, to));
+			mkdirSync(dirname(join(directory, to)), { recursive: true });
+			copyFileSync(from, join(directory, to));
 		}
 	} catch (error) {
 		throw new UsageError(

@@ -12,20 +12,20 @@ const repository = JSON.parse(
 	readFileSync(new URL('../../../../package.json', import.meta.url), 'utf8'),
 );
 
-async function inEmptyFolder(use: (folder: string) => Promise<void> | void): Promise<void> {
-	const folder = mkdtempSync(join(tmpdir(), 'new-'));
+async function inEmptyFolder(use: (directory: string) => Promise<void> | void): Promise<void> {
+	const directory = mkdtempSync(join(tmpdir(), 'new-'));
 	try {
-		await use(folder);
+		await use(directory);
 	} finally {
-		rmSync(folder, { recursive: true });
+		rmSync(directory, { recursive: true });
 	}
 }
 
 test('a folder that can be no app is refused before anything is packed or written', async () => {
-	await inEmptyFolder(async (folder) => {
-		mkdirSync(join(folder, 'full'));
-		writeFileSync(join(folder, 'full/notes.txt'), 'mine');
-		writeFileSync(join(folder, 'file'), '');
+	await inEmptyFolder(async (directory) => {
+		mkdirSync(join(directory, 'full'));
+		writeFileSync(join(directory, 'full/notes.txt'), 'mine');
+		writeFileSync(join(directory, 'file'), '');
 		const refusals: readonly (readonly [path: string, says: RegExp])[] = [
 			['My_App', /'My_App' cannot be one.* Take my-app, for example\./],
 			['42', /'42' cannot be one: 1 to 40 of a-z, 0-9 and -, starting with a letter\.\n/],
@@ -34,24 +34,24 @@ test('a folder that can be no app is refused before anything is packed or writte
 			['file', /file is a file/],
 		];
 		for (const [path, says] of refusals) {
-			const { code, stdout, stderr } = await flotilla(folder, 'new', path);
+			const { code, stdout, stderr } = await flotilla(directory, 'new', path);
 			assert.equal(code, 2, path);
 			assert.match(stderr, says);
 			assert.equal(stdout, '');
 		}
-		assert.deepEqual(readdirSync(folder).sort(), ['file', 'full']);
-		assert.deepEqual(readdirSync(join(folder, 'full')), ['notes.txt']);
+		assert.deepEqual(readdirSync(directory).sort(), ['file', 'full']);
+		assert.deepEqual(readdirSync(join(directory, 'full')), ['notes.txt']);
 	});
 });
 
 test('a folder that is empty, or has nothing but its repository, is taken', async () => {
-	await inEmptyFolder((folder) => {
-		mkdirSync(join(folder, 'mine/.git'), { recursive: true });
-		assert.deepEqual(findProjectFolder(join(folder, 'mine')), {
-			folder: join(folder, 'mine'),
+	await inEmptyFolder((directory) => {
+		mkdirSync(join(directory, 'mine/.git'), { recursive: true });
+		assert.deepEqual(findProjectFolder(join(directory, 'mine')), {
+			directory: join(directory, 'mine'),
 			name: 'mine',
 		});
-		assert.equal(findProjectFolder(join(folder, 'not-there-yet')).name, 'not-there-yet');
+		assert.equal(findProjectFolder(join(directory, 'not-there-yet')).name, 'not-there-yet');
 	});
 });
 

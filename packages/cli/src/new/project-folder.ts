@@ -6,7 +6,7 @@ import { dependencyNames } from './manifest.ts';
 /** The folder of a new project, and its name. */
 export interface ProjectFolder {
 	/** Absolute. */
-	readonly folder: string;
+	readonly directory: string;
 	readonly name: string;
 }
 
@@ -24,8 +24,8 @@ const MAY_BE_THERE = new Set(['.git']);
 export function findProjectFolder(path: string): ProjectFolder {
 	if (path.trim() === '')
 		throw new UsageError('The name of the folder is missing. Example: flotilla new my-app');
-	const folder = resolve(path);
-	const name = basename(folder);
+	const directory = resolve(path);
+	const name = basename(directory);
 	if (!NAME.test(name)) {
 		const like = likelyName(name);
 		throw new UsageError(
@@ -39,8 +39,8 @@ export function findProjectFolder(path: string): ProjectFolder {
 			`An app cannot be called ${name}: it depends on the package of that name.`,
 		);
 	}
-	const [first] = entriesOf(folder, path).filter((entry) => !MAY_BE_THERE.has(entry));
-	if (first === undefined) return { folder, name };
+	const [first] = entriesOf(directory, path).filter((entry) => !MAY_BE_THERE.has(entry));
+	if (first === undefined) return { directory, name };
 	throw new UsageError(
 		`${path} is not empty: there is ${first}. Nothing was written. Choose a folder that does not exist yet.`,
 	);
@@ -55,9 +55,9 @@ function likelyName(name: string): string | undefined {
 	return NAME.test(like) ? like : undefined;
 }
 
-function entriesOf(folder: string, path: string): readonly string[] {
+function entriesOf(directory: string, path: string): readonly string[] {
 	try {
-		return readdirSync(folder);
+		return readdirSync(directory);
 	} catch (error) {
 		const { code, message } = error as NodeJS.ErrnoException;
 		if (code === 'ENOENT') return [];

@@ -18,12 +18,12 @@ const saying = (word: string, more = ''): string => `
 	};`;
 
 test('a changed configuration takes over without a restart, and a wrong one is refused and logged', async () => {
-	await inFolder({ 'app.ts': GREETER, 'flotilla.config.ts': saying('one') }, async (folder) => {
-		await using app = new RunningCommand({ folder }, 'run', '--port', '0');
+	await inFolder({ 'app.ts': GREETER, 'flotilla.config.ts': saying('one') }, async (directory) => {
+		await using app = new RunningCommand({ directory }, 'run', '--port', '0');
 		const url = await app.url();
 		const word = async () => (await fetch(`${url}/v1/hold`)).json();
-		const file = join(folder, 'flotilla.config.ts');
-		const next = join(folder, 'next');
+		const file = join(directory, 'flotilla.config.ts');
+		const next = join(directory, 'next');
 		for (const [text, reason] of [
 			['export default {', /cannot be read/],
 			['', /object/],
@@ -40,14 +40,14 @@ test('a changed configuration takes over without a restart, and a wrong one is r
 		}
 		// Kubernetes changes a mounted file by replacing a symbolic link.
 		for (const wanted of ['two', 'three']) {
-			writeFileSync(join(folder, `${wanted}.ts`), saying(wanted));
+			writeFileSync(join(directory, `${wanted}.ts`), saying(wanted));
 			symlinkSync(`${wanted}.ts`, next);
 			renameSync(next, file);
 			await app.says('stderr', /uses the changed configuration/);
 			assert.equal(await word(), wanted);
 		}
 		assert.equal(await app.stop('SIGTERM'), 0);
-		const { stdout } = await flotilla(folder, 'contract', 'export', 'openapi');
+		const { stdout } = await flotilla(directory, 'contract', 'export', 'openapi');
 		assert.match(stdout, /"const": "three"/);
 	});
 });

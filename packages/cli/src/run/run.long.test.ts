@@ -24,15 +24,15 @@ async function listening(server: Pick<Server, 'listen' | 'address' | 'once'>): P
 }
 
 test('run serves an app, and SIGTERM lets a call under way end', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (folder) => {
+	await inFolder({ 'app.ts': GREETER }, async (directory) => {
 		const underWay = Promise.withResolvers<() => void>();
 		const gate = createServer((_, response) => underWay.resolve(() => response.end()));
 		const port = await listening(gate);
 		const variables = { GATE: `http://127.0.0.1:${port}` };
-		await using app = new RunningCommand({ folder, variables }, 'run', '--port', '0');
+		await using app = new RunningCommand({ directory, variables }, 'run', '--port', '0');
 		const url = await app.url();
 		assert.match(app.stdout, /hello runs in process \d+, data in .*\.flotilla\/hello/);
-		const data = join(folder, '.flotilla/hello');
+		const data = join(directory, '.flotilla/hello');
 		assert.equal(statSync(join(data, 'running.json')).mode & 0o777, 0o600);
 		const answer = fetch(`${url}/v1/hold`);
 		const release = await underWay.promise;
@@ -52,8 +52,8 @@ test('run serves an app, and SIGTERM lets a call under way end', async () => {
 
 test('an app goes on when the reader of its standard output has gone', async () => {
 	const printing = GREETER.replace('hold: async () => {', `$& console.log('held');`);
-	await inFolder({ 'app.ts': printing }, async (folder) => {
-		await using app = new RunningCommand({ folder }, 'run', '--port', '0');
+	await inFolder({ 'app.ts': printing }, async (directory) => {
+		await using app = new RunningCommand({ directory }, 'run', '--port', '0');
 		const url = await app.url();
 		app.child.stdout?.destroy();
 		for (const _ of [1, 2, 3]) assert.equal((await fetch(`${url}/v1/hold`)).status, 200);
@@ -62,9 +62,9 @@ test('an app goes on when the reader of its standard output has gone', async () 
 });
 
 test('run --json tells the addresses as one object', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (folder) => {
+	await inFolder({ 'app.ts': GREETER }, async (directory) => {
 		const at = ['--port', '0', '--operations', '127.0.0.2:0'];
-		await using app = new RunningCommand({ folder }, 'run', ...at, '--json');
+		await using app = new RunningCommand({ directory }, 'run', ...at, '--json');
 		const about = JSON.parse(await app.says('stdout', /^(.*)\n/));
 		assert.deepEqual(Object.keys(about), ['app', 'url', 'processId', 'data']);
 		const { url } = JSON.parse(readFileSync(join(about.data, 'operations.json'), 'utf8'));
@@ -99,27 +99,27 @@ test('the file names the app and who may call, the environment and arguments ove
 				},
 			} satisfies Config;`,
 	};
-	await inFolder(files, async (folder) => {
+	await inFolder(files, async (directory) => {
 		const variables = { FLOTILLA_PORT: '2' };
-		const args = ['run', '--config', join(folder, 'flotilla.config.ts'), '--port', '0'];
-		await using app = new RunningCommand({ folder: '/', variables }, ...args);
+		const args = ['run', '--config', join(directory, 'flotilla.config.ts'), '--port', '0'];
+		await using app = new RunningCommand({ directory: '/', variables }, ...args);
 		const url = await app.url();
 		const headers = { authorization: `Bearer ${SECRET}` };
 		const greeting = await fetch(`${url}/v1/greetings/Ada`, { headers });
 		assert.deepEqual(await greeting.json(), { text: 'Hello, Ada!' });
 		assert.equal((await fetch(`${url}/v1/greetings/Ada`)).status, 401);
-		assert.ok(existsSync(join(folder, 'data of the file/flotilla.json')));
+		assert.ok(existsSync(join(directory, 'data of the file/flotilla.json')));
 		assert.equal(await app.stop('SIGTERM'), 0);
 		assert.equal(app.stderr, '', 'nothing below warn is logged');
 	});
 });
 
 test('whatever keeps an app from starting is one line and exit code 1, and nothing is touched', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (folder) => {
-		const before = readdirSync(folder);
+	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+		const before = readdirSync(directory);
 		const server = createTcpServer();
 		const port = await listening(server as never);
-		const run = (...args: readonly string[]): Promise<Ended> => flotilla(folder, 'run', ...args);
+		const run = (...args: readonly string[]): Promise<Ended> => flotilla(directory, 'run', ...args);
 		refused(
 			await run('--port', String(port)),
 			/^FLOTILLA_ADDRESS_IN_USE: .* To use another one: `.*--port \d+`/,
@@ -130,7 +130,7 @@ test('whatever keeps an app from starting is one line and exit code 1, and nothi
 			/^FLOTILLA_CONFIGURATION: .*--port: .*--database: .*--log-level: .*--operations: /,
 		);
 		refused(
-			await ended(startWith({ cwd: folder, variables: { FLOTILLA_PROT: '1' } }, 'run')),
+			await ended(startWith({ cwd: directory, variables: { FLOTILLA_PROT: '1' } }, 'run')),
 			/^FLOTILLA_CONFIGURATION: .*FLOTILLA_PROT .*FLOTILLA_PORT/,
 		);
 		refused(
@@ -152,7 +152,7 @@ test('whatever keeps an app from starting is one line and exit code 1, and nothi
 			await run('app.ts', '--config', 'nothing.ts'),
 			/^FLOTILLA_CONFIGURATION: There is no file/,
 		);
-		assert.deepEqual(readdirSync(folder), before);
+		assert.deepEqual(readdirSync(directory), before);
 	});
 });
 
@@ -160,10 +160,10 @@ test('the file may set every option of PostgreSQL', async () => {
 	const config = `
 		import { postgres } from '@flotilla/postgres';
 		export default { database: postgres({ url: 'postgres://127.0.0.1:9/x', prefix: 'own_' }) };`;
-	await inFolder({ 'app.ts': GREETER, 'flotilla.config.ts': config }, async (folder) => {
+	await inFolder({ 'app.ts': GREETER, 'flotilla.config.ts': config }, async (directory) => {
 		// No server listens there. The message contains the name with the prefix.
 		refused(
-			await flotilla(folder, 'run', '--port', '0'),
+			await flotilla(directory, 'run', '--port', '0'),
 			/Database own_greeter at 127\.0\.0\.1:9 /,
 		);
 	});
@@ -174,8 +174,8 @@ test('a configuration that is wrong is told with its file, all of it at once', a
 		'app.ts': GREETER,
 		'flotilla.config.ts': "export default { prot: 1, auth: 'me', pages: [{ at: 'x' }], data: 7 };",
 	};
-	await inFolder(files, async (folder) => {
-		const wrong = await flotilla(folder, 'run');
+	await inFolder(files, async (directory) => {
+		const wrong = await flotilla(directory, 'run');
 		refused(wrong, /^FLOTILLA_CONFIGURATION: .*'prot' .* Did you mean port\?/);
 		for (const key of ['auth', 'pages', 'data']) {
 			assert.ok(wrong.stderr.includes(`'${key}' in `), key);
@@ -185,15 +185,18 @@ test('a configuration that is wrong is told with its file, all of it at once', a
 		'app.ts': GREETER,
 		'flotilla.config.ts': `export default { port: 0, policies: ${text} };`,
 	});
-	await inFolder(policies('{ greter: { concurrency: 9 } }'), async (folder) => {
-		refused(await flotilla(folder, 'run'), /'policies' names 'greter', .* 'greeter'\?/);
+	await inFolder(policies('{ greter: { concurrency: 9 } }'), async (directory) => {
+		refused(await flotilla(directory, 'run'), /'policies' names 'greter', .* 'greeter'\?/);
 	});
-	await inFolder(policies('{ greeter: { concurrency: 0 } }'), async (folder) => {
-		refused(await flotilla(folder, 'run'), /'policies\.greeter\.concurrency' is 0/);
+	await inFolder(policies('{ greeter: { concurrency: 0 } }'), async (directory) => {
+		refused(await flotilla(directory, 'run'), /'policies\.greeter\.concurrency' is 0/);
 	});
-	await inFolder({ 'flotilla.config.ts': '\nexport default {\n\tport: ,\n};' }, async (folder) => {
-		refused(await flotilla(folder, 'run'), /cannot be read: .* \(line 3\)\./);
-	});
+	await inFolder(
+		{ 'flotilla.config.ts': '\nexport default {\n\tport: ,\n};' },
+		async (directory) => {
+			refused(await flotilla(directory, 'run'), /cannot be read: .* \(line 3\)\./);
+		},
+	);
 });
 
 test('a verifier that is none keeps an app from starting, and leaves nothing behind', async () => {
@@ -201,11 +204,11 @@ test('a verifier that is none keeps an app from starting, and leaves nothing beh
 		'app.ts': GREETER,
 		'flotilla.config.ts': "export default { port: 0, auth: { verifier: async () => 'me' } };",
 	};
-	await inFolder(files, async (folder) => {
-		const { code, stderr } = await flotilla(folder, 'run', '--log-level', 'error');
+	await inFolder(files, async (directory) => {
+		const { code, stderr } = await flotilla(directory, 'run', '--log-level', 'error');
 		assert.equal(code, 1);
 		assert.match(stderr, /^FLOTILLA_CONFIGURATION: .*'auth\.verifier' .* gave no verifier/);
-		assert.ok(!existsSync(join(folder, '.flotilla/hello/running.json')));
+		assert.ok(!existsSync(join(directory, '.flotilla/hello/running.json')));
 	});
 });
 
@@ -217,8 +220,8 @@ test('what is no app is told, with what to write', async () => {
 			"import { main } from 'flotilla/run';\nawait main(async () => { console.log('ran'); return undefined; });",
 		'flotilla.config.ts': 'export default {};',
 	};
-	await inFolder(files, async (folder) => {
-		const run = (...args: readonly string[]): Promise<Ended> => flotilla(folder, 'run', ...args);
+	await inFolder(files, async (directory) => {
+		const run = (...args: readonly string[]): Promise<Ended> => flotilla(directory, 'run', ...args);
 		refused(
 			await run('named.ts'),
 			/^error: .* exports no app by default.*`export default hello;`/,
@@ -235,24 +238,24 @@ test('a program of its own gets the arguments behind --, and nothing else does',
 	const program = `
 		import { main } from 'flotilla/run';
 		await main(async (process) => { process.print(process.arguments.join('|')); return undefined; });`;
-	await inFolder({ 'main.ts': program, 'app.ts': GREETER }, async (folder) => {
-		const ran = await flotilla(folder, 'run', 'main.ts', '--', '--port', '0', '--', 'x');
+	await inFolder({ 'main.ts': program, 'app.ts': GREETER }, async (directory) => {
+		const ran = await flotilla(directory, 'run', 'main.ts', '--', '--port', '0', '--', 'x');
 		assert.deepEqual(ran, { code: 0, stdout: '--port|0|--|x\n', stderr: '' });
-		const app = await flotilla(folder, 'run', '--', '--port', '0');
+		const app = await flotilla(directory, 'run', '--', '--port', '0');
 		refused(app, /^error: The app 'hello' takes no arguments after --/, 2);
 	});
 });
 
 test('without auth, operations that nobody can call are warned of', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (folder) => {
-		await using app = new RunningCommand({ folder }, 'run', '--port', '0');
+	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+		await using app = new RunningCommand({ directory }, 'run', '--port', '0');
 		await app.url();
 		const line = JSON.parse(await app.says('stderr', /^(.*no 'auth'.*)\n/m));
 		assert.equal(line.level, 'warn');
 		assert.deepEqual(line.operations, ['greeter@1/greet']);
 		assert.equal(await app.stop('SIGINT'), 0);
 		const { app: name } = JSON.parse(
-			readFileSync(join(folder, '.flotilla/hello/flotilla.json'), 'utf8'),
+			readFileSync(join(directory, '.flotilla/hello/flotilla.json'), 'utf8'),
 		);
 		assert.equal(name, 'hello');
 	});
@@ -260,37 +263,41 @@ test('without auth, operations that nobody can call are warned of', async () => 
 
 test('a configuration or an app that others may write runs only when it is named', async () => {
 	const files = { 'app.ts': GREETER, 'flotilla.config.ts': "throw new Error('it ran');" };
-	await inFolder(files, async (folder) => {
-		chmodSync(join(folder, 'flotilla.config.ts'), 0o666);
-		const run = (...args: readonly string[]): Promise<Ended> => flotilla(folder, 'run', ...args);
+	await inFolder(files, async (directory) => {
+		chmodSync(join(directory, 'flotilla.config.ts'), 0o666);
+		const run = (...args: readonly string[]): Promise<Ended> => flotilla(directory, 'run', ...args);
 		refused(await run(), /^error: flotilla\.config\.ts belongs to another user, or others/, 2);
 		refused(await run('app.ts'), /^error: flotilla\.config\.ts belongs to another user/, 2);
 		refused(await run('--config', 'flotilla.config.ts'), /^FLOTILLA_CONFIGURATION: .* it ran/);
-		rmSync(join(folder, 'flotilla.config.ts'));
-		chmodSync(join(folder, 'app.ts'), 0o666);
+		rmSync(join(directory, 'flotilla.config.ts'));
+		chmodSync(join(directory, 'app.ts'), 0o666);
 		refused(
 			await run('--port', '0'),
 			/^error: app\.ts belongs to another user, .* name it: app/,
 			2,
 		);
 	});
-	await inFolder({ 'app.ts': "throw new Error('it ran');" }, async (folder) => {
-		chmodSync(folder, 0o777);
-		refused(await flotilla(folder, 'run'), /belongs to another user, or others may write to it/, 2);
+	await inFolder({ 'app.ts': "throw new Error('it ran');" }, async (directory) => {
+		chmodSync(directory, 0o777);
+		refused(
+			await flotilla(directory, 'run'),
+			/belongs to another user, or others may write to it/,
+			2,
+		);
 	});
 });
 
 test('a policy that others may write is not run, and up keeps no registry in their folder', () =>
-	inFolder({ 'mesh.ts': "throw new Error('it ran');", 'shared/other': '' }, async (folder) => {
-		chmodSync(join(folder, 'mesh.ts'), 0o666);
-		chmodSync(join(folder, 'shared'), 0o777);
+	inFolder({ 'mesh.ts': "throw new Error('it ran');", 'shared/other': '' }, async (directory) => {
+		chmodSync(join(directory, 'mesh.ts'), 0o666);
+		chmodSync(join(directory, 'shared'), 0o777);
 		const commands = [
 			'mesh export istio',
 			'deploy kubernetes --image shop:1 --out k8s',
 			'up --port 0 --data shared',
 		];
 		for (const one of await Promise.all(
-			commands.map((line) => flotilla(folder, ...line.split(' '))),
+			commands.map((line) => flotilla(directory, ...line.split(' '))),
 		))
 			refused(one, /belongs to another user, or others may write to it/, 2);
 	}));

@@ -6,7 +6,7 @@ import { startWith } from '../sim/testing-command.ts';
 const LATE_MS = 30_000;
 
 export interface CommandPlace {
-	readonly folder: string;
+	readonly directory: string;
 	readonly variables?: Readonly<Record<string, string>>;
 	/** Whether it leads a process group, as in a terminal. */
 	readonly isForeground?: boolean;
@@ -22,10 +22,10 @@ export class RunningCommand implements AsyncDisposable {
 	readonly #checks = new Set<() => void>();
 
 	constructor(
-		{ folder, variables = {}, isForeground = false }: CommandPlace,
+		{ directory, variables = {}, isForeground = false }: CommandPlace,
 		...args: readonly string[]
 	) {
-		this.child = startWith({ cwd: folder, variables, detached: isForeground }, ...args);
+		this.child = startWith({ cwd: directory, variables, detached: isForeground }, ...args);
 		this.#ended = once(this.child, 'close');
 		for (const name of ['stdout', 'stderr'] as const) {
 			this.child[name]?.setEncoding('utf8').on('data', (text: string) => {

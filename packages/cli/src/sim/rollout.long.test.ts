@@ -17,19 +17,22 @@ const STEADY = simulationOf(
 const ONE_SEED = ['--seed', '1', '--faults', 'none', '--jobs', '1', '--shrink-attempts', '0'];
 
 /** Runs a test in a project whose app has one migration more than that in `old/`. */
-function withMigration(sql: string, use: (folder: string) => Promise<void>): Promise<void> {
-	return inFolder({ 'a.sim.ts': STEADY }, (folder) => {
-		const app = readFileSync(join(folder, 'app.ts'), 'utf8');
-		writeText(join(folder, 'old/app.ts'), app);
-		writeText(join(folder, 'app.ts'), app.replace('}] }', `}, { name: '0002', sql: '${sql}' }] }`));
-		return use(folder);
+function withMigration(sql: string, use: (directory: string) => Promise<void>): Promise<void> {
+	return inFolder({ 'a.sim.ts': STEADY }, (directory) => {
+		const app = readFileSync(join(directory, 'app.ts'), 'utf8');
+		writeText(join(directory, 'old/app.ts'), app);
+		writeText(
+			join(directory, 'app.ts'),
+			app.replace('}] }', `}, { name: '0002', sql: '${sql}' }] }`),
+		);
+		return use(directory);
 	});
 }
 
 test('a rollout takes each instance to the new version, back, and to the new one again', () =>
-	withMigration('alter table added add column note text', async (folder) => {
+	withMigration('alter table added add column note text', async (directory) => {
 		const args = ['--rollout', 'old', '.', '--seed', '1', '--faults', 'none', '--trace'];
-		const { code, stdout, stderr } = await flotilla(folder, 'sim', ...args);
+		const { code, stdout, stderr } = await flotilla(directory, 'sim', ...args);
 		assert.equal(code, 0, stderr);
 		const changes = [...stdout.matchAll(/counter-(\d) changes to the (\w+)/g)].map(
 			([, n, to]) => `${n} ${to}`,
@@ -38,7 +41,7 @@ test('a rollout takes each instance to the new version, back, and to the new one
 	}));
 
 test('a version that cannot be rolled back is found by the first seed', () =>
-	withMigration('create unique index one on added (id)', async (folder) => {
+	withMigration('create unique index one on added (id)', async (directory) => {
 		const args = [
 			'--rollout',
 			'old/app.ts',
@@ -50,28 +53,28 @@ test('a version that cannot be rolled back is found by the first seed', () =>
 			'--jobs',
 			'1',
 		];
-		const { code, stdout } = await flotilla(folder, 'sim', ...args);
+		const { code, stdout } = await flotilla(directory, 'sim', ...args);
 		assert.equal(code, 1);
 		assert.match(stdout, /both versions can start[\s\S]*--rollout old\/app.ts app.ts/);
 		assert.match(
-			(await flotilla(folder, 'sim', '--rollout', 'old', 'app.ts')).stderr,
+			(await flotilla(directory, 'sim', '--rollout', 'old', 'app.ts')).stderr,
 			/two modules or two folders/,
 		);
 	}));
 
 test('a rollout that no call has met is no success', () =>
-	withMigration('alter table added add column note text', async (folder) => {
-		writeText(join(folder, 'a.sim.ts'), simulationOf('brief').replace('1_000', '20_000'));
-		writeText(join(folder, 'b.sim.ts'), STEADY.replace('forMs', "faults: 'none', forMs"));
-		const { code, stderr } = await flotilla(folder, 'sim', '--rollout', 'old', '.', ...ONE_SEED);
+	withMigration('alter table added add column note text', async (directory) => {
+		writeText(join(directory, 'a.sim.ts'), simulationOf('brief').replace('1_000', '20_000'));
+		writeText(join(directory, 'b.sim.ts'), STEADY.replace('forMs', "faults: 'none', forMs"));
+		const { code, stderr } = await flotilla(directory, 'sim', '--rollout', 'old', '.', ...ONE_SEED);
 		assert.equal(code, 2);
 		assert.match(stderr, /did not test the rollout: brief, adds/);
-		assert.match((await flotilla(folder, 'sim', '--rollout', '.', './')).stderr, /are the same/);
+		assert.match((await flotilla(directory, 'sim', '--rollout', '.', './')).stderr, /are the same/);
 	}));
 
 test('each version uses its own workspaces, so rows that the old one cannot read are found', () =>
-	inFolder({ 'a.sim.ts': STEADY }, async (folder) => {
-		const app = readFileSync(join(folder, 'app.ts'), 'utf8')
+	inFolder({ 'a.sim.ts': STEADY }, async (directory) => {
+		const app = readFileSync(join(directory, 'app.ts'), 'utf8')
 			.replace('const One', "import { format } from 'rows'; $&")
 			.replace('one.id', 'format + one.id')
 			.replace(
@@ -79,14 +82,17 @@ test('each version uses its own workspaces, so rows that the old one cannot read
 				'for (const { id } of await t.all(One)`select id from added`) if (id[0] > format) throw new Error("unknown format"); $&',
 			);
 		for (const [version, format] of Object.entries({ old: 1, '.': 2 })) {
-			writeText(join(folder, version, 'app.ts'), app);
-			writeText(join(folder, version, 'rows/package.json'), '{"type":"module","exports":"./a.js"}');
-			writeText(join(folder, version, 'rows/a.js'), `export const format = '${format}';`);
+			writeText(join(directory, version, 'app.ts'), app);
+			writeText(
+				join(directory, version, 'rows/package.json'),
+				'{"type":"module","exports":"./a.js"}',
+			);
+			writeText(join(directory, version, 'rows/a.js'), `export const format = '${format}';`);
 		}
-		mkdirSync(join(folder, 'node_modules'));
-		symlinkSync(join(folder, 'rows'), join(folder, 'node_modules/rows'), 'junction');
+		mkdirSync(join(directory, 'node_modules'));
+		symlinkSync(join(directory, 'rows'), join(directory, 'node_modules/rows'), 'junction');
 		const { code, stdout, stderr } = await flotilla(
-			folder,
+			directory,
 			'sim',
 			'--rollout',
 			'old',
@@ -98,8 +104,8 @@ test('each version uses its own workspaces, so rows that the old one cannot read
 	}));
 
 test('an event that the other version cannot read is found, although a retry delivers it', () =>
-	inFolder({ 'a.sim.ts': STEADY }, async (folder) => {
-		const app = readFileSync(join(folder, 'app.ts'), 'utf8')
+	inFolder({ 'a.sim.ts': STEADY }, async (directory) => {
+		const app = readFileSync(join(directory, 'app.ts'), 'utf8')
 			.replace(
 				'version: 1,',
 				"$& events: { added: { key: 'id', data: One.extend({ unit: z.enum(['kg', 'UNIT']) }) } },",
@@ -110,10 +116,10 @@ test('an event that the other version cannot read is found, although a retry del
 				`[counter, service(contract('reader', { version: 1 }), { needs: { counter: Counter }, migrations: [] },
 				() => ({ on: { counter: { added() {} } } }))]`,
 			);
-		writeText(join(folder, 'old/app.ts'), app.replaceAll('UNIT', 'kg'));
-		writeText(join(folder, 'app.ts'), app.replaceAll('UNIT', 'lb'));
+		writeText(join(directory, 'old/app.ts'), app.replaceAll('UNIT', 'kg'));
+		writeText(join(directory, 'app.ts'), app.replaceAll('UNIT', 'lb'));
 		const { stdout, stderr } = await flotilla(
-			folder,
+			directory,
 			'sim',
 			'--rollout',
 			'old',

@@ -13,7 +13,7 @@ import { checkData, checkOptions, type RunOptions, staticRegistry } from 'flotil
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_LOCKED`
  */
-export async function admitFleet(app: App, settings: Settings, folder: string): Promise<void> {
+export async function admitFleet(app: App, settings: Settings, directory: string): Promise<void> {
 	const { host, port, policies = {}, settings: ofServices = {} } = settings;
 	if (settings.mesh !== undefined) {
 		const message =
@@ -26,17 +26,17 @@ export async function admitFleet(app: App, settings: Settings, folder: string): 
 		settings: ofServices,
 		transport: { registry: staticRegistry({}) },
 	});
-	mkdirSync(folder, { recursive: true, mode: 0o700 });
-	if (!isOwn(folder)) {
-		const message = `${folder} belongs to another user, or others may write to it. Nothing was started: choose another folder with --data.`;
+	mkdirSync(directory, { recursive: true, mode: 0o700 });
+	if (!isOwn(directory)) {
+		const message = `${directory} belongs to another user, or others may write to it. Nothing was started: choose another folder with --data.`;
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
 	try {
-		await disk.lock(join(folder, `${app.name}.up.lock`));
+		await disk.lock(join(directory, `${app.name}.up.lock`));
 	} catch (cause) {
 		if (!isFlotillaError(cause, 'FLOTILLA_LOCKED')) throw cause;
-		const message = `Another \`flotilla up\` runs '${app.name}' in ${folder}.`;
-		throw new FlotillaError('FLOTILLA_LOCKED', message, { details: { path: folder }, cause });
+		const message = `Another \`flotilla up\` runs '${app.name}' in ${directory}.`;
+		throw new FlotillaError('FLOTILLA_LOCKED', message, { details: { path: directory }, cause });
 	}
 	const listener = await network.listen({ host, port }, () => {}).catch(adviseOn(port));
 	await listener.close();

@@ -32,19 +32,19 @@ test(
 	() => {
 		const config = `export default { processes: {
 		front: { serve: [], instances: 2 }, back: { serve: ['who', 'asker'], cpus: 2 } } };`;
-		return inFolder({ 'app.ts': THREADS, 'flotilla.config.ts': config }, async (folder) => {
-			await using up = new RunningCommand({ folder }, 'up', '--port', '0');
+		return inFolder({ 'app.ts': THREADS, 'flotilla.config.ts': config }, async (directory) => {
+			await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 			await up.says('stdout', /runs in 3 processes: back-1, front-1, front-2$/m);
 			assert.equal(await processesOfTwoThreads(await up.url()), 1);
-			assert.equal((await flotilla(folder, 'call', 'who.am')).code, 0);
+			assert.equal((await flotilla(directory, 'call', 'who.am')).code, 0);
 			assert.equal(await up.stop('SIGTERM'), 0);
 		});
 	},
 );
 
 test('the workers of run share the port of the gateway, and stop with their process', options, () =>
-	inFolder({ 'app.ts': THREADS }, async (folder) => {
-		await using run = new RunningCommand({ folder }, 'run', '--port', '0', '--cpus', '2');
+	inFolder({ 'app.ts': THREADS }, async (directory) => {
+		await using run = new RunningCommand({ directory }, 'run', '--port', '0', '--cpus', '2');
 		assert.equal(await processesOfTwoThreads(await run.url()), 1);
 		assert.equal(await run.stop('SIGTERM'), 0);
 		assert.doesNotMatch(run.stderr, /does not reach its collector/);
@@ -54,8 +54,8 @@ test('the workers of run share the port of the gateway, and stop with their proc
 test('a worker that ends takes its process along', options, () =>
 	inFolder(
 		{ 'app.ts': THREADS.replace('+ threadId', '+ (threadId && process.exit(7))') },
-		async (folder) => {
-			await using run = new RunningCommand({ folder }, 'run', '--port', '0', '--cpus', '2');
+		async (directory) => {
+			await using run = new RunningCommand({ directory }, 'run', '--port', '0', '--cpus', '2');
 			await assert.rejects(processesOfTwoThreads(await run.url()));
 			assert.equal(await run.ended(), 1);
 			assert.match(run.stderr, /worker-2 has ended with 7/);
@@ -64,16 +64,23 @@ test('a worker that ends takes its process along', options, () =>
 );
 
 test('two workers on SQLite are refused', options, () =>
-	inFolder({}, async (folder) => {
-		const { stderr } = await flotilla(folder, 'run', '--port', '0', '--cpus', '2');
+	inFolder({}, async (directory) => {
+		const { stderr } = await flotilla(directory, 'run', '--port', '0', '--cpus', '2');
 		assert.match(stderr, /2 instances of counter .* PostgreSQL .* replicated databases/);
 	}),
 );
 
 test('a process that is too busy to report gets another one beside it', () => {
 	const blocks = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)';
-	return inFolder({ 'app.ts': PROCESSES.replace('process.pid', blocks) }, async (folder) => {
-		await using up = new RunningCommand({ folder }, 'up', '--port', '0', '--instances', 'who=1..2');
+	return inFolder({ 'app.ts': PROCESSES.replace('process.pid', blocks) }, async (directory) => {
+		await using up = new RunningCommand(
+			{ directory },
+			'up',
+			'--port',
+			'0',
+			'--instances',
+			'who=1..2',
+		);
 		fetch(`${await up.url()}/v1/who`).catch(() => {});
 		await up.says('stderr', /who scales from 1 to 2/);
 	});

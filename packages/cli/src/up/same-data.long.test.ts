@@ -18,10 +18,10 @@ export default app('notes', [service(Notes, { migrations }, ({ tx }) => ({
 
 for (const data of [[], ['--data', 'data']]) {
 	test(`up, run and migrate use the same data in ${data[1] ?? 'the default directory'}`, async () => {
-		await inFolder({ 'app.ts': APP }, async (folder) => {
+		await inFolder({ 'app.ts': APP }, async (directory) => {
 			const options = [...data, '--port', '0', '--telemetry', 'off'];
 			const add = async (command: string, meanwhile?: () => Promise<void>): Promise<unknown> => {
-				await using running = new RunningCommand({ folder }, command, ...options);
+				await using running = new RunningCommand({ directory }, command, ...options);
 				const url = await running.url();
 				await meanwhile?.();
 				const body = await (await fetch(`${url}/v1/notes`, { method: 'POST' })).json();
@@ -29,21 +29,24 @@ for (const data of [[], ['--data', 'data']]) {
 				return body;
 			};
 			const rejectsSecondWriter = async (): Promise<void> => {
-				const { stderr } = await flotilla(folder, 'run', ...options);
+				const { stderr } = await flotilla(directory, 'run', ...options);
 				assert.match(stderr, /FLOTILLA_DATABASE_IN_USE/);
 			};
 			assert.deepEqual(await add('up', rejectsSecondWriter), { count: 1 });
 			assert.deepEqual(await add('run'), { count: 2 });
 			const processes = "{ core: { serve: ['notes'] }, gateway: { serve: [] } }";
 			writeFileSync(
-				join(folder, 'flotilla.config.ts'),
+				join(directory, 'flotilla.config.ts'),
 				`export default { processes: ${processes} };`,
 			);
-			assert.match((await flotilla(folder, 'migrate', ...data)).stdout, /up to date/);
+			assert.match((await flotilla(directory, 'migrate', ...data)).stdout, /up to date/);
 			assert.deepEqual(await add('up'), { count: 3 });
-			writeFileSync(join(folder, 'app.ts'), APP.replace("contract('notes'", "contract('memos'"));
-			writeFileSync(join(folder, 'flotilla.config.ts'), 'export default {};');
-			assert.match((await flotilla(folder, 'up', ...options)).stderr, /'memos' would start empty/);
+			writeFileSync(join(directory, 'app.ts'), APP.replace("contract('notes'", "contract('memos'"));
+			writeFileSync(join(directory, 'flotilla.config.ts'), 'export default {};');
+			assert.match(
+				(await flotilla(directory, 'up', ...options)).stderr,
+				/'memos' would start empty/,
+			);
 		});
 	});
 }

@@ -23,8 +23,8 @@ for (const [how, files] of [
 }
 
 async function joins(files: Readonly<Record<string, string>>): Promise<void> {
-	await inFolder(files, async (folder) => {
-		const place = { folder, variables: { FLOTILLA_DATABASE: String(database) } };
+	await inFolder(files, async (directory) => {
+		const place = { directory, variables: { FLOTILLA_DATABASE: String(database) } };
 		await using up = new RunningCommand(place, 'up', '--port', '0');
 		const url = await up.url();
 		const ask = async (): Promise<number> => {
@@ -32,7 +32,7 @@ async function joins(files: Readonly<Record<string, string>>): Promise<void> {
 			return ((await answer.json()) as { readonly i: number }).i;
 		};
 		const first = await ask();
-		const data = join(folder, 'joined');
+		const data = join(directory, 'joined');
 		await using _joined = new RunningCommand(place, 'run', '--serve', 'who', '--data', data);
 		let another = first;
 		while (another === first) another = await ask();

@@ -10,8 +10,8 @@ import type { ProcessStatus } from '../status/status.ts';
 import { PROCESSES } from './testing-processes.ts';
 
 test('each instance is a process; one that is killed fails no call, and is replaced', async () => {
-	await inFolder({ 'app.ts': PROCESSES }, async (folder) => {
-		await using up = new RunningCommand({ folder }, 'up', '--port', '0', '--instances', 'who=2');
+	await inFolder({ 'app.ts': PROCESSES }, async (directory) => {
+		await using up = new RunningCommand({ directory }, 'up', '--port', '0', '--instances', 'who=2');
 		const url = await up.url();
 		const ask = async (): Promise<number> => {
 			const response = await fetch(`${url}/v1/ask`);
@@ -28,7 +28,7 @@ test('each instance is a process; one that is killed fails no call, and is repla
 		await up.says('stderr', /^who-\d +ended by SIGKILL, starts again in 0.1 s$/m);
 
 		const gateway = () =>
-			JSON.parse(readFileSync(join(folder, '.flotilla/processes-gateway/running.json'), 'utf8'));
+			JSON.parse(readFileSync(join(directory, '.flotilla/processes-gateway/running.json'), 'utf8'));
 		const { processId } = gateway();
 		process.kill(processId, 'SIGKILL');
 		await up.says('stderr', /^gateway +ended by SIGKILL/m);
@@ -42,23 +42,23 @@ test('each instance is a process; one that is killed fails no call, and is repla
 				while (!isOver) seen.add(await ask());
 			}),
 		);
-		const restarted = await flotilla(folder, 'up', '--restart', 'who');
-		await callersKnow('who@1', folder);
+		const restarted = await flotilla(directory, 'up', '--restart', 'who');
+		await callersKnow('who@1', directory);
 		isOver = true;
 		await callers;
 		assert.match(restarted.stdout, /^(who: process \d+ has replaced \d+\n){2}$/, restarted.stderr);
-		const { stdout } = await flotilla(folder, 'status');
+		const { stdout } = await flotilla(directory, 'status');
 		assert.equal(stdout.match(/^processes +\d+ +.* who@1$/gm)?.length, 2, stdout);
 		assert.match(stdout, /the gateway/);
 		assert.equal(await up.stop('SIGTERM'), 0);
 		for (const one of seen) await gone(one);
-		assert.ok(!existsSync(join(folder, '.flotilla/processes.instances.json')));
+		assert.ok(!existsSync(join(directory, '.flotilla/processes.instances.json')));
 	});
 });
 
 /** Otherwise the restart of the next process would leave its callers without a reachable one. */
-async function callersKnow(service: string, folder: string): Promise<void> {
-	const ports = findOperationsPorts(join(folder, '.flotilla'));
+async function callersKnow(service: string, directory: string): Promise<void> {
+	const ports = findOperationsPorts(join(directory, '.flotilla'));
 	const processes = await askOperations<ProcessStatus>(ports, 'GET /process');
 	const running = processes.filter(({ serves }) => serves.includes(service));
 	const known = processes.flatMap(({ links }) => links.filter((link) => link.service === service));
@@ -80,35 +80,38 @@ export default app('gateway-alone', [], { external: [Who] });
 test('an app whose services run elsewhere has a gateway, and lists them to others', async () => {
 	const listed = { who: [{ host: '127.0.0.1', port: 7400 }] };
 	const files = { 'app.ts': GATEWAY, 'others.json': JSON.stringify(listed) };
-	await inFolder(files, async (folder) => {
-		const place = { folder, variables: { FLOTILLA_REGISTRY: 'others.json' } };
+	await inFolder(files, async (directory) => {
+		const place = { directory, variables: { FLOTILLA_REGISTRY: 'others.json' } };
 		await using up = new RunningCommand(place, 'up', '--port', '0');
 		assert.equal((await fetch(`${await up.url()}/openapi.json`)).status, 200);
-		const instances = readFileSync(join(folder, '.flotilla/gateway-alone.instances.json'), 'utf8');
+		const instances = readFileSync(
+			join(directory, '.flotilla/gateway-alone.instances.json'),
+			'utf8',
+		);
 		assert.deepEqual(JSON.parse(instances), { 'who@1': listed.who });
 		assert.equal(await up.stop('SIGTERM'), 0);
 	});
 });
 
 test('what cannot run is refused before anything starts', async () => {
-	await inFolder({ 'app.ts': PROCESSES }, async (folder) => {
-		const refused = await flotilla(folder, 'up', '--instances', 'whom=2');
+	await inFolder({ 'app.ts': PROCESSES }, async (directory) => {
+		const refused = await flotilla(directory, 'up', '--instances', 'whom=2');
 		assert.equal(refused.code, 2);
 		assert.match(refused.stderr, /no service 'whom'/);
-		assert.ok(!existsSync(join(folder, '.flotilla')));
+		assert.ok(!existsSync(join(directory, '.flotilla')));
 	});
 });
 
 test('a second fleet in the same folder is refused, and the first one goes on', async () => {
-	await inFolder({ 'app.ts': PROCESSES }, async (folder) => {
-		await using up = new RunningCommand({ folder }, 'up', '--port', '0');
+	await inFolder({ 'app.ts': PROCESSES }, async (directory) => {
+		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		const url = await up.url();
-		const second = await flotilla(folder, 'up', '--port', '0');
+		const second = await flotilla(directory, 'up', '--port', '0');
 		assert.equal(second.code, 2, second.stdout);
 		assert.match(second.stderr, /^FLOTILLA_LOCKED: Another `flotilla up` runs 'processes' in /);
 		assert.equal((await fetch(`${url}/v1/ask`)).status, 200);
 		const { port } = new URL(url);
-		const other = await flotilla(folder, 'up', '--port', port, '--data', 'other');
+		const other = await flotilla(directory, 'up', '--port', port, '--data', 'other');
 		assert.equal(other.code, 2, other.stdout);
 		assert.match(other.stderr, /^FLOTILLA_ADDRESS_IN_USE: Another process uses port \d+/);
 		assert.equal(await up.stop('SIGTERM'), 0);
@@ -118,30 +121,35 @@ test('a second fleet in the same folder is refused, and the first one goes on', 
 test('a configuration that no process would accept is refused once', async () => {
 	const config = 'export default { port: 0, policies: { whom: { concurrency: 2 } } };';
 	const files = { 'app.ts': PROCESSES, 'flotilla.config.ts': config };
-	await inFolder(files, async (folder) => {
-		const refused = await flotilla(folder, 'up');
+	await inFolder(files, async (directory) => {
+		const refused = await flotilla(directory, 'up');
 		assert.equal(refused.code, 2);
 		assert.match(
 			refused.stderr,
 			/^FLOTILLA_CONFIGURATION: .*'whom'.* Did you mean 'who'\?[^\n]*\n$/,
 		);
-		const { stderr } = await flotilla(folder, 'up', '--database', 'postgres://localhost:99999/a');
+		const { stderr } = await flotilla(
+			directory,
+			'up',
+			'--database',
+			'postgres://localhost:99999/a',
+		);
 		assert.match(stderr, /^FLOTILLA_CONFIGURATION: .* invalid host or port[^\n]*\n$/);
-		assert.ok(!existsSync(join(folder, '.flotilla')));
+		assert.ok(!existsSync(join(directory, '.flotilla')));
 	});
 });
 
 test('commands find a fleet by its data folder, and tell of a process that is frozen', async () => {
-	await inFolder({ 'app.ts': PROCESSES }, async (folder) => {
+	await inFolder({ 'app.ts': PROCESSES }, async (directory) => {
 		const place = ['--data', 'elsewhere'];
-		await using up = new RunningCommand({ folder }, 'up', '--port', '0', ...place);
+		await using up = new RunningCommand({ directory }, 'up', '--port', '0', ...place);
 		await up.url();
-		const called = await flotilla(folder, 'call', 'asker.ask', ...place);
+		const called = await flotilla(directory, 'call', 'asker.ask', ...place);
 		const who = JSON.parse(called.stdout).i as number;
-		const restarted = await flotilla(folder, 'up', '--restart', 'asker', ...place);
+		const restarted = await flotilla(directory, 'up', '--restart', 'asker', ...place);
 		assert.match(restarted.stdout, /^asker: process \d+ has replaced \d+\n$/, restarted.stderr);
 		process.kill(who, 'SIGSTOP');
-		const { stdout } = await flotilla(folder, 'status', ...place);
+		const { stdout } = await flotilla(directory, 'status', ...place);
 		process.kill(who, 'SIGCONT');
 		assert.match(stdout, /asker@1\n/);
 		assert.match(stdout, /^The process on elsewhere\/who-1 does not answer: .* timeout\.$/m);
@@ -160,8 +168,8 @@ const SLOW = PROCESSES.replace(
 );
 
 test('Ctrl-C in a terminal lets the calls in progress end', async () => {
-	await inFolder({ 'app.ts': SLOW }, async (folder) => {
-		await using up = new RunningCommand({ folder, isForeground: true }, 'up', '--port', '0');
+	await inFolder({ 'app.ts': SLOW }, async (directory) => {
+		await using up = new RunningCommand({ directory, isForeground: true }, 'up', '--port', '0');
 		const answer = fetch(`${await up.url()}/v1/ask`);
 		await up.says('stderr', /asked/);
 		// A terminal sends it to the whole group.
@@ -182,8 +190,8 @@ export default app(`,
 ).replace("'processes', [", "'processes', [broken,");
 
 test('a service that cannot start is tried less and less often, and the others go on', async () => {
-	await inFolder({ 'app.ts': BROKEN }, async (folder) => {
-		await using up = new RunningCommand({ folder }, 'up', '--port', '0');
+	await inFolder({ 'app.ts': BROKEN }, async (directory) => {
+		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.says('stdout', /^processes runs in 3 of 4 processes: who-1, asker-1, gateway$/m);
 		assert.equal((await fetch(`${await up.url()}/v1/ask`)).status, 200);
 		await up.says('stderr', /^broken-1 +ended with exit code 0, starts again in 0.2 s$/m);
@@ -208,9 +216,9 @@ export default app('busy', [service(Hash, () => ({ queries: { one: work } }))]);
 `;
 
 test('a busy service gets another process, which takes its share of the calls', async () => {
-	await inFolder({ 'app.ts': BUSY }, async (folder) => {
+	await inFolder({ 'app.ts': BUSY }, async (directory) => {
 		const options = ['--port', '0', '--instances', 'hash=1..2'];
-		await using up = new RunningCommand({ folder }, 'up', ...options);
+		await using up = new RunningCommand({ directory }, 'up', ...options);
 		const url = await up.url();
 		const seen = new Set<number>();
 		while (seen.size < 2) {

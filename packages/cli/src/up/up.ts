@@ -40,7 +40,7 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 	const opened = await openProject(path, typed);
 	const { project, settings, app } = opened;
 	const plan = planOf(opened, instances, settings.database !== undefined);
-	const root = join(project.folder, '.flotilla');
+	const root = join(project.directory, '.flotilla');
 	const appDir = appDirOf(app, settings, project);
 	// Refuses a malformed URL, and connects to nothing.
 	const databases = await databasesOf(app, settings, project);

@@ -80,7 +80,7 @@ async function open() {
 	const options = { dataDir, databases, operations: false, logLevel: 'error' } as const;
 	const fleet = await run(app('market', services), options);
 	opened.defer(() => fleet.close());
-	const euros = await databases.open('euros', { folder: '' });
+	const euros = await databases.open('euros', { directory: '' });
 	opened.defer(() => euros.close());
 	const totals = async (): Promise<readonly number[]> => [
 		(await fleet.client(Euros).total()).amount,

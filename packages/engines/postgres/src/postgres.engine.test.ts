@@ -29,7 +29,7 @@ function ownScenarios(url: string): void {
 
 	test('a server that cannot be reached is named without its password', async () => {
 		const databases = postgres({ url: 'postgres://ann:s3cret@127.0.0.1:1/postgres' });
-		await assert.rejects(databases.open('orders', { folder: '' }), (error: Error) => {
+		await assert.rejects(databases.open('orders', { directory: '' }), (error: Error) => {
 			assert.match(error.message, /orders at 127\.0\.0\.1:1 .*ECONNREFUSED/);
 			assert.doesNotMatch(error.message, /s3cret/);
 			return (error as { code?: string }).code === 'FLOTILLA_DATABASE_UNAVAILABLE';
@@ -44,7 +44,7 @@ function ownScenarios(url: string): void {
 	test('a name that is none, or too long, is refused', async () => {
 		const databases = postgres({ url });
 		for (const name of ['a"b', 'A', '', 'a'.repeat(64)]) {
-			await assert.rejects(databases.open(name, { folder: '' }), TypeError);
+			await assert.rejects(databases.open(name, { directory: '' }), TypeError);
 		}
 	});
 
@@ -54,7 +54,7 @@ function ownScenarios(url: string): void {
 		await admin.unsafe(
 			`create database "${physicalName}" template template0 encoding 'LATIN1' locale 'C'`,
 		);
-		await assert.rejects(postgres({ url }).open(name, { folder: '' }), {
+		await assert.rejects(postgres({ url }).open(name, { directory: '' }), {
 			code: 'FLOTILLA_DATABASE_UNAVAILABLE',
 			message: /its encoding is LATIN1, .* 'UTF8'/,
 		});
@@ -66,7 +66,7 @@ function ownScenarios(url: string): void {
 			const name = freshName();
 			const databases = postgres({ url, layout, prefix: 'shop_' });
 			const opened = await Promise.all(
-				Array.from({ length: 4 }, () => databases.open(name, { folder: '' })),
+				Array.from({ length: 4 }, () => databases.open(name, { directory: '' })),
 			);
 			await makeCounter(opened[0] as Database);
 			for (const database of opened) assert.equal(await counterOf(database), 0);
@@ -390,7 +390,7 @@ async function open(
 	const { rerunShare = 0, limits, ...own } = options;
 	const databases = postgres({ url, ...own });
 	const reopen = () =>
-		databases.open(name, { folder: '', rerunShare, limits: resolveLimits(limits) });
+		databases.open(name, { directory: '', rerunShare, limits: resolveLimits(limits) });
 	const database = await reopen();
 	return {
 		database,

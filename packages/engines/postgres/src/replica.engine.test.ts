@@ -44,7 +44,7 @@ async function replicatedNotes(servers: TestServers, signal: AbortSignal) {
 	};
 	await pause();
 	const fleet = await run(app('notes', [notes]), {
-		dataDir: join(servers.folder, 'fleet'),
+		dataDir: join(servers.directory, 'fleet'),
 		logLevel: 'error',
 		databases: postgres({ url: primary.url, replicaUrl: standby.url, layout: 'schema' }),
 	});

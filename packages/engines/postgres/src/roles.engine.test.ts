@@ -36,7 +36,9 @@ function ownRoles(url: string, layout: PostgresLayout): void {
 					? `create schema ${name} authorization ${name}`
 					: `create database ${name} owner ${name} template template0 encoding 'UTF8' locale 'C'`,
 			);
-			const database = await postgres({ url: urlOf, layout, prefix }).open(service, { folder: '' });
+			const database = await postgres({ url: urlOf, layout, prefix }).open(service, {
+				directory: '',
+			});
 			opened.set(service, database);
 			await database.exclusive((t) =>
 				t.script(
@@ -80,14 +82,14 @@ function ownRoles(url: string, layout: PostgresLayout): void {
 		}
 		// No statement reaches another database, so the service connects to it.
 		const elsewhere = postgres({ url: urlOf('orders'), layout, prefix });
-		const payments = await elsewhere.open('payments', { folder: '' });
+		const payments = await elsewhere.open('payments', { directory: '' });
 		await assert.rejects(read(payments, 'notes'), refusal);
 		await payments.close();
 	});
 
 	test('a service without a URL is named', async () => {
 		const databases = postgres({ url: () => '', layout, prefix });
-		await assert.rejects(databases.open('orders', { folder: '' }), {
+		await assert.rejects(databases.open('orders', { directory: '' }), {
 			code: 'FLOTILLA_CONFIGURATION',
 			message: /orders/,
 		});

@@ -24,7 +24,7 @@ export interface TestServer {
 
 export interface TestServers extends AsyncDisposable {
 	/** A folder that the servers can read. It is removed at the end. */
-	readonly folder: string;
+	readonly directory: string;
 	readonly owner: { readonly uid: number; readonly gid: number };
 	/** @param settings Such as `ssl=on`. */
 	start(settings?: readonly string[]): Promise<TestServer>;
@@ -42,8 +42,8 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 	if (!existsSync(program('initdb')) || !existsSync(String(paths?.data))) return undefined;
 	const { uid, gid } = await stat(String(paths?.data));
 	const options = { cwd: '/', uid, gid, env: { ...process.env, LC_ALL: 'C' } };
-	const folder = await mkdtemp(join(tmpdir(), 'flotilla-servers-'));
-	await chown(folder, uid, gid);
+	const directory = await mkdtemp(join(tmpdir(), 'flotilla-servers-'));
+	await chown(directory, uid, gid);
 	const running: TestServer[] = [];
 
 	const launch = async (data: string, settings: readonly string[]): Promise<TestServer> => {
@@ -69,16 +69,16 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 	};
 
 	return {
-		folder,
+		directory,
 		owner: { uid, gid },
 		async start(settings = []) {
-			const data = join(folder, `data-${running.length}`);
+			const data = join(directory, `data-${running.length}`);
 			const cluster = ['-D', data, '-A', 'trust', '-U', 'postgres', '--no-sync'];
 			await execute(program('initdb'), [...cluster, '--encoding=UTF8', '--locale=C'], options);
 			return launch(data, settings);
 		},
 		async follow({ port }) {
-			const data = join(folder, `data-${running.length}`);
+			const data = join(directory, `data-${running.length}`);
 			const source = ['-h', '127.0.0.1', '-p', `${port}`, '-U', 'postgres', '--no-sync'];
 			const copy = ['-D', data, '--write-recovery-conf', '--checkpoint=fast'];
 			await execute(program('pg_basebackup'), [...source, ...copy], options);
@@ -86,7 +86,7 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 		},
 		async [Symbol.asyncDispose]() {
 			await Promise.all(running.map((server) => server.kill()));
-			await rm(folder, { recursive: true, force: true, maxRetries: 10 });
+			await rm(directory, { recursive: true, force: true, maxRetries: 10 });
 		},
 	};
 }

@@ -21,7 +21,7 @@ test('verify-full accepts the certificate of the server, and refuses every other
 
 	const isEncrypted = async (host: string, query: string): Promise<unknown> => {
 		const url = `postgres://postgres@${host}:${port}/postgres?${query}`;
-		const database = await postgres({ url, layout: 'schema' }).open('orders', { folder: '' });
+		const database = await postgres({ url, layout: 'schema' }).open('orders', { directory: '' });
 		try {
 			const text = 'select ssl from pg_stat_ssl where pid = pg_backend_pid()';
 			const { rows } = await database.snapshot((s) => s.query({ strings: [text], values: [] }));
@@ -53,9 +53,9 @@ test('verify-full accepts the certificate of the server, and refuses every other
 });
 
 /** Makes a certificate that is its own authority. */
-async function certify({ folder, owner }: TestServers, name: string, subject: string) {
-	const certificate = join(folder, `${name}.crt`);
-	const key = join(folder, `${name}.key`);
+async function certify({ directory, owner }: TestServers, name: string, subject: string) {
+	const certificate = join(directory, `${name}.crt`);
+	const key = join(directory, `${name}.key`);
 	const names = ['-subj', `/CN=${name}`, '-addext', `subjectAltName=${subject}`];
 	const files = ['-out', certificate, '-keyout', key];
 	const made = ['req', '-x509', '-newkey', 'ed25519', '-noenc', ...names, ...files];

@@ -10,11 +10,11 @@ const Files = contract('files', {
 	queries: {
 		find: {
 			input: z.object({
-				folder: z.string(),
+				directory: z.string(),
 				tags: z.array(z.string()).optional(),
 				deep: z.boolean(),
 			}),
-			http: 'GET /folders/{folder}/files',
+			http: 'GET /folders/{directory}/files',
 			auth: 'public',
 		},
 	},
@@ -34,11 +34,11 @@ function request(name: string, input: unknown) {
 }
 
 test('fields go into the path, the query of GET, and the body of the other methods', () => {
-	assert.deepEqual(request('find', { folder: 'a/b ä', tags: ['x', 'y&z'], deep: true }), {
+	assert.deepEqual(request('find', { directory: 'a/b ä', tags: ['x', 'y&z'], deep: true }), {
 		method: 'GET',
 		target: '/v2/folders/a%2Fb%20%C3%A4/files?tags=x&tags=y%26z&deep=true',
 	});
-	assert.deepEqual(request('find', { folder: 'a', tags: undefined, deep: false }), {
+	assert.deepEqual(request('find', { directory: 'a', tags: undefined, deep: false }), {
 		method: 'GET',
 		target: '/v2/folders/a/files?deep=false',
 	});

@@ -23,9 +23,9 @@ interface Instance {
 /** Instances that compete for one lease in one database, each with a clock of its own. */
 async function compete(opened: AsyncDisposableStack, count: number): Promise<readonly Instance[]> {
 	const host = nodeHost();
-	const folder = await mkdtemp(join(tmpdir(), 'lease-'));
-	opened.defer(() => rm(folder, { recursive: true }));
-	const database = await host.databases.open('sender', { folder });
+	const directory = await mkdtemp(join(tmpdir(), 'lease-'));
+	opened.defer(() => rm(directory, { recursive: true }));
+	const database = await host.databases.open('sender', { directory });
 	opened.defer(() => database.close());
 	await migrate(database, { platform: messagingMigrations, service: [] }, host);
 	const instances: Instance[] = [];

@@ -14,9 +14,9 @@ import { migrate } from './migrate.ts';
 /** Two members of a group in one database. Only the first one enters, and its clock stands still. */
 async function openGroup(opened: AsyncDisposableStack) {
 	const host = nodeHost();
-	const folder = await mkdtemp(join(tmpdir(), 'membership-'));
-	opened.defer(() => rm(folder, { recursive: true }));
-	const database = await host.databases.open('group', { folder });
+	const directory = await mkdtemp(join(tmpdir(), 'membership-'));
+	opened.defer(() => rm(directory, { recursive: true }));
+	const database = await host.databases.open('group', { directory });
 	opened.defer(() => database.close());
 	await migrate(database, { platform: messagingMigrations, service: [] }, host);
 	const silent = new Membership({

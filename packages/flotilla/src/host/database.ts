@@ -203,7 +203,7 @@ export interface Databases {
 	 */
 	check?(
 		name: string,
-		options: Pick<OpenDatabaseOptions, 'folder'> & { readonly exists: boolean },
+		options: Pick<OpenDatabaseOptions, 'directory'> & { readonly exists: boolean },
 	): Promise<void>;
 
 	/**
@@ -225,7 +225,7 @@ export interface DatabaseInspection {
 
 export interface OpenDatabaseOptions {
 	/** The folder for the files of an embedded engine. */
-	readonly folder: string;
+	readonly directory: string;
 	/**
 	 * The share of transactions whose function runs twice on purpose, 0 to 1; 0 when absent. It finds
 	 * functions with side effects. Engines that rerun transactions anyway may ignore it.

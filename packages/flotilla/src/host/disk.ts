@@ -1,6 +1,6 @@
 /**
  * Files. Data is durable only after `sync` has resolved, and a new or renamed file only after
- * `syncFolder` has. Paths are absolute and in the form of the operating system.
+ * `syncDirectory` has. Paths are absolute and in the form of the operating system.
  *
  * Failures reject with `FLOTILLA_DISK_FAILED`, `FLOTILLA_DISK_FULL` or `FLOTILLA_DISK_DENIED`. A
  * failed `append` may leave partial data at the end of the file, so further ones are refused. A
@@ -15,16 +15,16 @@ export interface Disk {
 	/** Removes a file. Does nothing if it is missing. */
 	remove(path: string): Promise<void>;
 	/** Creates the folder and its parents durably, accessible only to this user. */
-	makeFolder(path: string): Promise<void>;
+	makeDirectory(path: string): Promise<void>;
 	/**
 	 * Removes the access of other users from a folder that is empty or contains the file `known`.
 	 * Rejects with `FLOTILLA_DISK_DENIED` if that is impossible, or if the folder has other uses.
 	 */
-	protectFolder(path: string, known: string): Promise<void>;
+	protectDirectory(path: string, known: string): Promise<void>;
 	/** Returns the sorted names in a folder; `undefined` if it does not exist. */
 	list(path: string): Promise<readonly string[] | undefined>;
 	/** Makes created, renamed and removed names in the folder durable. */
-	syncFolder(path: string): Promise<void>;
+	syncDirectory(path: string): Promise<void>;
 	/**
 	 * Takes an exclusive lock of the operating system on `path`, and creates the file if it is
 	 * missing. The lock ends with this process, even if it is killed. Rejects with `FLOTILLA_LOCKED`

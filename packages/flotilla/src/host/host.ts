@@ -38,7 +38,7 @@ export interface Host {
 	 */
 	onHandlerError?(handler: string, error: unknown): void;
 	/** The folder that the processes of this user on this machine share; absent: the user has none. */
-	readonly userFolder?: string;
+	readonly userDirectory?: string;
 	/** The environment variables, which have settings of services; absent for none. */
 	readonly environment?: Readonly<Record<string, string | undefined>>;
 	/** Decides where simulations and drills inject failures into production code; absent for none. */

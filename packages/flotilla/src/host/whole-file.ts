@@ -8,13 +8,13 @@ import type { Disk } from './disk.ts';
  */
 export async function writeWhole(
 	disk: Disk,
-	folder: string,
+	directory: string,
 	name: string,
 	content: string | Uint8Array,
 	mode: number,
 	extension = 'new',
 ): Promise<void> {
-	const temporary = `${folder}/${name}.${extension}`;
+	const temporary = `${directory}/${name}.${extension}`;
 	await disk.remove(temporary);
 	const file = await disk.open(temporary, { create: true, mode });
 	try {
@@ -23,18 +23,18 @@ export async function writeWhole(
 	} finally {
 		await file.close();
 	}
-	await disk.rename(temporary, `${folder}/${name}`);
-	await disk.syncFolder(folder);
+	await disk.rename(temporary, `${directory}/${name}`);
+	await disk.syncDirectory(directory);
 }
 
 /** Reads a small file; `undefined` when it does not exist. */
 export async function readWhole(
 	disk: Disk,
-	folder: string,
+	directory: string,
 	name: string,
 ): Promise<string | undefined> {
-	if (!(await disk.list(folder))?.includes(name)) return undefined;
-	return new TextDecoder().decode(await readBytes(disk, `${folder}/${name}`));
+	if (!(await disk.list(directory))?.includes(name)) return undefined;
+	return new TextDecoder().decode(await readBytes(disk, `${directory}/${name}`));
 }
 
 /** Reads a file that exists and fits into memory. */

@@ -27,11 +27,11 @@ const random = { next: () => 0 } as RandomSource;
 const databases = new NodeDatabases(clock, random, assert.fail);
 
 test('what was committed is there when the database is opened again', async () => {
-	using folder = temporaryFolder();
-	const first = await databases.open('orders', { folder: join(folder.path, 'a', 'b') });
+	using directory = temporaryFolder();
+	const first = await databases.open('orders', { directory: join(directory.path, 'a', 'b') });
 	await fill(first, 10);
 	await first.close();
-	const second = await databases.open('orders', { folder: join(folder.path, 'a', 'b') });
+	const second = await databases.open('orders', { directory: join(directory.path, 'a', 'b') });
 	assert.equal(await count(second), 10);
 	await second.close();
 });
@@ -45,11 +45,13 @@ test('a database refuses writes that would vanish with a deleted or replaced fil
 			renameSync(`${path}.backup`, path);
 		},
 	];
-	using folder = temporaryFolder();
+	using directory = temporaryFolder();
 	const refusals = accidents.map(async (accident, index) => {
-		const database = await databases.open('orders', { folder: join(folder.path, `${index}`) });
+		const database = await databases.open('orders', {
+			directory: join(directory.path, `${index}`),
+		});
 		await fill(database, 1);
-		accident(join(folder.path, `${index}`, 'orders.sqlite'));
+		accident(join(directory.path, `${index}`, 'orders.sqlite'));
 		const write = async (): Promise<never> => {
 			for (;;) await database.transaction((t) => t.query(sql`select 1`));
 		};
@@ -60,23 +62,23 @@ test('a database refuses writes that would vanish with a deleted or replaced fil
 	});
 	await Promise.all(refusals);
 	// An orderly end saves the content of the deleted log.
-	const again = await databases.open('orders', { folder: join(folder.path, '1') });
+	const again = await databases.open('orders', { directory: join(directory.path, '1') });
 	assert.equal(await count(again), 1);
 	await again.close();
 });
 
 test('a name that is none is refused before any file is touched', async () => {
-	using folder = temporaryFolder();
-	await assert.rejects(databases.open('../orders', { folder: folder.path }), TypeError);
+	using directory = temporaryFolder();
+	await assert.rejects(databases.open('../orders', { directory: directory.path }), TypeError);
 });
 
 test('a database is open once at a time, in this process too', async () => {
-	using folder = temporaryFolder();
-	const first = await databases.open('orders', { folder: folder.path });
+	using directory = temporaryFolder();
+	const first = await databases.open('orders', { directory: directory.path });
 	await fill(first, 1);
-	await assert.rejects(databases.open('orders', { folder: folder.path }), inUse);
+	await assert.rejects(databases.open('orders', { directory: directory.path }), inUse);
 	// A process loses its locks on a file when it closes any descriptor of it.
-	const lock = `new DatabaseSync('${join(folder.path, 'orders.lock')}').exec('begin exclusive')`;
+	const lock = `new DatabaseSync('${join(directory.path, 'orders.lock')}').exec('begin exclusive')`;
 	const other = spawnSync(process.execPath, [
 		'-e',
 		`const { DatabaseSync } = require('node:sqlite'); ${lock}`,
@@ -84,29 +86,29 @@ test('a database is open once at a time, in this process too', async () => {
 	assert.match(String(other.stderr), /database is locked/);
 	await fill(first, 1);
 	await first.close();
-	await (await databases.open('orders', { folder: folder.path })).close();
+	await (await databases.open('orders', { directory: directory.path })).close();
 });
 
 test('a second process is refused until the first is gone, even when that was killed', async () => {
-	using folder = temporaryFolder();
-	const child = startWriter(folder.path);
+	using directory = temporaryFolder();
+	const child = startWriter(directory.path);
 	await child.acknowledgements(10);
-	await assert.rejects(databases.open('orders', { folder: folder.path }), inUse);
+	await assert.rejects(databases.open('orders', { directory: directory.path }), inUse);
 	await child.kill();
-	const database = await databases.open('orders', { folder: folder.path });
+	const database = await databases.open('orders', { directory: directory.path });
 	await database.close();
 });
 
 test('no acknowledged transaction is lost when the process is killed', async (context) => {
-	using folder = temporaryFolder();
+	using directory = temporaryFolder();
 	let acknowledged = -1;
 	for (let round = 0; round < 5; round += 1) {
-		const child = startWriter(folder.path);
+		const child = startWriter(directory.path);
 		await child.acknowledgements(200 + round * 150);
 		acknowledged += await child.kill();
-		const log = statSync(join(folder.path, 'orders.sqlite-wal'));
+		const log = statSync(join(directory.path, 'orders.sqlite-wal'));
 		assert.ok(log.size > 0, 'the kill left no write-ahead log to recover from');
-		const database = await databases.open('orders', { folder: folder.path });
+		const database = await databases.open('orders', { directory: directory.path });
 		const { rows } = await database.snapshot((t) => t.query(sql`select id from items order by id`));
 		await database.close();
 		const ids = new Set(rows.map((row) => row.id as number));
@@ -126,75 +128,78 @@ for (const [title, damage] of [
 	['a file with garbage in its header', (path) => overwrite(path, 16, 84)],
 ] as const satisfies readonly (readonly [string, (path: string) => void])[]) {
 	test(`${title} is refused and left as it is`, async () => {
-		using folder = temporaryFolder();
-		const path = await makeDatabase(folder.path, 3_000);
+		using directory = temporaryFolder();
+		const path = await makeDatabase(directory.path, 3_000);
 		damage(path);
 		const before = readFileSync(path);
-		await assert.rejects(databases.open('orders', { folder: folder.path }), corrupt(path));
+		await assert.rejects(databases.open('orders', { directory: directory.path }), corrupt(path));
 		assert.deepEqual(readFileSync(path), before);
 		assert.equal(existsSync(`${path}-wal`), false);
 	});
 }
 
 test('a damaged file with a log is refused, and both are left as they are', async () => {
-	using folder = temporaryFolder();
-	const path = await makeDatabase(folder.path, 3_000);
-	const child = startWriter(folder.path);
+	using directory = temporaryFolder();
+	const path = await makeDatabase(directory.path, 3_000);
+	const child = startWriter(directory.path);
 	await child.acknowledgements(300);
 	await child.kill();
 	overwrite(path, 40_960, 8_192);
 	const before = [readFileSync(path), readFileSync(`${path}-wal`)];
 	assert.ok((before[1]?.length ?? 0) > 0);
 	for (let attempt = 0; attempt < 2; attempt += 1) {
-		await assert.rejects(databases.open('orders', { folder: folder.path }), corrupt(path));
+		await assert.rejects(databases.open('orders', { directory: directory.path }), corrupt(path));
 		assert.deepEqual([readFileSync(path), readFileSync(`${path}-wal`)], before);
 	}
 });
 
 test('a log whose file has gone is not deleted', async () => {
-	using folder = temporaryFolder();
-	const path = join(folder.path, 'orders.sqlite');
-	const child = startWriter(folder.path);
+	using directory = temporaryFolder();
+	const path = join(directory.path, 'orders.sqlite');
+	const child = startWriter(directory.path);
 	await child.acknowledgements(10);
 	await child.kill();
 	rmSync(path);
 	const before = readFileSync(`${path}-wal`);
-	await assert.rejects(databases.open('orders', { folder: folder.path }), corrupt(path));
+	await assert.rejects(databases.open('orders', { directory: directory.path }), corrupt(path));
 	assert.deepEqual(readFileSync(`${path}-wal`), before);
 	assert.equal(existsSync(path), false);
 });
 
 test('checking an intact file with a log of a killed process changes neither', async () => {
-	using folder = temporaryFolder();
-	const path = join(folder.path, 'orders.sqlite');
-	const child = startWriter(folder.path);
+	using directory = temporaryFolder();
+	const path = join(directory.path, 'orders.sqlite');
+	const child = startWriter(directory.path);
 	await child.acknowledgements(50);
 	await child.kill();
 	// A second copy, whose check fails only at the end because another process has the database open.
 	const [file, log] = [readFileSync(path), readFileSync(`${path}-wal`)];
-	const database = await databases.open('orders', { folder: folder.path });
+	const database = await databases.open('orders', { directory: directory.path });
 	assert.ok((await count(database)) >= 50);
-	const copy = join(folder.path, 'copy.sqlite');
+	const copy = join(directory.path, 'copy.sqlite');
 	writeFileSync(copy, file);
 	writeFileSync(`${copy}-wal`, log);
-	const other = await databases.open('copy', { folder: folder.path });
+	const other = await databases.open('copy', { directory: directory.path });
 	assert.equal(await count(other), await count(database));
 	await other.close();
 	await database.close();
 });
 
 test('a folder that cannot be made is reported with its path', async () => {
-	using folder = temporaryFolder();
-	writeFileSync(join(folder.path, 'file'), '');
-	await assert.rejects(databases.open('orders', { folder: join(folder.path, 'file', 'data') }), {
-		code: 'FLOTILLA_DATABASE_UNAVAILABLE',
-		effect: 'none',
-	});
+	using directory = temporaryFolder();
+	writeFileSync(join(directory.path, 'file'), '');
+	await assert.rejects(
+		databases.open('orders', { directory: join(directory.path, 'file', 'data') }),
+		{
+			code: 'FLOTILLA_DATABASE_UNAVAILABLE',
+			effect: 'none',
+		},
+	);
 });
 
 test('a snapshot cannot write and does not see what is committed meanwhile', async () => {
-	using folder = temporaryFolder();
-	const database = await databases.open('orders', { folder: folder.path });
+	using directory = temporaryFolder();
+	const database = await databases.open('orders', { directory: directory.path });
 	await fill(database, 1);
 	const writing = database.snapshot((t) => t.query(sql`delete from items`));
 	await assert.rejects(writing, { code: 'FLOTILLA_DATABASE_STATEMENT' });
@@ -203,11 +208,11 @@ test('a snapshot cannot write and does not see what is committed meanwhile', asy
 });
 
 test('a copy of the file alone is complete once the database is closed', async () => {
-	using folder = temporaryFolder();
-	const path = await makeDatabase(folder.path, 20);
+	using directory = temporaryFolder();
+	const path = await makeDatabase(directory.path, 20);
 	assert.equal(existsSync(`${path}-wal`), false);
-	copyFileSync(path, join(folder.path, 'copy.sqlite'));
-	const copy = await databases.open('copy', { folder: folder.path });
+	copyFileSync(path, join(directory.path, 'copy.sqlite'));
+	const copy = await databases.open('copy', { directory: directory.path });
 	assert.equal(await count(copy), 20);
 	await copy.close();
 });
@@ -224,11 +229,11 @@ function corrupt(path: string) {
 	};
 }
 
-async function makeDatabase(folder: string, rows: number): Promise<string> {
-	const database = await databases.open('orders', { folder });
+async function makeDatabase(directory: string, rows: number): Promise<string> {
+	const database = await databases.open('orders', { directory });
 	await fill(database, rows);
 	await database.close();
-	return join(folder, 'orders.sqlite');
+	return join(directory, 'orders.sqlite');
 }
 
 async function fill(database: Database, rows: number): Promise<void> {
@@ -262,11 +267,11 @@ function temporaryFolder(): { readonly path: string } & Disposable {
  * Starts a process that inserts rows from 32 concurrent callers and prints the id of each
  * acknowledged one. Each fourth transaction inserts a negative number and then fails.
  */
-function startWriter(folder: string) {
+function startWriter(directory: string) {
 	const program = `
 		import { NodeDatabases } from ${JSON.stringify(import.meta.resolve('./databases.ts'))};
 		const clock = { defer: (callback) => setImmediate(callback) };
-		const database = await new NodeDatabases(clock, {}).open('orders', { folder: process.argv[1] });
+		const database = await new NodeDatabases(clock, {}).open('orders', { directory: process.argv[1] });
 		const statement = (sql) => ({ strings: [sql], values: [] });
 		await database.exclusive((t) =>
 			t.script('create table if not exists items (id integer primary key, note text)'));
@@ -287,7 +292,7 @@ function startWriter(folder: string) {
 	`;
 	const child = spawn(
 		process.execPath,
-		['--conditions=flotilla-src', '--input-type=module', '-e', program, folder],
+		['--conditions=flotilla-src', '--input-type=module', '-e', program, directory],
 		{ stdio: ['ignore', 'pipe', 'inherit'] },
 	);
 	const acknowledged: number[] = [];

@@ -57,10 +57,10 @@ export class NodeDatabases implements EmbeddedDatabases {
 
 	async check(
 		name: string,
-		{ folder, exists }: { readonly folder: string; readonly exists: boolean },
+		{ directory, exists }: { readonly directory: string; readonly exists: boolean },
 	): Promise<void> {
-		const path = pathOf(name, folder);
-		const lockPath = join(folder, `${name}.lock`);
+		const path = pathOf(name, directory);
+		const lockPath = join(directory, `${name}.lock`);
 		// The check rewrites the index of the log, which would harm a process that has the database open.
 		const lock = existsSync(lockPath) ? await lockDatabase(lockPath, path) : undefined;
 		try {
@@ -92,12 +92,12 @@ export class NodeDatabases implements EmbeddedDatabases {
 		options: OpenDatabaseOptions,
 		use: (file: SqliteFile) => T,
 	): Promise<T> {
-		const path = pathOf(name, options.folder);
+		const path = pathOf(name, options.directory);
 		const { rerunShare = 0, limits = defaultLimits } = options;
 		const undo: (() => void)[] = [];
 		try {
-			await makeFolderDurably(options.folder);
-			const lock = await lockDatabase(join(options.folder, `${name}.lock`), path);
+			await makeFolderDurably(options.directory);
+			const lock = await lockDatabase(join(options.directory, `${name}.lock`), path);
 			undo.push(() => void lock.release());
 			checkFile(path);
 			makePrivateFile(path);
@@ -125,8 +125,8 @@ export class NodeDatabases implements EmbeddedDatabases {
 	}
 }
 
-function pathOf(name: string, folder: string): string {
-	if (/^[a-z0-9-]+$/.test(name)) return join(folder, `${name}.sqlite`);
+function pathOf(name: string, directory: string): string {
+	if (/^[a-z0-9-]+$/.test(name)) return join(directory, `${name}.sqlite`);
 	throw new TypeError(`a database is named with a-z, 0-9 and -, unlike ${name}`);
 }
 

@@ -122,13 +122,13 @@ test('folders are made with those above, listed in order, and synced', async () 
 	await using folder = await temporaryFolder();
 	const path = join(folder.path, 'a', 'b');
 	assert.equal(await disk.list(path), undefined);
-	await disk.makeFolder(path);
-	await disk.makeFolder(path);
+	await disk.makeDirectory(path);
+	await disk.makeDirectory(path);
 	for (const name of ['c', 'B', 'a']) await writeFile(join(path, name), '');
 	assert.deepEqual(await disk.list(path), ['B', 'a', 'c']);
-	await disk.syncFolder(path);
+	await disk.syncDirectory(path);
 	await assert.rejects(disk.list(join(path, 'a')), (error) => isFlotillaError(error));
-	await assert.rejects(disk.syncFolder(join(folder.path, 'none')), (error) =>
+	await assert.rejects(disk.syncDirectory(join(folder.path, 'none')), (error) =>
 		isFlotillaError(error),
 	);
 });

@@ -4,8 +4,8 @@ import type { Disk, DiskFile, DiskLock, OpenOptions } from '../host/disk.ts';
 import { attempt, diskError } from './disk-error.ts';
 import { NodeDiskFile, type SyncFailed } from './disk-file.ts';
 import { lockFile } from './disk-lock.ts';
-import { makeFolderDurably, syncFolder } from './make-folder.ts';
-import { protectFolder } from './protect-folder.ts';
+import { makeFolderDurably, syncDirectory } from './make-folder.ts';
+import { protectDirectory } from './protect-folder.ts';
 
 /** The file system of the operating system. */
 export class NodeDisk implements Disk {
@@ -33,13 +33,13 @@ export class NodeDisk implements Disk {
 		}
 	}
 
-	makeFolder(path: string): Promise<void> {
+	makeDirectory(path: string): Promise<void> {
 		return attempt(makeFolderDurably(path), { action: 'make the folder', path, effect: 'none' });
 	}
 
-	async protectFolder(path: string, known: string): Promise<void> {
+	async protectDirectory(path: string, known: string): Promise<void> {
 		const protecting = { action: 'protect the folder', path, effect: 'none' } as const;
-		const reason = await attempt(protectFolder(path, known), protecting);
+		const reason = await attempt(protectDirectory(path, known), protecting);
 		if (reason === undefined) return;
 		const message = `The data would not be safe in ${path}: ${reason}. Choose a folder that only this user can access.`;
 		throw new FlotillaError('FLOTILLA_DISK_DENIED', message, { effect: 'none', details: { path } });
@@ -54,8 +54,8 @@ export class NodeDisk implements Disk {
 		}
 	}
 
-	syncFolder(path: string): Promise<void> {
-		return attempt(syncFolder(path), { action: 'sync', path });
+	syncDirectory(path: string): Promise<void> {
+		return attempt(syncDirectory(path), { action: 'sync', path });
 	}
 
 	lock(path: string): Promise<DiskLock> {

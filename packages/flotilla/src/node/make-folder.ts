@@ -15,12 +15,12 @@ export async function makeFolderDurably(path: string): Promise<void> {
 			// Another process created it first.
 			if (error.code !== 'EEXIST') throw error;
 		});
-		await syncFolder(dirname(folder));
+		await syncDirectory(dirname(folder));
 	}
 }
 
 /** Makes the names in a folder durable. */
-export async function syncFolder(path: string): Promise<void> {
+export async function syncDirectory(path: string): Promise<void> {
 	// Windows cannot open a folder, but its journal keeps names consistent.
 	if (process.platform === 'win32') return;
 	const folder = await open(path, 'r');

@@ -17,7 +17,7 @@ test('a host has all its members and holds nothing open', async () => {
 		'logs',
 		'end',
 		'environment',
-		'userFolder',
+		'userDirectory',
 	]);
 	await host.logs.flush();
 });
@@ -29,8 +29,8 @@ test('a seed repeats the decisions of a host, and none of its secrets', () => {
 });
 
 test('its databases are real ones', async () => {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-host-'));
-	const database = await nodeHost().databases.open('orders', { folder: folder.path });
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-host-'));
+	const database = await nodeHost().databases.open('orders', { directory: directory.path });
 	const statement = { strings: ['select 1 as one'], values: [] };
 	const { rows } = await database.snapshot((session) => session.query(statement));
 	assert.deepEqual(

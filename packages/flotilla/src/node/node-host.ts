@@ -46,13 +46,13 @@ export function nodeHost(options: NodeHostOptions = {}): Host {
 		logs,
 		end,
 		environment: process.env,
-		...userFolder(),
+		...userDirectory(),
 	};
 }
 
-function userFolder(): Pick<Host, 'userFolder'> {
+function userDirectory(): Pick<Host, 'userDirectory'> {
 	try {
-		return { userFolder: join(homedir(), '.flotilla') };
+		return { userDirectory: join(homedir(), '.flotilla') };
 	} catch {
 		return {};
 	}

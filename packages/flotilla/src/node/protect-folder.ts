@@ -12,7 +12,7 @@ const writingOfOthers = 0o022;
  * @param known A file that every folder of the platform contains.
  * @returns The reason why the folder cannot be protected.
  */
-export async function protectFolder(path: string, known: string): Promise<string | undefined> {
+export async function protectDirectory(path: string, known: string): Promise<string | undefined> {
 	// Windows has no permission bits.
 	if (process.getuid === undefined) return undefined;
 	const user = process.getuid();

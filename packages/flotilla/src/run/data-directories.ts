@@ -59,7 +59,7 @@ export async function findDirectories(
 		for (const found of await describedIn(disk, parent, parent.path === root ? `${app}-` : '')) {
 			if (found.description?.app !== app) otherApps.push(found);
 			else if (found.path !== main.path && belongsTo(main, found, parent)) {
-				await disk.protectFolder(found.path, DESCRIPTION_FILE);
+				await disk.protectDirectory(found.path, DESCRIPTION_FILE);
 				if (!all.has(found.path)) all.set(found.path, found);
 				parents.push(found);
 			} else if (found.path !== main.path) otherApps.push(found);

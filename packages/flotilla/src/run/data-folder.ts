@@ -32,7 +32,7 @@ export async function openDataFolder(
 	path: string,
 	fresh: Pick<Description, 'app' | 'appDir'>,
 ): Promise<DataFolder> {
-	await makeDataFolder(disk, path);
+	await makeDataDirectory(disk, path);
 	const lock = await lockFolder(disk, path);
 	try {
 		const known = await readDescription(disk, path);
@@ -49,9 +49,9 @@ export async function openDataFolder(
 }
 
 /** Creates a data folder, or takes an existing one, and closes it to other users. */
-export async function makeDataFolder(disk: Disk, path: string): Promise<void> {
-	await disk.makeFolder(path);
-	await disk.protectFolder(path, DESCRIPTION_FILE);
+export async function makeDataDirectory(disk: Disk, path: string): Promise<void> {
+	await disk.makeDirectory(path);
+	await disk.protectDirectory(path, DESCRIPTION_FILE);
 }
 
 async function lockFolder(disk: Disk, path: string): Promise<DiskLock> {

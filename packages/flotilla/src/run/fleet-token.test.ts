@@ -39,20 +39,20 @@ const porter = service(Porter, { needs: { greeter: Greeter } }, ({ call }) => ({
 const tested = app('tested', [greeter, porter]);
 
 interface Place {
-	readonly folder: string;
+	readonly directory: string;
 	readonly start: (name: string, more?: { registry?: Registry; token?: string }) => Promise<Fleet>;
 }
 
 /** Starts processes of one user on one machine. */
 async function openPlace(opened: AsyncDisposableStack): Promise<Place> {
-	const folder = await mkdtemp(join(tmpdir(), 'fleet-token-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'fleet-token-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	return {
-		folder,
+		directory,
 		start: async (name, { registry = staticRegistry({}), token } = {}) =>
 			opened.use(
 				await run(tested, {
-					dataDir: join(folder, `data of ${name}`),
+					dataDir: join(directory, `data of ${name}`),
 					serve: name === 'caller' ? [] : [name],
 					logLevel: 'error',
 					transport: {
@@ -60,7 +60,7 @@ async function openPlace(opened: AsyncDisposableStack): Promise<Place> {
 						listen: { host: '127.0.0.1', port: 0 },
 						...(token !== undefined && { token }),
 					},
-					host: { ...nodeHost(), userFolder: join(folder, 'user') },
+					host: { ...nodeHost(), userDirectory: join(directory, 'user') },
 				}),
 			),
 	};
@@ -68,14 +68,14 @@ async function openPlace(opened: AsyncDisposableStack): Promise<Place> {
 
 test('processes of one user agree on a token, and nobody else gets in', async () => {
 	await using opened = new AsyncDisposableStack();
-	const { folder, start } = await openPlace(opened);
+	const { directory, start } = await openPlace(opened);
 	const endpoints: Endpoint[] = [];
 	const registry: Registry = { instancesOf: () => endpoints };
 	const [server, caller] = await Promise.all([start('greeter'), start('caller', { registry })]);
 	endpoints.push(server.address as Endpoint);
 	assert.deepEqual(await caller.client(Greeter).hello(), { text: 'hello' });
 
-	const file = join(folder, 'user/tested/fleet-token');
+	const file = join(directory, 'user/tested/fleet-token');
 	assert.match(await readFile(file, 'utf8'), /^(?:flotilla-loopback-[0-9a-f]{64}\n){1,2}$/);
 	assert.equal((await stat(file)).mode & 0o777, 0o600);
 	using stranger = await connectRaw(server.address as Endpoint);
@@ -106,8 +106,8 @@ test('a stranger on the port of a dead instance cannot relay a handshake to a li
 
 test('a token is not kept in a folder that other users share', async () => {
 	await using opened = new AsyncDisposableStack();
-	const { folder, start } = await openPlace(opened);
-	const shared = join(folder, 'user/tested');
+	const { directory, start } = await openPlace(opened);
+	const shared = join(directory, 'user/tested');
 	await mkdir(shared, { recursive: true });
 	await writeFile(join(shared, 'other'), '');
 	await chmod(shared, 0o777);
@@ -116,9 +116,9 @@ test('a token is not kept in a folder that other users share', async () => {
 
 test('a generated token is for one machine only', async () => {
 	await using opened = new AsyncDisposableStack();
-	const { folder } = await openPlace(opened);
+	const { directory } = await openPlace(opened);
 	const starting = run(tested, {
-		dataDir: join(folder, 'data'),
+		dataDir: join(directory, 'data'),
 		transport: { registry: staticRegistry({}), listen: { host: '0.0.0.0', port: 0 } },
 	});
 	await assert.rejects(starting, (error) => isFlotillaError(error, 'FLOTILLA_CONFIGURATION'));

@@ -24,18 +24,18 @@ export async function withToken(
 		const { host: name, port } = listen;
 		refuse(`${name}:${port} is not a loopback address, so it needs a fleet token or mutual TLS`);
 	}
-	if (host.userFolder === undefined) refuse('This user has no home folder for a fleet token');
-	return { ...transport, token: await sharedToken(host, `${host.userFolder}/${app}`) };
+	if (host.userDirectory === undefined) refuse('This user has no home folder for a fleet token');
+	return { ...transport, token: await sharedToken(host, `${host.userDirectory}/${app}`) };
 }
 
 /**
  * The first line of the token file. Each process that finds none adds one, so that processes that start at
  * the same time agree.
  */
-async function sharedToken({ disk, crypto }: Host, folder: string): Promise<string> {
-	await disk.makeFolder(folder);
-	await disk.protectFolder(folder, fileName);
-	const file = await disk.open(`${folder}/${fileName}`, { create: true, mode: 0o600 });
+async function sharedToken({ disk, crypto }: Host, directory: string): Promise<string> {
+	await disk.makeDirectory(directory);
+	await disk.protectDirectory(directory, fileName);
+	const file = await disk.open(`${directory}/${fileName}`, { create: true, mode: 0o600 });
 	const firstLine = async (): Promise<string | undefined> => {
 		const text = new TextDecoder().decode(await file.read(0, await file.sizeBytes()));
 		return text.includes('\n') ? text.slice(0, text.indexOf('\n')) : undefined;
@@ -45,7 +45,7 @@ async function sharedToken({ disk, crypto }: Host, folder: string): Promise<stri
 		if (known !== undefined) return known;
 		await file.append(new TextEncoder().encode(`${loopbackTokenPrefix}${freshNonce(crypto)}\n`));
 		await file.sync();
-		await disk.syncFolder(folder);
+		await disk.syncDirectory(directory);
 		return (await firstLine()) as string;
 	} finally {
 		await file.close();

@@ -18,7 +18,7 @@ export interface HealthCheckParts {
 	readonly databases: ReadonlyMap<string, Database>;
 	readonly peers: Peers;
 	/** The path of the data folder. */
-	readonly folder: string;
+	readonly directory: string;
 	readonly limits: Limits;
 }
 
@@ -103,8 +103,8 @@ export class HealthCheck {
 
 	/** When the disk is full, an embedded database may still have room in its own files for a while. */
 	async #fillDisk(name: string): Promise<void> {
-		const { host, folder } = this.#parts;
-		const path = `${folder}/${name}.health`;
+		const { host, directory } = this.#parts;
+		const path = `${directory}/${name}.health`;
 		const file = await host.disk.open(path, { create: true, mode: 0o600 });
 		try {
 			await file.append(new Uint8Array(runLimits.diskFreeBytes));

@@ -29,7 +29,7 @@ export async function openDatabases(
 	try {
 		for (const name of names) {
 			const options = {
-				folder: storage.directoryOf(name),
+				directory: storage.directoryOf(name),
 				rerunShare,
 				among: names.length,
 				limits,
@@ -51,13 +51,13 @@ export async function openDatabases(
 export async function closeDatabases(
 	databases: ReadonlyMap<string, Database>,
 	{
-		folder,
+		directory,
 		member,
-	}: { readonly folder?: DataFolder; readonly member?: GroupMember | undefined } = {},
+	}: { readonly directory?: DataFolder; readonly member?: GroupMember | undefined } = {},
 ): Promise<void> {
 	const closing = [...databases.values()].map((database) => database.close());
 	const closed = await Promise.allSettled(closing);
 	if (member !== undefined) closed.push(...(await Promise.allSettled([member.close()])));
-	await folder?.release();
+	await directory?.release();
 	for (const result of closed) if (result.status === 'rejected') throw result.reason;
 }

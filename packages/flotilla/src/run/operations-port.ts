@@ -22,7 +22,7 @@ export interface OperationsPortParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	/** The path of the data folder. */
-	readonly folder: string;
+	readonly directory: string;
 	readonly health: () => Promise<Health>;
 	/** The handlers of the features, by method and path. */
 	readonly routes: ReadonlyMap<string, OperationsHandler>;
@@ -60,7 +60,7 @@ export class OperationsPort {
 		const port = new OperationsPort(server, parts);
 		try {
 			const text = `${JSON.stringify({ format: 1, url: port.url, processId: thisProcess().id, token })}\n`;
-			await writeWhole(disk, parts.folder, descriptionFile, text, 0o600);
+			await writeWhole(disk, parts.directory, descriptionFile, text, 0o600);
 		} catch (error) {
 			server.close();
 			throw error;
@@ -70,7 +70,7 @@ export class OperationsPort {
 
 	async close(): Promise<void> {
 		this.#server.close();
-		await this.#parts.host.disk.remove(`${this.#parts.folder}/${descriptionFile}`);
+		await this.#parts.host.disk.remove(`${this.#parts.directory}/${descriptionFile}`);
 	}
 }
 

@@ -19,22 +19,22 @@ const fileName = 'crashes.txt';
 export async function avoidPoison(
 	services: readonly Service[],
 	host: Host,
-	folder: string,
+	directory: string,
 ): Promise<{ readonly services: readonly Service[]; readonly feature: FeatureInstance }> {
 	const { disk } = host;
-	const suspects = await Suspects.read(host, folder);
-	const crashes = (await readWhole(disk, folder, fileName))?.split('\n') ?? [];
+	const suspects = await Suspects.read(host, directory);
+	const crashes = (await readWhole(disk, directory, fileName))?.split('\n') ?? [];
 	const poisoned = new Set(crashes.filter((work, index) => crashes.indexOf(work) < index));
 	let stop: (() => void) | undefined;
 	const feature: FeatureInstance = {
 		start: async () => {
-			if (crashes.length > 0) await disk.remove(`${folder}/${fileName}`);
+			if (crashes.length > 0) await disk.remove(`${directory}/${fileName}`);
 			suspects.start();
 			stop = onFailedExit(() => {
 				const work = runningWork();
 				if (work === undefined) return undefined;
 				const text = [...crashes, work].slice(-runLimits.crashesKept).join('\n');
-				writeNote(`${folder}/${fileName}`, text, 'w');
+				writeNote(`${directory}/${fileName}`, text, 'w');
 				return `The process ended in the handler of ${work}.`;
 			});
 		},

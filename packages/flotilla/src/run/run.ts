@@ -59,8 +59,8 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		...(options.telemetry && { spanCapacity: telemetryLimits.exportedSpans }),
 	});
 	const storage = await Storage.find(app, { ...options, services, host });
-	const folder = await storage.openFolder();
-	let close = (): Promise<void> => folder.release();
+	const directory = await storage.openFolder();
+	let close = (): Promise<void> => directory.release();
 	try {
 		const isEmbedded = options.databases === undefined;
 		const member =
@@ -71,9 +71,9 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 				transport: transport ?? {},
 				rerunShare,
 				limits,
-				folder: `${folder.path}/replicated`,
+				directory: `${directory.path}/replicated`,
 			}));
-		close = () => closeDatabases(new Map(), { folder, member });
+		close = () => closeDatabases(new Map(), { directory, member });
 		const server = member ?? engine ?? host.databases;
 		const databases = await openDatabases(services, {
 			databases: server,
@@ -81,21 +81,21 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			rerunShare,
 			limits,
 		});
-		close = () => closeDatabases(databases, { folder, member });
+		close = () => closeDatabases(databases, { directory, member });
 		const isMixed = !isEmbedded && app.external.length > 0;
 		const registry = await openRegistry(member ? undefined : transport, isMixed, {
 			databases: server,
-			folder,
+			directory,
 			host,
 			serves: addressesServed(services),
 			limits,
 		});
 		close = async () => {
 			await registry?.close();
-			await closeDatabases(databases, { folder, member });
+			await closeDatabases(databases, { directory, member });
 		};
 		// A simulated process never exits by itself.
-		const poison = options.host ? undefined : await avoidPoison(services, host, folder.path);
+		const poison = options.host ? undefined : await avoidPoison(services, host, directory.path);
 		const fleet = new RunningFleet({
 			broker: options.broker,
 			observers: [...observersOf(options), () => poison?.feature ?? {}],
@@ -112,7 +112,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			limits,
 			host,
 			telemetry,
-			folder,
+			directory,
 			databases,
 		});
 		close = () => fleet.close();
@@ -124,7 +124,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		const plans = services.flatMap((service) => planOf(app, service, databases));
 		for (const { database, plan } of plans) await checkMigrations(database, plan, host.crypto);
 		for (const { database, plan } of plans) await migrate(database, plan, host);
-		await storage.record(folder);
+		await storage.record(directory);
 		storage.warnOfUnused(telemetry);
 		await warnOfUnusedFeatures({ app, services, databases, storage, telemetry });
 		await fleet.start();

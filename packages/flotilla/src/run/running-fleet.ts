@@ -54,7 +54,7 @@ interface RunningFleetParts {
 	readonly policies: Readonly<Record<string, Partial<Policy>>>;
 	readonly host: Host;
 	readonly telemetry: Telemetry;
-	readonly folder: DataFolder;
+	readonly directory: DataFolder;
 	readonly otherDirectories: readonly string[];
 	/** Databases by name of the service. */
 	readonly databases: ReadonlyMap<string, Database>;
@@ -68,7 +68,7 @@ export class RunningFleet implements Fleet {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
-	readonly #folder: DataFolder;
+	readonly #directory: DataFolder;
 	readonly #databases: ReadonlyMap<string, Database>;
 	readonly #calls: CallPipeline;
 	readonly #peers: Peers;
@@ -85,14 +85,14 @@ export class RunningFleet implements Fleet {
 
 	/** Creates all services, without using a database. */
 	constructor(parts: RunningFleetParts) {
-		const { app, services, transport, policies, host, telemetry, folder, databases, limits } =
+		const { app, services, transport, policies, host, telemetry, directory, databases, limits } =
 			parts;
 		this.name = app.name;
 		this.contracts = transport === undefined ? contractsServed(services) : contractsOf(app);
 		this.host = host;
 		this.telemetry = telemetry;
 		this.limits = limits;
-		this.#folder = folder;
+		this.#directory = directory;
 		this.#databases = databases;
 		this.#calls = new CallPipeline({ host, telemetry, limits, mesh: transport?.mesh });
 		this.#registry = parts.registry;
@@ -104,7 +104,7 @@ export class RunningFleet implements Fleet {
 			policies,
 			limits,
 			transport: registry && { ...transport, registry },
-			instance: transport?.instance ?? folder.instance,
+			instance: transport?.instance ?? directory.instance,
 			serves: addressesServed(services),
 		});
 		this.#health = new HealthCheck({
@@ -113,7 +113,7 @@ export class RunningFleet implements Fleet {
 			services,
 			databases,
 			peers: this.#peers,
-			folder: folder.path,
+			directory: directory.path,
 			limits,
 		});
 		this.#serveCalls();
@@ -122,7 +122,7 @@ export class RunningFleet implements Fleet {
 		const { broker, lockStore, otherDirectories } = parts;
 		const given = { app, services, units, host, telemetry, peers: this.#peers, broker, calls };
 		const features = createFeatures(
-			{ ...given, limits, lockStore, folder: folder.path, otherDirectories },
+			{ ...given, limits, lockStore, directory: directory.path, otherDirectories },
 			{ observers: parts.observers, member: parts.member?.feature, middleware: parts.middleware },
 		);
 		this.#features = features.map(({ instance }) => instance);
@@ -145,7 +145,7 @@ export class RunningFleet implements Fleet {
 		this.#operations = await OperationsPort.open(at, {
 			host,
 			telemetry,
-			folder: this.#folder.path,
+			directory: this.#directory.path,
 			health: () => this.health({ cached: true }),
 			routes: new Map(this.#features.flatMap(({ operations = {} }) => Object.entries(operations))),
 		});
@@ -262,6 +262,6 @@ export class RunningFleet implements Fleet {
 		await this.#registry?.close();
 		await this.#operations?.close();
 		await this.telemetry.flush();
-		await closeDatabases(this.#databases, { folder: this.#folder, member: this.#member });
+		await closeDatabases(this.#databases, { directory: this.#directory, member: this.#member });
 	}
 }

@@ -118,7 +118,7 @@ export class Storage {
 		const { own, main } = this.#start.directories;
 		if (main === own || main.description !== undefined) return;
 		refuseUnknownDatabases(main.path, main.names);
-		await this.#options.host.disk.makeFolder(main.path);
+		await this.#options.host.disk.makeDirectory(main.path);
 		const description = { format: 1, app: this.#app, databases: [], appDir: '.' };
 		await this.#writeShared(main.path, DESCRIPTION_FILE, `${JSON.stringify(description)}\n`);
 	}
@@ -137,7 +137,7 @@ export class Storage {
 				data?.record !== undefined ||
 				data?.directory.description?.databases.includes(contract.name) === true;
 			try {
-				await engine.check?.(contract.name, { folder: this.directoryOf(contract.name), exists });
+				await engine.check?.(contract.name, { directory: this.directoryOf(contract.name), exists });
 			} catch (cause) {
 				if (data === undefined || hasSqliteFile(data) || !isFlotillaError(cause)) throw cause;
 				const message = `The database of '${contract.name}' is missing: ${locationOf(data)}. Nothing was changed. Restore it. To start empty, or if you have moved the data, ${removalOf(data)}.`;
@@ -147,7 +147,7 @@ export class Storage {
 	}
 
 	/** Records where the databases are, once they are migrated and before they take writes. */
-	async record(folder: DataFolder): Promise<void> {
+	async record(directory: DataFolder): Promise<void> {
 		for (const [service, target] of this.#start.served) {
 			const record = target && (await this.#recordOf(service, target));
 			if (record === undefined) continue;
@@ -158,9 +158,9 @@ export class Storage {
 				continue;
 			await this.#writeShared(path, recordFile(service), text);
 		}
-		const description = this.#updated(folder.description);
-		if (JSON.stringify(description) === JSON.stringify(folder.description)) return;
-		await describe(this.#options.host.disk, folder.path, description);
+		const description = this.#updated(directory.description);
+		if (JSON.stringify(description) === JSON.stringify(directory.description)) return;
+		await describe(this.#options.host.disk, directory.path, description);
 	}
 
 	/** Warns of data that no service uses any more. */

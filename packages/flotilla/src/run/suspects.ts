@@ -34,13 +34,13 @@ export class Suspects {
 	readonly #suspects = new Map<string, Suspect>();
 	#watched = 0;
 
-	static async read(host: Pick<Host, 'disk' | 'clock'>, folder: string): Promise<Suspects> {
-		return new Suspects(host, folder, await readWhole(host.disk, folder, fileName));
+	static async read(host: Pick<Host, 'disk' | 'clock'>, directory: string): Promise<Suspects> {
+		return new Suspects(host, directory, await readWhole(host.disk, directory, fileName));
 	}
 
-	constructor(host: Pick<Host, 'disk' | 'clock'>, folder: string, text: string | undefined) {
+	constructor(host: Pick<Host, 'disk' | 'clock'>, directory: string, text: string | undefined) {
 		this.#host = host;
-		this.#path = `${folder}/${fileName}`;
+		this.#path = `${directory}/${fileName}`;
 		this.isWatching = text !== undefined;
 		try {
 			for (const line of text?.split('\n') ?? []) this.#take(JSON.parse(line));

@@ -21,7 +21,7 @@ export interface GroupMemberParts {
 	readonly telemetry?: Telemetry;
 	readonly transport: TransportOptions;
 	/** Holds the databases, and the log in `log`. The caller keeps other processes out. */
-	readonly folder: string;
+	readonly directory: string;
 	readonly rerunShare: number;
 	readonly limits: Limits;
 }

@@ -168,7 +168,7 @@ export interface FeatureParts {
 	/** The transactions of those services that have a database, by name of the service. */
 	readonly units: ReadonlyMap<string, UnitOfWork>;
 	/** The path of the data folder. */
-	readonly folder: string;
+	readonly directory: string;
 	/** The data directories of the app's other processes on this machine, past and present. Do not write there. */
 	readonly otherDirectories?: readonly string[];
 	readonly host: Host;

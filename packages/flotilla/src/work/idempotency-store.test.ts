@@ -19,15 +19,15 @@ const key = { scope: 's', key: 'k' };
 const record = { inputDigest: 'd', outcome: 'answer', value: { a: [1, null, 'ü'] } };
 
 async function openOnce(): Promise<AsyncDisposable & { readonly database: Database }> {
-	const folder = await mkdtemp(join(tmpdir(), 'flotilla-once-'));
+	const directory = await mkdtemp(join(tmpdir(), 'flotilla-once-'));
 	const host = nodeHost();
-	const database = await host.databases.open('once', { folder });
+	const database = await host.databases.open('once', { directory });
 	await migrate(database, { platform: idempotencyMigrations, service: [] }, host);
 	return {
 		database,
 		async [Symbol.asyncDispose]() {
 			await database.close();
-			await rm(folder, { recursive: true });
+			await rm(directory, { recursive: true });
 		},
 	};
 }

@@ -20,10 +20,10 @@ import { UnitOfWork } from './unit-of-work.ts';
 const Notes = z.object({ text: z.string() });
 
 async function openUnit(opened: AsyncDisposableStack, rerunShare = 0) {
-	const folder = await mkdtemp(join(tmpdir(), 'unit-'));
-	opened.defer(() => rm(folder, { recursive: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'unit-'));
+	opened.defer(() => rm(directory, { recursive: true }));
 	const host = { ...nodeHost(), logs: { write: () => {}, flush: async () => {} } };
-	const database = await host.databases.open('notes', { folder, rerunShare });
+	const database = await host.databases.open('notes', { directory, rerunShare });
 	opened.defer(() => database.close());
 	const service = [{ name: '0001', sql: 'create table notes (text text primary key)' }];
 	await migrate(database, { platform: idempotencyMigrations, service }, host);

@@ -13,7 +13,7 @@ export interface Pages {
 	 * The folder with the files, as a path or a `file:` URL. It is read once, when the gateway starts: at most
 	 * 2,000 files and 64 MiB. Symbolic links and names that begin with a dot are ignored.
 	 */
-	readonly folder: string | URL;
+	readonly directory: string | URL;
 	/**
 	 * The file for unknown paths below `at` in a browser, such as `index.html` of a page with client-side
 	 * routing. Without it, they get a 404.
@@ -35,11 +35,11 @@ export interface LoadedPages {
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: `at` is not a path, the folder or the fallback is missing,
  *   a name cannot be part of a path, or a limit is exceeded.
  */
-export async function loadPages({ at, folder, fallback }: Pages): Promise<LoadedPages> {
+export async function loadPages({ at, directory, fallback }: Pages): Promise<LoadedPages> {
 	if (!/^\/(?:[\w~-][\w.~-]*(?:\/|$))*$/.test(at)) {
 		refuseOptions(`'${at}' is not a path for pages, such as /docs`);
 	}
-	const root = resolve(folder instanceof URL ? fileURLToPath(folder) : folder);
+	const root = resolve(directory instanceof URL ? fileURLToPath(directory) : directory);
 	const prefix = at.endsWith('/') ? at : `${at}/`;
 	const files: PageFile[] = [];
 	let sizeBytes = 0;

@@ -6,7 +6,7 @@ import type { PageFile } from './page-file.ts';
 import type { LoadedPages } from './page-folder.ts';
 
 /** The content of a path: a file, or a redirect into a folder. */
-type Place = Served | { readonly folder: string; readonly route: string };
+type Place = Served | { readonly directory: string; readonly route: string };
 
 /** A file and its route for metrics, which all files share because there may be many. */
 export interface Served {
@@ -16,7 +16,7 @@ export interface Served {
 
 /**
  * The paths of all pages, each with its own route. Other paths do not exist, so no path can lead out of a
- * folder.
+ * directory.
  */
 export class PageRoutes {
 	readonly #pages: readonly LoadedPages[];
@@ -35,11 +35,11 @@ export class PageRoutes {
 				const path = `${at}${file.path}`;
 				this.#put(path, { file, route }, taken);
 				if (!/(?:^|\/)index\.html$/.test(file.path)) continue;
-				const folder = path.slice(0, -'index.html'.length);
-				this.#put(folder, { file, route }, taken);
-				if (folder === '/') continue;
-				const name = folder.slice(0, -1);
-				this.#put(name, { folder: `${name.slice(name.lastIndexOf('/') + 1)}/`, route }, taken);
+				const directory = path.slice(0, -'index.html'.length);
+				this.#put(directory, { file, route }, taken);
+				if (directory === '/') continue;
+				const name = directory.slice(0, -1);
+				this.#put(name, { directory: `${name.slice(name.lastIndexOf('/') + 1)}/`, route }, taken);
 			}
 		}
 	}
@@ -107,11 +107,11 @@ export async function serve(
 
 /** Redirects to a relative address, which is also right behind a proxy that adds a path. */
 function redirect(
-	{ folder, route }: { readonly folder: string; readonly route: string },
+	{ directory, route }: { readonly directory: string; readonly route: string },
 	request: FastifyRequest,
 	reply: FastifyReply,
 ): FastifyReply {
 	contextOf(request.raw).route = route;
 	const query = /\?.*$/.exec(request.raw.url ?? '')?.[0] ?? '';
-	return reply.code(308).header('location', `${folder}${query}`).send();
+	return reply.code(308).header('location', `${directory}${query}`).send();
 }

@@ -14,10 +14,10 @@ const SCRIPT = `export const words = '${'ahoy '.repeat(1_000)}';`;
 const HTML =
 	'<!doctype html><link rel="stylesheet" href="./assets/index-BcdEf_1-.css"><h1>Shop</h1>';
 
-let folder: TestFolder;
+let directory: TestFolder;
 let gateway: TestGateway;
 before(async () => {
-	folder = await testFolder({
+	directory = await testFolder({
 		'index.html': HTML,
 		'assets/index-BcdEf_1-.css': 'p { color: red }',
 		'assets/index-DkS3aQz0.js': SCRIPT,
@@ -29,17 +29,17 @@ before(async () => {
 		'.secret': 'hidden',
 		'.git/config': 'hidden',
 	});
-	await symlink('/etc/hostname', join(folder.path, 'link.txt'));
+	await symlink('/etc/hostname', join(directory.path, 'link.txt'));
 	gateway = await openTestGateway({
 		pages: [
-			{ at: '/', folder: folder.path, fallback: 'index.html' },
-			{ at: '/help', folder: pathToFileURL(`${folder.path}/`) },
+			{ at: '/', directory: directory.path, fallback: 'index.html' },
+			{ at: '/help', directory: pathToFileURL(`${directory.path}/`) },
 		],
 	});
 });
 after(async () => {
 	await gateway[Symbol.asyncDispose]();
-	await folder[Symbol.asyncDispose]();
+	await directory[Symbol.asyncDispose]();
 });
 
 interface Answer {
@@ -275,7 +275,7 @@ test('the API page is at /docs unless it is switched off', async () => {
 		wrong,
 		/FLOTILLA_CONFIGURATION.*docs is 'user', but must be 'public' or false/,
 	);
-	const twice = openTestGateway({ pages: [{ at: '/docs', folder: folder.path }] });
+	const twice = openTestGateway({ pages: [{ at: '/docs', directory: directory.path }] });
 	await assert.rejects(twice, /path \/docs\/index\.html of the pages is already in use/);
 });
 
@@ -290,20 +290,26 @@ test('pages that cannot be served keep the gateway from starting, and say what t
 	await using empty = await testFolder({ '.hidden': '' });
 	const at = '/';
 	const attempts: readonly [GatewayOptions['pages'], RegExp][] = [
-		[[{ at, folder: '/nowhere/dist' }], /folder \/nowhere\/dist does not exist; .* npm run pages/],
-		[[{ at, folder: empty.path }], /is empty/],
-		[[{ at, folder: odd.path }], /'what is this\.txt'/],
-		[[{ at, folder: own.path }], /path \/openapi\.json of the pages is already in use/],
-		[[{ at, folder: parameter.path }], /path \/v1\/probe\/page\.html of the pages/],
-		[[{ at, folder: large.path }], /more than 67108864 bytes/],
-		[[{ at, folder: many.path }], /more than 2000 files/],
-		[[{ at: 'docs', folder: own.path }], /'docs' is not a path/],
-		[[{ at: '/../docs', folder: own.path }], /is not a path/],
-		[[{ at: '/a', folder: own.path, fallback: 'none.html' }], /fallback none\.html is not an HTML/],
+		[
+			[{ at, directory: '/nowhere/dist' }],
+			/folder \/nowhere\/dist does not exist; .* npm run pages/,
+		],
+		[[{ at, directory: empty.path }], /is empty/],
+		[[{ at, directory: odd.path }], /'what is this\.txt'/],
+		[[{ at, directory: own.path }], /path \/openapi\.json of the pages is already in use/],
+		[[{ at, directory: parameter.path }], /path \/v1\/probe\/page\.html of the pages/],
+		[[{ at, directory: large.path }], /more than 67108864 bytes/],
+		[[{ at, directory: many.path }], /more than 2000 files/],
+		[[{ at: 'docs', directory: own.path }], /'docs' is not a path/],
+		[[{ at: '/../docs', directory: own.path }], /is not a path/],
+		[
+			[{ at: '/a', directory: own.path, fallback: 'none.html' }],
+			/fallback none\.html is not an HTML/,
+		],
 		[
 			[
-				{ at: '/a', folder: own.path },
-				{ at: '/a/', folder: own.path },
+				{ at: '/a', directory: own.path },
+				{ at: '/a/', directory: own.path },
 			],
 			/path \/a\/index\.html of the pages is already in use/,
 		],
@@ -318,7 +324,7 @@ test('pages that cannot be served keep the gateway from starting, and say what t
 });
 
 test('a closing gateway serves what arrives, and says that the connection ends', async () => {
-	await using closing = await openTestGateway({ pages: [{ at: '/', folder: folder.path }] });
+	await using closing = await openTestGateway({ pages: [{ at: '/', directory: directory.path }] });
 	using connection = await closing.connect();
 	const closed = closing.gateway.close();
 	connection.write('GET /icon.svg HTTP/1.1\r\nhost: a\r\n\r\n');

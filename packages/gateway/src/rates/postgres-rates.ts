@@ -91,7 +91,7 @@ export class PostgresRates implements SharedRates {
 	}
 
 	async #open(): Promise<Database> {
-		const database = await this.#databases.open(NAME, { folder: '' });
+		const database = await this.#databases.open(NAME, { directory: '' });
 		try {
 			if (database.dialect !== 'postgres' || !database.shared) {
 				const message = 'The option rateStore must be postgres({ url }) or redis({ url }).';

@@ -1,6 +1,6 @@
 import { gateway, listen } from '@flotilla/gateway';
 import { app, type Contract, FlotillaError } from 'flotilla';
-import { makeDataFolder, nodeHost } from 'flotilla/engine';
+import { makeDataDirectory, nodeHost } from 'flotilla/engine';
 import { type FeatureInstance, feature } from 'flotilla/feature';
 import { type Address, type RunOptions, run } from 'flotilla/run';
 import { certifiedClients } from '../identity/certified-clients.ts';
@@ -54,7 +54,7 @@ export async function serveMesh(
 		await listen({ ...options.listen, limits: { connections: limits.connections } }),
 	);
 	const parts = { host: nodeHost(), policy, contracts, certificateMs };
-	await makeDataFolder(parts.host.disk, dataDir);
+	await makeDataDirectory(parts.host.disk, dataDir);
 	const store = opened.use(await ControlStore.open(`${dataDir}/authority`, parts));
 	const actions = actionsOf(store);
 	const features = [

@@ -12,7 +12,7 @@ const TICK_MS = 1_000;
 type StoreParts = ControlParts & { readonly host: Host };
 
 interface Opened {
-	readonly folder: string;
+	readonly directory: string;
 	readonly lock: DiskLock;
 	readonly file: StateFile<StoredControl>;
 	readonly state: ControlState;
@@ -30,14 +30,14 @@ export class ControlStore implements AsyncDisposable {
 	#leaf: Leaf | undefined;
 	#timer: Timer | undefined;
 
-	static async open(folder: string, parts: StoreParts): Promise<ControlStore> {
+	static async open(directory: string, parts: StoreParts): Promise<ControlStore> {
 		const { disk } = parts.host;
-		await disk.makeFolder(folder);
-		const lock = await disk.lock(`${folder}/lock`);
+		await disk.makeDirectory(directory);
+		const lock = await disk.lock(`${directory}/lock`);
 		try {
-			const file = new StateFile<StoredControl>(disk, folder, 'state.json');
+			const file = new StateFile<StoredControl>(disk, directory, 'state.json');
 			const state = new ControlState(parts, await file.read());
-			const store = new ControlStore(parts, { folder, lock, file, state });
+			const store = new ControlStore(parts, { directory, lock, file, state });
 			await store.#save();
 			store.#tickLater();
 			return store;
@@ -95,7 +95,13 @@ export class ControlStore implements AsyncDisposable {
 		const identity = isCurrent && isSame ? undefined : this.state.ownIdentity();
 		await this.#opened.file.write(stored);
 		if (identity !== undefined) {
-			await writeWhole(disk, this.#opened.folder, 'authorities.pem', authorities.join(''), 0o600);
+			await writeWhole(
+				disk,
+				this.#opened.directory,
+				'authorities.pem',
+				authorities.join(''),
+				0o600,
+			);
 			this.trust.trustOnly(authorities);
 			this.#leaf = this.trust.identify(identity.certificate);
 			this.tls.use(identity, authorities);

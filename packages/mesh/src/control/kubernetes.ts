@@ -10,7 +10,7 @@ export interface KubernetesOptions {
 	/** The API server; that of the own cluster when absent. */
 	readonly url?: string;
 	/** The folder with `token` and `ca.crt` of the control plane; that of its pod when absent. */
-	readonly folder?: string;
+	readonly directory?: string;
 }
 
 /** The status of a TokenReview of authentication.k8s.io/v1. */
@@ -58,11 +58,11 @@ export function accountIn(
 async function reviewOf(spec: object, cluster: KubernetesOptions): Promise<Review> {
 	const {
 		url = 'https://kubernetes.default.svc',
-		folder = '/var/run/secrets/kubernetes.io/serviceaccount',
+		directory = '/var/run/secrets/kubernetes.io/serviceaccount',
 	} = cluster;
 	// Read each time, because Kubernetes replaces both files.
-	const own = await readFile(`${folder}/token`, 'utf8');
-	const dispatcher = new Agent({ connect: { ca: await readFile(`${folder}/ca.crt`) } });
+	const own = await readFile(`${directory}/token`, 'utf8');
+	const dispatcher = new Agent({ connect: { ca: await readFile(`${directory}/ca.crt`) } });
 	try {
 		const { statusCode, body } = await request(
 			`${url}/apis/authentication.k8s.io/v1/tokenreviews`,

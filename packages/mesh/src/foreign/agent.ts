@@ -12,7 +12,7 @@ import { XdsServer } from '../xds/xds-server.ts';
 /** The options of an agent. */
 export interface AgentOptions extends JoinOptions {
 	/** The folder for the certificates and the socket. Only its owner can read it. */
-	readonly folder: string;
+	readonly directory: string;
 	/** Where the program serves the protocol of the transport; absent if it only calls. */
 	readonly listen?: Address | undefined;
 	readonly release?: string | undefined;
@@ -20,7 +20,7 @@ export interface AgentOptions extends JoinOptions {
 
 /** A running agent. */
 export interface MeshAgent extends AsyncDisposable {
-	/** The variables for its program: `GRPC_XDS_BOOTSTRAP` and `FLOTILLA_MESH_FOLDER`. */
+	/** The variables for its program: `GRPC_XDS_BOOTSTRAP` and `FLOTILLA_MESH_DIR`. */
 	readonly environment: Readonly<Record<string, string>>;
 }
 
@@ -33,8 +33,8 @@ const SOCKET_PATH_BYTES = 103;
  */
 export async function meshAgent(service: string, options: AgentOptions): Promise<MeshAgent> {
 	const { listen, release } = options;
-	const folder = resolve(options.folder);
-	const socket = `${folder}/xds.sock`;
+	const directory = resolve(options.directory);
+	const socket = `${directory}/xds.sock`;
 	if (Buffer.byteLength(socket) > SOCKET_PATH_BYTES) {
 		throw new FlotillaError(
 			'FLOTILLA_CONFIGURATION',
@@ -44,11 +44,11 @@ export async function meshAgent(service: string, options: AgentOptions): Promise
 	checkListed(listen?.host, release);
 	const { disk } = nodeHost();
 	await using opened = new AsyncDisposableStack();
-	const member = opened.use(await joinMesh({ ...options, folder, services: [service] }));
+	const member = opened.use(await joinMesh({ ...options, directory, services: [service] }));
 	const written = new Map<string, string>();
 	const write = inTurn(async () => {
-		for (const [name, text] of Object.entries(filesOf(member.plane, folder))) {
-			if (written.get(name) !== text) await writeWhole(disk, folder, name, text, 0o600);
+		for (const [name, text] of Object.entries(filesOf(member.plane, directory))) {
+			if (written.get(name) !== text) await writeWhole(disk, directory, name, text, 0o600);
 			written.set(name, text);
 		}
 	});
@@ -59,16 +59,22 @@ export async function meshAgent(service: string, options: AgentOptions): Promise
 	if (listen !== undefined) await member.register({ serves: [service], ...listen, release });
 	const running = opened.move();
 	return {
-		environment: { GRPC_XDS_BOOTSTRAP: `${folder}/bootstrap.json`, FLOTILLA_MESH_FOLDER: folder },
+		environment: {
+			GRPC_XDS_BOOTSTRAP: `${directory}/bootstrap.json`,
+			FLOTILLA_MESH_DIR: directory,
+		},
 		[Symbol.asyncDispose]: () => running.disposeAsync(),
 	};
 }
 
-function filesOf({ identity, snapshot, self }: DataPlane, folder: string): Record<string, string> {
+function filesOf(
+	{ identity, snapshot, self }: DataPlane,
+	directory: string,
+): Record<string, string> {
 	const config = {
-		certificate_file: `${folder}/identity.pem`,
-		private_key_file: `${folder}/identity.pem`,
-		ca_certificate_file: `${folder}/authorities.pem`,
+		certificate_file: `${directory}/identity.pem`,
+		private_key_file: `${directory}/identity.pem`,
+		ca_certificate_file: `${directory}/authorities.pem`,
 		refresh_interval: '1s',
 	};
 	return {
@@ -80,7 +86,7 @@ function filesOf({ identity, snapshot, self }: DataPlane, folder: string): Recor
 		'bootstrap.json': JSON.stringify({
 			xds_servers: [
 				{
-					server_uri: `unix://${folder}/xds.sock`,
+					server_uri: `unix://${directory}/xds.sock`,
 					channel_creds: [{ type: 'insecure' }],
 					server_features: ['xds_v3'],
 				},

@@ -20,7 +20,7 @@ import { connected, peerHeader, relay, send, unreachableHeader } from './relay.t
 /** The options of a proxy. */
 export interface MeshProxyOptions extends JoinOptions {
 	/** The folder for its certificate. */
-	readonly folder: string;
+	readonly directory: string;
 	/** Where the program serves plain HTTP; absent if it only calls. */
 	readonly to?: Address | undefined;
 	/** Where the mesh reaches the proxy. */

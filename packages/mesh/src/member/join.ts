@@ -22,7 +22,7 @@ export interface JoinOptions {
 
 interface Joining extends JoinOptions {
 	/** Keeps the key, the certificate and the last snapshot. It is locked. */
-	readonly folder: string;
+	readonly directory: string;
 	/** The certificate must name them. */
 	readonly services: readonly string[];
 	readonly host?: Host | undefined;
@@ -32,14 +32,14 @@ const JOIN_ATTEMPTS = 3;
 
 /** Starts a member with its stored identity, or joins with a token. */
 export async function joinMesh(options: Joining): Promise<Member> {
-	const { url, folder, host = nodeHost() } = options;
+	const { url, directory, host = nodeHost() } = options;
 	if (URL.parse(url)?.protocol !== 'https:')
 		misconfigured('The control plane needs a URL such as https://10.0.0.3:7401.');
-	await host.disk.makeFolder(folder);
-	await host.disk.protectFolder(folder, 'member.json');
-	const lock = await host.disk.lock(`${folder}/lock`);
+	await host.disk.makeDirectory(directory);
+	await host.disk.protectDirectory(directory, 'member.json');
+	const lock = await host.disk.lock(`${directory}/lock`);
 	try {
-		const file = new StateFile<StoredMember>(host.disk, folder, 'member.json');
+		const file = new StateFile<StoredMember>(host.disk, directory, 'member.json');
 		const member = new Member({
 			host,
 			plane: await openPlane(file, host, options),

@@ -1,6 +1,6 @@
 import type { Gateway } from '@flotilla/gateway';
 import type { App } from 'flotilla';
-import { makeDataFolder, nodeHost } from 'flotilla/engine';
+import { makeDataDirectory, nodeHost } from 'flotilla/engine';
 import { type FeatureInstance, type FeatureParts, feature } from 'flotilla/feature';
 import type { ContractsLock } from 'flotilla/gateway';
 import { checkOptions, type Fleet, type RunOptions, run, staticRegistry } from 'flotilla/run';
@@ -40,9 +40,11 @@ export async function runInMesh(app: App, { mesh, ...options }: MeshRunOptions):
 		.map(({ contract }) => contract.name)
 		.filter((name) => serve?.includes(name) ?? true);
 	const services = serve?.length ? here : [gatewayName, ...here];
-	await makeDataFolder(host.disk, dataDir);
+	await makeDataDirectory(host.disk, dataDir);
 	await using opened = new AsyncDisposableStack();
-	const member = opened.use(await joinMesh({ ...mesh, folder: `${dataDir}/mesh`, services, host }));
+	const member = opened.use(
+		await joinMesh({ ...mesh, directory: `${dataDir}/mesh`, services, host }),
+	);
 	const { plane } = member;
 	let grpc: Gateway | undefined;
 	const create = (parts: FeatureParts): FeatureInstance => {

@@ -15,7 +15,7 @@ import { StoreThread } from './store-thread.ts';
 /** Where a collector listens and keeps its data. `run` and `release` describe the app that uses its `feature`. */
 export interface CollectorOptions extends RunIdentity {
 	/** It is created if necessary, and locked. While the collector runs, `collector.json` in it has its `url`. */
-	readonly folder: string;
+	readonly directory: string;
 	/** The address to bind; `127.0.0.1` when absent. */
 	readonly host?: string | undefined;
 	/** 0 to 65_535; 4318, the standard of OTLP, when absent. */
@@ -64,7 +64,7 @@ export async function openCollector(options: CollectorOptions): Promise<Collecto
 	// No connection may arrive after the others were closed.
 	opened.use(listener);
 	const { url } = listener;
-	const description = join(options.folder, 'collector.json');
+	const description = join(options.directory, 'collector.json');
 	// The store warns of a disk that fails.
 	await writeFile(description, `${JSON.stringify({ format: 1, url, processId: process.pid })}\n`, {
 		mode: 0o600,

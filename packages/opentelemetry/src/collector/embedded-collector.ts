@@ -14,7 +14,7 @@ export interface EmbeddedCollector {
  * data folder, so an app that is refused leaves nothing behind. If the port is in use, it takes a free one.
  *
  * @example
- * const { feature } = embeddedCollector({ folder: `${dataDir}/telemetry` });
+ * const { feature } = embeddedCollector({ directory: `${dataDir}/telemetry` });
  * await using fleet = await run(shop, { dataDir, telemetry: feature });
  */
 export function embeddedCollector(

@@ -10,7 +10,7 @@ import type { StoreFile } from '../store/sqlite-store.ts';
 import type { Methods, Reply } from '../store/worker.ts';
 
 export interface ThreadOptions extends Pick<StoreFile, 'readOnly' | 'webhook'> {
-	readonly folder: string;
+	readonly directory: string;
 	readonly warn?: ((warning: string) => void) | undefined;
 }
 
@@ -51,17 +51,20 @@ export class StoreThread implements AsyncDisposable {
 	}
 
 	/** @throws {FlotillaError} `FLOTILLA_LOCKED`, `FLOTILLA_DISK_DENIED`; `FLOTILLA_CONFIGURATION` if there is nothing to read. */
-	static async open({ folder, readOnly, webhook, warn }: ThreadOptions): Promise<StoreThread> {
-		const file = { path: join(folder, 'telemetry.db'), readOnly, webhook };
+	static async open({ directory, readOnly, webhook, warn }: ThreadOptions): Promise<StoreThread> {
+		const file = { path: join(directory, 'telemetry.db'), readOnly, webhook };
 		if (readOnly) {
 			if (existsSync(file.path)) return new StoreThread(file, warn);
-			throw new FlotillaError('FLOTILLA_CONFIGURATION', `The folder ${folder} has no telemetry.`);
+			throw new FlotillaError(
+				'FLOTILLA_CONFIGURATION',
+				`The folder ${directory} has no telemetry.`,
+			);
 		}
 		const { disk } = nodeHost();
 		try {
-			await disk.makeFolder(folder);
-			await disk.protectFolder(folder, 'lock');
-			return new StoreThread(file, warn, await disk.lock(join(folder, 'lock')));
+			await disk.makeDirectory(directory);
+			await disk.protectDirectory(directory, 'lock');
+			return new StoreThread(file, warn, await disk.lock(join(directory, 'lock')));
 		} catch (error) {
 			// A failure of the disk has a cause. A shared folder has none, and the console would trust a token in it.
 			const isShared = isFlotillaError(error, 'FLOTILLA_DISK_DENIED') && error.cause === undefined;

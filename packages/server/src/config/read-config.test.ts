@@ -16,7 +16,7 @@ test('variables of the repository are no unknown settings of an app', async () =
 	assert.ok(names.length > 3, 'the reference lists them');
 	const before = { ...process.env };
 	const project = {
-		folder: tmpdir(),
+		directory: tmpdir(),
 		configFile: undefined,
 		module: 'app.ts',
 		usualModule: undefined,
@@ -36,17 +36,17 @@ test('variables of the repository are no unknown settings of an app', async () =
 
 test('the files of a certificate are relative to the configuration', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'settings-'));
-	opened.defer(() => rm(folder, { recursive: true }));
-	const configFile = join(folder, 'flotilla.config.mjs');
+	const directory = await mkdtemp(join(tmpdir(), 'settings-'));
+	opened.defer(() => rm(directory, { recursive: true }));
+	const configFile = join(directory, 'flotilla.config.mjs');
 	await writeFile(
 		configFile,
 		"export default { tls: { certificate: 'gateway.pem', privateKey: 'keys/gateway.key' } };",
 	);
-	const project = { folder, configFile, module: 'app.ts', usualModule: undefined };
+	const project = { directory, configFile, module: 'app.ts', usualModule: undefined };
 	const { tls } = await readSettings(project, {});
 	assert.deepEqual(tls, {
-		certificate: join(folder, 'gateway.pem'),
-		privateKey: join(folder, 'keys/gateway.key'),
+		certificate: join(directory, 'gateway.pem'),
+		privateKey: join(directory, 'keys/gateway.key'),
 	});
 });

@@ -25,7 +25,7 @@ const OTHER_VARIABLES = [
 	'FLOTILLA_GRPCIO',
 	'FLOTILLA_GRPCURL',
 	'FLOTILLA_HISTORIES',
-	'FLOTILLA_MESH_FOLDER',
+	'FLOTILLA_MESH_DIR',
 	'FLOTILLA_NATS_SERVER',
 	'FLOTILLA_NODE_24',
 	'FLOTILLA_POSTGRES_URL',
@@ -47,7 +47,7 @@ export function readSettings(
 	typed: TypedSettings,
 	version?: string,
 ): Promise<Settings> {
-	const usual = project.configFile ?? join(project.folder, 'flotilla.config.ts');
+	const usual = project.configFile ?? join(project.directory, 'flotilla.config.ts');
 	const read = configurationFile(pathToFileURL(usual), version);
 	return configuration({
 		schema: settingsSchema,
@@ -68,9 +68,9 @@ export function readSettings(
 
 function withAbsolutePaths({ name, values }: ConfigurationFile): unknown {
 	if (typeof values !== 'object' || values === null || Array.isArray(values)) return values;
-	const folder = dirname(name);
+	const directory = dirname(name);
 	const absolute = (value: unknown): unknown =>
-		typeof value === 'string' && value !== '' ? resolve(folder, value) : value;
+		typeof value === 'string' && value !== '' ? resolve(directory, value) : value;
 	const given: Readonly<Record<string, unknown>> = { ...values };
 	const { app, data, pages, tls } = given;
 	return {
@@ -84,7 +84,9 @@ function withAbsolutePaths({ name, values }: ConfigurationFile): unknown {
 			}),
 		...(Array.isArray(pages) && {
 			pages: pages.map((one) =>
-				typeof one === 'object' && one !== null ? { ...one, folder: absolute(one.folder) } : one,
+				typeof one === 'object' && one !== null
+					? { ...one, directory: absolute(one.directory) }
+					: one,
 			),
 		}),
 	};

@@ -184,7 +184,7 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 	},
 	pages: {
 		description: 'folders that the gateway serves to browsers',
-		...inFile('a list of { at, folder, fallback }', listOf(isPages)),
+		...inFile('a list of { at, directory, fallback }', listOf(isPages)),
 	},
 	docs: {
 		description: 'whether /docs shows the operations to people: public, or false',
@@ -358,11 +358,11 @@ function isVerifier(value: unknown): boolean {
 }
 
 function isPages(value: unknown): boolean {
-	const { at, folder, fallback, ...others } = (value ?? {}) as Readonly<Record<string, unknown>>;
+	const { at, directory, fallback, ...others } = (value ?? {}) as Readonly<Record<string, unknown>>;
 	return (
 		typeof at === 'string' &&
 		at.startsWith('/') &&
-		(isText(folder) || folder instanceof URL) &&
+		(isText(directory) || directory instanceof URL) &&
 		(fallback === undefined || isText(fallback)) &&
 		Object.keys(others).length === 0
 	);

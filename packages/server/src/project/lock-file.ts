@@ -11,8 +11,8 @@ const LOCK_FILE = 'contracts.lock.json';
 /** The number of fields that a message names. */
 const FIELDS_NAMED = 3;
 
-export function lockPath(folder: string): string {
-	return join(folder, LOCK_FILE);
+export function lockPath(directory: string): string {
+	return join(directory, LOCK_FILE);
 }
 
 /**
@@ -64,8 +64,8 @@ export function parseLock(text: string, name: string): ContractsLock {
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`
  */
-export function requireLocked(app: App, folder: string): void {
-	const path = lockPath(folder);
+export function requireLocked(app: App, directory: string): void {
+	const path = lockPath(directory);
 	const lock = readLock(path);
 	if (lock === undefined) return;
 	const { added } = addFields(lock, contractsIn(app));

@@ -6,24 +6,24 @@ import { test } from 'node:test';
 import { findProject, moduleOf, type Project } from './project.ts';
 
 /** A folder with empty files. */
-function inFolder(files: readonly string[], use: (folder: string) => void): void {
-	const folder = realpathSync(mkdtempSync(join(tmpdir(), 'project-')));
+function inFolder(files: readonly string[], use: (directory: string) => void): void {
+	const directory = realpathSync(mkdtempSync(join(tmpdir(), 'project-')));
 	try {
 		for (const file of files) {
-			mkdirSync(dirname(join(folder, file)), { recursive: true });
-			writeFileSync(join(folder, file), '');
+			mkdirSync(dirname(join(directory, file)), { recursive: true });
+			writeFileSync(join(directory, file), '');
 		}
-		use(folder);
+		use(directory);
 	} finally {
-		rmSync(folder, { recursive: true });
+		rmSync(directory, { recursive: true });
 	}
 }
 
 /** Returns the paths of a project relative to its folder. */
-function shown(project: Project, folder: string): Readonly<Record<string, string | undefined>> {
-	const short = (path: string | undefined) => path?.slice(folder.length + 1);
+function shown(project: Project, directory: string): Readonly<Record<string, string | undefined>> {
+	const short = (path: string | undefined) => path?.slice(directory.length + 1);
 	return {
-		folder: short(project.folder) || '.',
+		directory: short(project.directory) || '.',
 		configFile: short(project.configFile),
 		module: short(project.module),
 		usualModule: short(project.usualModule),
@@ -33,44 +33,44 @@ function shown(project: Project, folder: string): Readonly<Record<string, string
 test('a folder has its configuration, else app.ts, else src/app.ts', () => {
 	inFolder(
 		['one/flotilla.config.ts', 'one/src/app.ts', 'two/app.js', 'two/src/app.ts'],
-		(folder) => {
-			assert.deepEqual(shown(findProject('one', folder), folder), {
-				folder: 'one',
+		(directory) => {
+			assert.deepEqual(shown(findProject('one', directory), directory), {
+				directory: 'one',
 				configFile: 'one/flotilla.config.ts',
 				module: undefined,
 				usualModule: 'one/src/app.ts',
 			});
-			assert.equal(shown(findProject('two', folder), folder).usualModule, 'two/app.js');
+			assert.equal(shown(findProject('two', directory), directory).usualModule, 'two/app.js');
 			assert.throws(
-				() => findProject('.', folder),
+				() => findProject('.', directory),
 				/no flotilla\.config\.ts, app\.ts or src\/app\.ts/,
 			);
-			assert.throws(() => findProject('three', folder), /no file or folder three/);
+			assert.throws(() => findProject('three', directory), /no file or folder three/);
 		},
 	);
 });
 
 test('without a path it is the current folder, or that of its package', () => {
-	inFolder(['package.json', 'src/app.ts', 'src/orders/place.ts'], (folder) => {
-		const found = shown(findProject(undefined, join(folder, 'src/orders')), folder);
+	inFolder(['package.json', 'src/app.ts', 'src/orders/place.ts'], (directory) => {
+		const found = shown(findProject(undefined, join(directory, 'src/orders')), directory);
 		assert.equal(found.usualModule, 'src/app.ts');
-		assert.equal(found.folder, '.');
-		assert.throws(() => findProject('.', join(folder, 'src/orders')), /There is no/);
+		assert.equal(found.directory, '.');
+		assert.throws(() => findProject('.', join(directory, 'src/orders')), /There is no/);
 	});
 });
 
 test('a module belongs to the nearest configuration or package, whose app it replaces', () => {
 	inFolder(
 		['package.json', 'shop/flotilla.config.mjs', 'shop/src/other.ts', 'lib/a.ts'],
-		(folder) => {
-			assert.deepEqual(shown(findProject('shop/src/other.ts', folder), folder), {
-				folder: 'shop',
+		(directory) => {
+			assert.deepEqual(shown(findProject('shop/src/other.ts', directory), directory), {
+				directory: 'shop',
 				configFile: 'shop/flotilla.config.mjs',
 				module: 'shop/src/other.ts',
 				usualModule: undefined,
 			});
-			assert.equal(shown(findProject('lib/a.ts', folder), folder).folder, '.');
-			const byConfig = shown(findProject('shop/flotilla.config.mjs', folder), folder);
+			assert.equal(shown(findProject('lib/a.ts', directory), directory).directory, '.');
+			const byConfig = shown(findProject('shop/flotilla.config.mjs', directory), directory);
 			assert.equal(byConfig.module, undefined);
 			assert.equal(byConfig.configFile, 'shop/flotilla.config.mjs');
 		},
@@ -78,7 +78,7 @@ test('a module belongs to the nearest configuration or package, whose app it rep
 });
 
 test('the module that was typed comes first, then the configured one, then the usual one', () => {
-	const project = { folder: '/a', configFile: undefined, module: '/m', usualModule: '/u' };
+	const project = { directory: '/a', configFile: undefined, module: '/m', usualModule: '/u' };
 	assert.equal(moduleOf(project, '/c'), '/m');
 	assert.equal(moduleOf({ ...project, module: undefined }, '/c'), '/c');
 	assert.equal(moduleOf({ ...project, module: undefined }, undefined), '/u');

@@ -11,7 +11,7 @@ export interface Project {
 	 * The folder below which the data is kept: that of the configuration file, or else of the
 	 * package.
 	 */
-	readonly folder: string;
+	readonly directory: string;
 	/** The configuration file, if there is one. */
 	readonly configFile: string | undefined;
 	/** The module that the command names. It overrides the configuration. */
@@ -33,8 +33,8 @@ const MODULES = ['app', 'src/app'].flatMap((name) =>
  *   the package around it.
  * @throws {UsageError} No app was found. The message names the places that were searched.
  */
-export function findProject(path: string | undefined, folder: string = process.cwd()): Project {
-	const whole = resolve(folder, path ?? '.');
+export function findProject(path: string | undefined, directory: string = process.cwd()): Project {
+	const whole = resolve(directory, path ?? '.');
 	if (!existsSync(whole)) throw new UsageError(`There is no file or folder ${path}.`);
 	if (!statSync(whole).isDirectory()) return projectOfFile(whole);
 	const found = projectOfFolder(whole);
@@ -61,7 +61,7 @@ export function moduleOf(project: Project, configured: string | undefined): stri
 		requireOwn(project.usualModule, shownPath(project.usualModule));
 		return project.usualModule;
 	}
-	const place = shownPath(project.configFile ?? project.folder);
+	const place = shownPath(project.configFile ?? project.directory);
 	throw new UsageError(`${place} names no app: write app: './src/app.ts' into it.`);
 }
 
@@ -79,46 +79,51 @@ export function projectOf(path: string | undefined, typed: TypedSettings): Proje
 }
 
 function projectOfConfig(file: string): Project {
-	const folder = dirname(file);
-	return { folder, configFile: file, module: undefined, usualModule: firstOf(folder, MODULES) };
+	const directory = dirname(file);
+	return {
+		directory,
+		configFile: file,
+		module: undefined,
+		usualModule: firstOf(directory, MODULES),
+	};
 }
 
 function projectOfFile(file: string): Project {
 	if (CONFIG_FILES.includes(basename(file))) return projectOfConfig(file);
-	const folder = homeOf(dirname(file));
-	const configFile = firstOf(folder, CONFIG_FILES);
-	return { folder, configFile, module: file, usualModule: undefined };
+	const directory = homeOf(dirname(file));
+	const configFile = firstOf(directory, CONFIG_FILES);
+	return { directory, configFile, module: file, usualModule: undefined };
 }
 
-function projectOfFolder(folder: string): Project | undefined {
-	const configFile = firstOf(folder, CONFIG_FILES);
-	const usualModule = firstOf(folder, MODULES);
+function projectOfFolder(directory: string): Project | undefined {
+	const configFile = firstOf(directory, CONFIG_FILES);
+	const usualModule = firstOf(directory, MODULES);
 	if (configFile === undefined && usualModule === undefined) return undefined;
-	return { folder, configFile, module: undefined, usualModule };
+	return { directory, configFile, module: undefined, usualModule };
 }
 
 /**
  * Returns the nearest folder with a configuration file or a package; else the folder of the module.
  */
-function homeOf(folder: string): string {
+function homeOf(directory: string): string {
 	const isHome = (one: string): boolean =>
 		firstOf(one, [...CONFIG_FILES, 'package.json']) !== undefined;
-	return upwards(folder).find(isHome) ?? folder;
+	return upwards(directory).find(isHome) ?? directory;
 }
 
 /** Returns the nearest folder with a `package.json`. */
-export function packageFolderOf(folder: string): string | undefined {
-	return upwards(folder).find((one) => existsSync(join(one, 'package.json')));
+export function packageFolderOf(directory: string): string | undefined {
+	return upwards(directory).find((one) => existsSync(join(one, 'package.json')));
 }
 
 /** The folder and all above it that no other user may write to, the nearest first. */
-export function upwards(folder: string): readonly string[] {
-	const parent = dirname(folder);
-	const above = parent === folder ? [] : upwards(parent);
-	return [folder, ...above.filter(isOwn)];
+export function upwards(directory: string): readonly string[] {
+	const parent = dirname(directory);
+	const above = parent === directory ? [] : upwards(parent);
+	return [directory, ...above.filter(isOwn)];
 }
 
-function firstOf(folder: string, names: readonly string[]): string | undefined {
-	const name = names.find((one) => existsSync(join(folder, one)));
-	return name === undefined ? undefined : join(folder, name);
+function firstOf(directory: string, names: readonly string[]): string | undefined {
+	const name = names.find((one) => existsSync(join(directory, one)));
+	return name === undefined ? undefined : join(directory, name);
 }

@@ -6,8 +6,8 @@ import type { Project } from '../project/project.ts';
 import { partOf } from './part.ts';
 
 /** The data directory of an app, the same for every command. */
-export function appDirOf(app: App, { data }: Settings, { folder }: Project): string {
-	const given = resolve(data ?? join(folder, '.flotilla'));
+export function appDirOf(app: App, { data }: Settings, { directory }: Project): string {
+	const given = resolve(data ?? join(directory, '.flotilla'));
 	const isRoot = basename(given) === '.flotilla' && !existsSync(join(given, 'flotilla.json'));
 	return data === undefined || isRoot ? join(given, app.name) : given;
 }

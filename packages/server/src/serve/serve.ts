@@ -47,7 +47,7 @@ export interface StartOptions {
 	readonly drainMs?: number;
 	/**
 	 * Makes another verifier beside the configured one, after this process has locked the data
-	 * folder.
+	 * directory.
 	 */
 	readonly verifier?: (fleet: Fleet, data: string, host: string) => Promise<Verifier | undefined>;
 }
@@ -61,7 +61,7 @@ export async function startApp(
 	settings: Settings,
 	options: StartOptions,
 ): Promise<RunningApp> {
-	requireLocked(app, options.project.folder);
+	requireLocked(app, options.project.directory);
 	await using opened = new AsyncDisposableStack();
 	const { host, port, logLevel, broker, lockStore, policies, middleware } = settings;
 	const { dataDir: data, appDir = options.appDir } = directoriesOf(app, settings, options.project);
@@ -123,7 +123,7 @@ export async function startApp(
 }
 
 /** Imports the mesh only where it is used. */
-function runnerOf(settings: Settings, { folder }: Project): typeof run {
+function runnerOf(settings: Settings, { directory }: Project): typeof run {
 	const {
 		mesh: url,
 		joinToken: token,
@@ -131,14 +131,14 @@ function runnerOf(settings: Settings, { folder }: Project): typeof run {
 		meshPort: grpcPort,
 	} = settings;
 	if (url === undefined) return run;
-	const mesh = { url, token, authorities, grpcPort, lock: readLock(lockPath(folder)) };
+	const mesh = { url, token, authorities, grpcPort, lock: readLock(lockPath(directory)) };
 	return async (app, options) =>
 		(await import('@flotilla/mesh')).runInMesh(app, { ...options, mesh });
 }
 
 /** The numbers of the fields in messages of gRPC are those of the lock. */
-function grpcOptions({ folder }: Project): NonNullable<GatewayOptions['grpc']> {
-	const lock = readLock(lockPath(folder));
+function grpcOptions({ directory }: Project): NonNullable<GatewayOptions['grpc']> {
+	const lock = readLock(lockPath(directory));
 	return lock === undefined ? true : { lock };
 }
 
@@ -201,7 +201,7 @@ function warnOfClosedOperations(fleet: Fleet, auth: Verifier | undefined): void 
 export async function databasesOf(
 	{ name }: App,
 	{ database, member = '', members = '', protocol }: Settings,
-	{ folder }: Project,
+	{ directory }: Project,
 ): Promise<RunOptions['databases']> {
 	if (member || members || protocol) {
 		if (database === undefined) {
@@ -218,7 +218,7 @@ export async function databasesOf(
 	} catch (cause) {
 		if ((cause as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw cause;
 		// `flotilla new` puts the package there, because no registry has it yet.
-		const [tarball] = globSync('vendor/flotilla-postgres-*.tgz', { cwd: folder });
+		const [tarball] = globSync('vendor/flotilla-postgres-*.tgz', { cwd: directory });
 		const source = tarball === undefined ? '@flotilla/postgres' : `./${tarball}`;
 		const message =
 			"The setting 'database' wants the package @flotilla/postgres, which is not installed. " +

@@ -25,7 +25,7 @@ export async function telemetryOf(
 		return { feature: openTelemetry({ url, run, release }), collector: undefined };
 	}
 	const { embeddedCollector } = await import('@flotilla/opentelemetry/collector');
-	return embeddedCollector({ folder: telemetryFolder(data), run, release, webhook });
+	return embeddedCollector({ directory: telemetryFolder(data), run, release, webhook });
 }
 
 /** Opens the collector for the processes that this one starts, unless the settings name another. */
@@ -36,7 +36,7 @@ export async function fleetCollector(
 	runId();
 	if (telemetry !== undefined) return undefined;
 	const { openCollector } = await import('@flotilla/opentelemetry/collector');
-	return openCollector({ folder: telemetryFolder(data), orFreePort: true, webhook, warn }).catch(
+	return openCollector({ directory: telemetryFolder(data), orFreePort: true, webhook, warn }).catch(
 		({ message }: Error) => void warn(`Telemetry is not kept: ${message}`),
 	);
 }

@@ -20,7 +20,7 @@ export class Names {
 		return this.#folders.has(path);
 	}
 
-	makeFolder(path: string): void {
+	makeDirectory(path: string): void {
 		this.#folders.add(path);
 	}
 

@@ -68,9 +68,9 @@ const failure = (code: ErrorCode, effect: Effect, text: RegExp) => (error: unkno
 
 async function folderWith(world: TestingDisk, path: string): Promise<DiskFile> {
 	return await world.do(async (disk) => {
-		await disk.makeFolder('/data');
+		await disk.makeDirectory('/data');
 		const file = await disk.open(path, { create: true });
-		await disk.syncFolder('/data');
+		await disk.syncDirectory('/data');
 		return file;
 	});
 }
@@ -192,7 +192,7 @@ test('a power cut leaves names as they were at some moment since the folder was 
 	await fc.assert(
 		fc.asyncProperty(fc.nat(), fc.array(nameStep, { maxLength: 30 }), async (seed, steps) => {
 			const world = new TestingDisk(seed);
-			await world.do((disk) => disk.makeFolder('/data'));
+			await world.do((disk) => disk.makeDirectory('/data'));
 			let history: (readonly string[])[] = [[]];
 			const names = () => world.do((disk) => disk.list('/data'));
 			for (const step of steps) {
@@ -210,7 +210,7 @@ test('a power cut leaves names as they were at some moment since the folder was 
 					if (step.do === 'create') await (await disk.open(path, { create: true })).close();
 					if (step.do === 'remove') await disk.remove(path);
 					if (step.do === 'rename') await disk.rename(path, `/data/${step.to}`).catch(() => {});
-					if (step.do === 'sync') await disk.syncFolder('/data');
+					if (step.do === 'sync') await disk.syncDirectory('/data');
 				});
 				if (step.do === 'sync') history = [];
 				history.push((await names()) ?? []);
@@ -231,7 +231,7 @@ test('a rename replaces in one step: afterwards the old or the new content is th
 			const file = await disk.open('/data/new', { create: true });
 			await file.append(Buffer.from('new'));
 			await file.sync();
-			await disk.syncFolder('/data');
+			await disk.syncDirectory('/data');
 			await disk.rename('/data/new', '/data/config');
 		});
 		world.restart('power-loss');
@@ -275,7 +275,7 @@ test('a failed sync ends its process, and what it should have written may be los
 	for (let seed = 0; seed < 40; seed++) {
 		const world = new TestingDisk(seed, [['disk.sync-failure', 100]]);
 		const file = await world.do(async (disk) => {
-			await disk.makeFolder('/data');
+			await disk.makeDirectory('/data');
 			return await disk.open('/data/log', { create: true });
 		});
 		await world.do(() => file.append(Buffer.from('held')));
@@ -290,7 +290,7 @@ test('a failed sync ends its process, and what it should have written may be los
 		await world.do(async (disk) => {
 			await again.append(Buffer.from(' on'));
 			await again.sync();
-			await disk.syncFolder('/data');
+			await disk.syncDirectory('/data');
 		});
 		world.restart('power-loss');
 		const content = await world.content('/data/log');
@@ -366,12 +366,12 @@ test('what is not there, or is something else, is refused as by the real one', a
 	await refused((disk) => disk.open('/none/x', { create: true }), 'FLOTILLA_DISK_FAILED', 'none');
 	await refused((disk) => disk.open('/data', { create: true }), 'FLOTILLA_DISK_DENIED', 'none');
 	await refused((disk) => disk.rename('/none', '/data/x'), 'FLOTILLA_DISK_FAILED', 'unknown');
-	await refused((disk) => disk.makeFolder('/data/file/x'), 'FLOTILLA_DISK_DENIED', 'none');
+	await refused((disk) => disk.makeDirectory('/data/file/x'), 'FLOTILLA_DISK_DENIED', 'none');
 	await refused((disk) => disk.list('/data/file'), 'FLOTILLA_DISK_DENIED', 'none');
-	await refused((disk) => disk.syncFolder('/none'), 'FLOTILLA_DISK_FAILED', 'unknown');
+	await refused((disk) => disk.syncDirectory('/none'), 'FLOTILLA_DISK_FAILED', 'unknown');
 	await refused((disk) => disk.remove('/data'), 'FLOTILLA_DISK_DENIED', 'none');
 	await world.do((disk) => disk.remove('/data/none'));
-	await world.do((disk) => disk.makeFolder('/data/deep/er'));
+	await world.do((disk) => disk.makeDirectory('/data/deep/er'));
 	assert.deepEqual(await world.do((disk) => disk.list('/data')), ['deep', 'file']);
 	assert.deepEqual(await world.do((disk) => disk.list('/')), ['data']);
 	assert.equal(await world.do((disk) => disk.list('/none')), undefined);

@@ -151,19 +151,19 @@ class ProcessDisk implements Disk {
 		});
 	}
 
-	makeFolder(path: string): Promise<void> {
+	makeDirectory(path: string): Promise<void> {
 		const { names } = this.#options;
 		const attempt = { action: 'make the folder', path, effect: 'none' } as const;
 		return this.#run('make folder', path, syncMs, () => {
 			for (const folder of upwards(resolve(path))) {
 				if (names.file(folder) !== undefined) throw diskError('ENOTDIR', attempt);
 			}
-			for (const folder of upwards(resolve(path))) names.makeFolder(folder);
+			for (const folder of upwards(resolve(path))) names.makeDirectory(folder);
 		});
 	}
 
 	/** A simulated machine has one user. */
-	async protectFolder(): Promise<void> {}
+	async protectDirectory(): Promise<void> {}
 
 	list(path: string): Promise<readonly string[] | undefined> {
 		const { names } = this.#options;
@@ -176,7 +176,7 @@ class ProcessDisk implements Disk {
 		});
 	}
 
-	syncFolder(path: string): Promise<void> {
+	syncDirectory(path: string): Promise<void> {
 		const { names, operations, process } = this.#options;
 		const name = resolve(path);
 		return this.#run('sync folder', name, syncMs, ({ number }) => {

@@ -34,7 +34,7 @@ const VERSION = 1;
  * @returns The path of the file.
  */
 export function saveRegression(
-	folder: string,
+	directory: string,
 	simulation: string,
 	finding: Finding,
 	{ forMs }: Pick<Regression, 'forMs'> = {},
@@ -54,8 +54,8 @@ export function saveRegression(
 		.update((only ?? ['all']).join('\n'))
 		.digest('hex')
 		.slice(0, 6);
-	const path = join(folder, `${slug(`${simulation} ${failure.name}`)}-${seed}-${digest}.json`);
-	mkdirSync(folder, { recursive: true });
+	const path = join(directory, `${slug(`${simulation} ${failure.name}`)}-${seed}-${digest}.json`);
+	mkdirSync(directory, { recursive: true });
 	writeFileSync(path, text);
 	return path;
 }
@@ -66,16 +66,16 @@ export function saveRegression(
  *
  * @throws {TypeError} A file cannot be read as a regression, or was written by a newer version.
  */
-export function readRegressions(folder: string, simulation: string): readonly SavedRegression[] {
-	return namesIn(folder)
-		.map((name) => join(folder, name))
+export function readRegressions(directory: string, simulation: string): readonly SavedRegression[] {
+	return namesIn(directory)
+		.map((name) => join(directory, name))
 		.map((path) => ({ ...readRegression(path), path }))
 		.filter((regression) => regression.simulation === simulation);
 }
 
-function namesIn(folder: string): readonly string[] {
+function namesIn(directory: string): readonly string[] {
 	try {
-		return readdirSync(folder)
+		return readdirSync(directory)
 			.filter((name) => name.endsWith('.json'))
 			.sort();
 	} catch (error) {

@@ -45,7 +45,7 @@ async function count(seed: number, fault: FaultName | undefined, bug?: Bug) {
 	};
 	const start: StartProgram = async (process) => {
 		const disk = stored.of(process);
-		await disk.makeFolder('/data');
+		await disk.makeDirectory('/data');
 		let last = 0;
 		const startedMs = kernel.nowMs;
 		for (const name of (await disk.list('/data')) ?? []) {
@@ -57,7 +57,7 @@ async function count(seed: number, fault: FaultName | undefined, bug?: Bug) {
 		if (!(last >= said)) wrong.push(`said ${said}, and found ${last}`);
 		const name = `/data/log-${String(process.incarnation).padStart(4, '0')}`;
 		const file = await disk.open(name, { create: true });
-		await disk.syncFolder('/data');
+		await disk.syncDirectory('/data');
 		let stops = false;
 		const counted = (async () => {
 			while (!stops) {

@@ -12,8 +12,8 @@ import { nodeHost } from '../../node/node-host.ts';
 import { sql } from '../sql.ts';
 
 test('SQLite prepares nothing that would do something else when it runs again', async () => {
-	const folder = await mkdtemp(join(tmpdir(), 'prepared-'));
-	const database = await nodeHost().databases.open('test', { folder });
+	const directory = await mkdtemp(join(tmpdir(), 'prepared-'));
+	const database = await nodeHost().databases.open('test', { directory });
 	try {
 		await database.exclusive((t) => t.script('create table notes (at text)'));
 		const impure = [
@@ -38,15 +38,15 @@ test('SQLite prepares nothing that would do something else when it runs again', 
 		assert.deepEqual(await database.prepared(), []);
 	} finally {
 		await database.close();
-		await rm(folder, { recursive: true });
+		await rm(directory, { recursive: true });
 	}
 });
 
 test('writers do not wait for ever for a prepared transaction', async () => {
-	const folder = await mkdtemp(join(tmpdir(), 'prepared-'));
+	const directory = await mkdtemp(join(tmpdir(), 'prepared-'));
 	const clock = new ManualClock();
 	const databases = new NodeDatabases(clock, nodeHost().random, assert.fail);
-	const database = await meanwhile(clock, databases.open('test', { folder }));
+	const database = await meanwhile(clock, databases.open('test', { directory }));
 	try {
 		await meanwhile(
 			clock,
@@ -69,6 +69,6 @@ test('writers do not wait for ever for a prepared transaction', async () => {
 		await meanwhile(clock, database.transaction(write));
 	} finally {
 		await meanwhile(clock, database.close());
-		await rm(folder, { recursive: true });
+		await rm(directory, { recursive: true });
 	}
 });

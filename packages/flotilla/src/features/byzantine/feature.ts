@@ -44,9 +44,9 @@ function create(parts: FeatureParts): FeatureInstance<MachineEnvironment> {
 		async start() {
 			for (const options of joined) {
 				const { name } = options.contract;
-				const { folder, lock } = await lockState(name, parts);
+				const { directory, lock } = await lockState(name, parts);
 				locks.push(lock);
-				members.set(name, await MachineMember.start({ ...options, host, telemetry, folder }));
+				members.set(name, await MachineMember.start({ ...options, host, telemetry, directory }));
 			}
 		},
 		async close() {
@@ -59,11 +59,11 @@ function create(parts: FeatureParts): FeatureInstance<MachineEnvironment> {
 /** Finds the state of a machine. It stays in the directory of the process that ran the machine first. */
 async function lockState(
 	name: string,
-	{ host: { disk }, folder: own, otherDirectories = [] }: FeatureParts,
-): Promise<{ readonly folder: string; readonly lock: DiskLock }> {
-	const lockIn = async (directory: string) => ({
-		folder: `${directory}/${name}.machine`,
-		lock: await disk.lock(`${directory}/${name}.machine.lock`),
+	{ host: { disk }, directory: own, otherDirectories = [] }: FeatureParts,
+): Promise<{ readonly directory: string; readonly lock: DiskLock }> {
+	const lockIn = async (parent: string) => ({
+		directory: `${parent}/${name}.machine`,
+		lock: await disk.lock(`${parent}/${name}.machine.lock`),
 	});
 	for (const directory of [own, ...otherDirectories]) {
 		if (!(await disk.list(directory))?.includes(`${name}.machine`)) continue;

@@ -23,7 +23,7 @@ const warnEveryMs = 60_000;
 
 type MemberOptions = MachineDefinition &
 	StateMachineSettings &
-	Pick<FeatureParts, 'host' | 'telemetry' | 'folder'>;
+	Pick<FeatureParts, 'host' | 'telemetry' | 'directory'>;
 
 interface MemberParts extends MemberOptions {
 	readonly network: MemberNetwork;
@@ -160,17 +160,20 @@ function coreOf(parts: MemberParts) {
 	});
 }
 
-async function openLog({ host, folder, contract, member }: MemberOptions, { founders }: Keyring) {
-	const place = { host, folder };
+async function openLog(
+	{ host, directory, contract, member }: MemberOptions,
+	{ founders }: Keyring,
+) {
+	const place = { host, directory };
 	const own = { group: contract.name, protocol: 'pbft', id: member, founders };
 	const known = (await readIdentity(place, own))?.founders ?? [];
 	if (known.length === 0) {
-		await host.disk.makeFolder(folder);
+		await host.disk.makeDirectory(directory);
 		await writeIdentity(place, { ...own, founders: [] });
 		await DiskLog.create(place);
 		await writeIdentity(place, own);
 	} else if (`${known}` !== `${founders}`) {
-		const message = `The folder ${folder} belongs to a group with other members or keys.`;
+		const message = `The folder ${directory} belongs to a group with other members or keys.`;
 		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 	}
 	const opened = await DiskLog.open(place);

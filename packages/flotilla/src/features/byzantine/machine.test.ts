@@ -40,26 +40,26 @@ const counter = replicatedStateMachine(
 );
 
 async function prepare(t: TestContext) {
-	const folder = mkdtempSync(`${tmpdir()}/flotilla-machine-`);
+	const directory = mkdtempSync(`${tmpdir()}/flotilla-machine-`);
 	const settingsOf = await parties();
 	const fleets: Fleet[] = [];
 	const stopAll = () => Promise.all(fleets.splice(0).map((fleet) => fleet.close()));
-	t.after(() => stopAll().then(() => rmSync(folder, { recursive: true })));
+	t.after(() => stopAll().then(() => rmSync(directory, { recursive: true })));
 	const start = async (member: string, changed: object = {}) => {
 		const settings = { counter: { ...settingsOf(member), ...changed } };
 		const fleet = await run(app('tested', [counter]), {
-			dataDir: `${folder}/${member}`,
+			dataDir: `${directory}/${member}`,
 			settings,
 			logLevel: 'error',
 		});
 		fleets.push(fleet);
 		return fleet.client(Counter);
 	};
-	return { folder, settingsOf, start, stopAll };
+	return { directory, settingsOf, start, stopAll };
 }
 
 test('the state and the idempotency keys survive restarts, a lost folder and a lost primary', async (t) => {
-	const { start, stopAll, folder } = await prepare(t);
+	const { start, stopAll, directory } = await prepare(t);
 	const [a, b, c] = await Promise.all([start('a'), start('b'), start('c'), start('d')]);
 	const once = { idempotencyKey: 'once' };
 	assert.equal(await b.add({ amount: 1 }, once), 1);
@@ -70,7 +70,7 @@ test('the state and the idempotency keys survive restarts, a lost folder and a l
 	// Enough batches for a checkpoint.
 	for (let batch = 0; batch < 40; batch++) assert.equal(await b.count(), 100);
 	await stopAll();
-	rmSync(`${folder}/b`, { recursive: true });
+	rmSync(`${directory}/b`, { recursive: true });
 	const [emptied, restarted] = await Promise.all([start('b'), start('c'), start('d')]);
 	assert.equal(await emptied.add({ amount: 1 }, once), 1);
 	assert.equal(await restarted.count(), 100);
@@ -90,7 +90,7 @@ test('without a quorum, calls miss their deadline, and one that has not left is 
 });
 
 test('bad settings, a folder of another group and a damaged log are refused', async (t) => {
-	const { start, stopAll, settingsOf, folder } = await prepare(t);
+	const { start, stopAll, settingsOf, directory } = await prepare(t);
 	const {
 		members: { d, ...three },
 		privateKey,
@@ -101,7 +101,7 @@ test('bad settings, a folder of another group and a damaged log are refused', as
 	await assert.rejects(start('a', { privateKey }), /does not match the public key/);
 	await start('a').then(stopAll);
 	await assert.rejects(start('a', { members: { ...three, e: d } }), /other members or keys/);
-	for (const path of globSync(`${folder}/a/*/log-*`)) writeFileSync(path, 'x');
+	for (const path of globSync(`${directory}/a/*/log-*`)) writeFileSync(path, 'x');
 	await assert.rejects(start('a'), /log-1-0 is damaged/);
 });
 

@@ -9,7 +9,7 @@ import { CoreDriver } from './core-driver.ts';
 import { DiskLog } from './disk-log.ts';
 
 test('an entry that arrives during a sync is acknowledged after the next one', async (t) => {
-	const place = { host: nodeHost(), folder: mkdtempSync(`${tmpdir()}/flotilla-log-`) };
+	const place = { host: nodeHost(), directory: mkdtempSync(`${tmpdir()}/flotilla-log-`) };
 	await DiskLog.create(place);
 	const opened = await DiskLog.open(place);
 	assert.ok('log' in opened);
@@ -31,7 +31,7 @@ test('an entry that arrives during a sync is acknowledged after the next one', a
 		drained: () => {},
 		failed: done.reject,
 	});
-	t.after(() => driver.close().then(() => rmSync(place.folder, { recursive: true })));
+	t.after(() => driver.close().then(() => rmSync(place.directory, { recursive: true })));
 	const arrive = (prevIndex: number): void => {
 		const entries = [{ term: 1, value: { kind: 'no-op' } }] as const;
 		const message = { term: 1, prevIndex, prevTerm: prevIndex, entries, commit: 0 };

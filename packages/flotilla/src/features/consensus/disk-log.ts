@@ -7,7 +7,7 @@ import { decodeSegment, encodeBatch, type SegmentEnd } from './segment.ts';
 /** A folder on the disk of a host. */
 export interface Place {
 	readonly host: Pick<Host, 'disk' | 'crypto'>;
-	readonly folder: string;
+	readonly directory: string;
 }
 
 /** Synced bytes are wrong or missing. Nothing was changed. */
@@ -77,13 +77,13 @@ export class DiskLog {
 
 	/** Replaces all records. A crash keeps the old ones or the new ones. */
 	async startOver(records: readonly Uint8Array[]): Promise<void> {
-		const { host, folder } = this.#place;
+		const { host, directory } = this.#place;
 		this.#generation++;
 		this.#segment = 0;
 		await this.#writeSegment(this.#encode(records, { offset: 0, chain: 0n }));
-		for (const name of (await host.disk.list(folder)) ?? []) {
+		for (const name of (await host.disk.list(directory)) ?? []) {
 			if (name.startsWith('log-') && name !== this.#name)
-				await host.disk.remove(`${folder}/${name}`);
+				await host.disk.remove(`${directory}/${name}`);
 		}
 	}
 
@@ -97,7 +97,7 @@ export class DiskLog {
 	}
 
 	get #path(): string {
-		return `${this.#place.folder}/${this.#name}`;
+		return `${this.#place.directory}/${this.#name}`;
 	}
 
 	#encode(records: readonly Uint8Array[], at: SegmentEnd): Uint8Array {
@@ -108,12 +108,12 @@ export class DiskLog {
 
 	async #writeSegment(bytes: Uint8Array): Promise<void> {
 		await this.close();
-		await writeWhole(this.#place.host.disk, this.#place.folder, this.#name, bytes, 0o600);
+		await writeWhole(this.#place.host.disk, this.#place.directory, this.#name, bytes, 0o600);
 	}
 }
 
-async function lastGeneration({ host, folder }: Place) {
-	const files = ((await host.disk.list(folder)) ?? []).flatMap((name) => {
+async function lastGeneration({ host, directory }: Place) {
+	const files = ((await host.disk.list(directory)) ?? []).flatMap((name) => {
 		const match = /^log-(\d+)-(\d+)$/.exec(name);
 		return match === null ? [] : [{ generation: Number(match[1]), segment: Number(match[2]) }];
 	});

@@ -13,7 +13,11 @@ const askEveryMs = 100;
 /** Asks the other members until this one may enter, then gives it an empty log. Throws like `admit`. */
 export async function enterGroup(
 	network: MemberNetwork,
-	{ identity, folder, signal }: Pick<ReplicaOptions, 'folder' | 'signal'> & { identity: Identity },
+	{
+		identity,
+		directory,
+		signal,
+	}: Pick<ReplicaOptions, 'directory' | 'signal'> & { identity: Identity },
 ): Promise<Identity> {
 	const { host, member } = network;
 	const { group } = identity;
@@ -25,14 +29,14 @@ export async function enterGroup(
 			const verdict = admit(own, reports);
 			if (round === 0) {
 				// Others must learn only an id that survives a crash.
-				await host.disk.makeFolder(folder);
-				await writeIdentity({ host, folder }, identity);
+				await host.disk.makeDirectory(directory);
+				await writeIdentity({ host, directory }, identity);
 				stopAnswering = network.handle('report', () => JSON.stringify(own));
 			}
 			if ('founders' in verdict) {
 				const entered = { ...identity, ...verdict, replaces: undefined };
-				await DiskLog.create({ host, folder });
-				await writeIdentity({ host, folder }, entered);
+				await DiskLog.create({ host, directory });
+				await writeIdentity({ host, directory }, entered);
 				return entered;
 			}
 			if (round % 100 === 20) {

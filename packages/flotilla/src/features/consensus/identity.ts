@@ -30,10 +30,10 @@ export function firstAddressOf(id: string): string {
 	return id.slice(id.indexOf('@') + 1);
 }
 
-export async function writeIdentity({ host, folder }: Place, identity: Identity): Promise<void> {
+export async function writeIdentity({ host, directory }: Place, identity: Identity): Promise<void> {
 	const checksum = hex(host.crypto.digest(JSON.stringify(identity)));
 	const text = `${JSON.stringify({ format, checksum, ...identity })}\n`;
-	await writeWhole(host.disk, folder, fileName, text, 0o600);
+	await writeWhole(host.disk, directory, fileName, text, 0o600);
 }
 
 /**
@@ -42,20 +42,20 @@ export async function writeIdentity({ host, folder }: Place, identity: Identity)
  * @throws {FlotillaError} `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_MISMATCH`
  */
 export async function readIdentity(
-	{ host, folder }: Place,
+	{ host, directory }: Place,
 	expected: Pick<Identity, 'id' | 'group' | 'protocol'>,
 ): Promise<Identity | undefined> {
-	const text = await readWhole(host.disk, folder, fileName);
+	const text = await readWhole(host.disk, directory, fileName);
 	const foreign = (reason: string) =>
-		new FlotillaError('FLOTILLA_DATA_MISMATCH', `The folder ${folder} ${reason}.`);
+		new FlotillaError('FLOTILLA_DATA_MISMATCH', `The folder ${directory} ${reason}.`);
 	if (text === undefined) {
-		const hasLog = (await host.disk.list(folder))?.some((name) => name.startsWith('log-'));
+		const hasLog = (await host.disk.list(directory))?.some((name) => name.startsWith('log-'));
 		if (hasLog) throw foreign(`has a log, but no ${fileName} that names its member`);
 		return undefined;
 	}
 	const { format: found, checksum, ...rest } = parsed(text);
 	if (typeof found === 'number' && found > format) {
-		const message = `The folder ${folder} has format ${found}; this version supports up to ${format}.`;
+		const message = `The folder ${directory} has format ${found}; this version supports up to ${format}.`;
 		throw new FlotillaError('FLOTILLA_DATA_NEWER', message);
 	}
 	if (checksum !== hex(host.crypto.digest(JSON.stringify(rest)))) {
@@ -67,7 +67,7 @@ export async function readIdentity(
 	);
 	if (owner !== self) throw foreign(`belongs to ${owner}, not to ${self}`);
 	// The last process may have ended between a rename and its sync.
-	await host.disk.syncFolder(folder);
+	await host.disk.syncDirectory(directory);
 	return identity;
 }
 

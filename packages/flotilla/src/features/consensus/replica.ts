@@ -21,7 +21,7 @@ export interface ReplicaOptions {
 	/** The name of the log, the same at all members. A network carries one log. */
 	readonly group: string;
 	/** Holds the identity, the log and the snapshots. The caller keeps other processes out. */
-	readonly folder: string;
+	readonly directory: string;
 	/** Default: `raft`. A group keeps its protocol for all time. */
 	readonly protocol?: 'raft' | 'paxos' | undefined;
 	readonly state: ReplicatedState;

@@ -13,12 +13,12 @@ const blockBytes = 1_048_576;
 /** The snapshots of a member, in files named `snapshot-INDEX-HASH`. None is ever in memory as a whole. */
 export class SnapshotFiles {
 	readonly #host: Place['host'];
-	readonly #folder: string;
+	readonly #directory: string;
 	#fetchingIndex = 0;
 
-	constructor({ host, folder }: Place) {
+	constructor({ host, directory }: Place) {
 		this.#host = host;
-		this.#folder = folder;
+		this.#directory = directory;
 	}
 
 	/** Stores a snapshot of this member durably. One at a time. */
@@ -60,7 +60,7 @@ export class SnapshotFiles {
 	}
 
 	async isIntact(snapshot: Snapshot): Promise<boolean> {
-		const names = await this.#host.disk.list(this.#folder);
+		const names = await this.#host.disk.list(this.#directory);
 		if (!names?.includes(`snapshot-${snapshot.digest}`)) return false;
 		return (await this.#verifiedHashes(snapshot)) !== undefined;
 	}
@@ -81,7 +81,7 @@ export class SnapshotFiles {
 	/** Also removes an unfinished transfer, which may hold erased data. Do not call it during `store`. */
 	async removeBefore(index: number): Promise<void> {
 		if (this.#fetchingIndex <= index) await this.#remove('fetching');
-		for (const name of (await this.#host.disk.list(this.#folder)) ?? []) {
+		for (const name of (await this.#host.disk.list(this.#directory)) ?? []) {
 			const match = /^snapshot-((\d+)-\w+)$/.exec(name);
 			if (match !== null && Number(match[2]) < index) await this.#remove(match[1] as string);
 		}
@@ -103,7 +103,7 @@ export class SnapshotFiles {
 	async #publish(name: string, digest: string): Promise<void> {
 		await this.#with(name, (file) => file.sync());
 		await this.#host.disk.rename(this.#path(name), this.#path(digest));
-		await this.#host.disk.syncFolder(this.#folder);
+		await this.#host.disk.syncDirectory(this.#directory);
 	}
 
 	async #with<T>(name: string, use: (file: DiskFile) => Promise<T>): Promise<T> {
@@ -117,7 +117,7 @@ export class SnapshotFiles {
 	}
 
 	#path(name: string): string {
-		return `${this.#folder}/snapshot-${name}`;
+		return `${this.#directory}/snapshot-${name}`;
 	}
 
 	#digest({ index }: Position, hashes: readonly string[]): string {

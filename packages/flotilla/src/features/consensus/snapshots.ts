@@ -10,7 +10,7 @@ const retryMs = 5_000;
 /** A transfer puts the next snapshot off until the log has this many times its usual size. */
 const patience = 4;
 
-interface SnapshotsParts extends Pick<ReplicaOptions, 'state' | 'folder' | 'snapshotAfter'> {
+interface SnapshotsParts extends Pick<ReplicaOptions, 'state' | 'directory' | 'snapshotAfter'> {
 	readonly network: MemberNetwork;
 	readonly applier: Applier;
 	readonly step: (input: LogInput<never>) => void;
@@ -31,7 +31,7 @@ export class Snapshots {
 
 	constructor(parts: SnapshotsParts) {
 		this.#parts = parts;
-		this.#files = new SnapshotFiles({ host: parts.network.host, folder: parts.folder });
+		this.#files = new SnapshotFiles({ host: parts.network.host, directory: parts.directory });
 	}
 
 	takeIfDue({ snapshot, isSendingSnapshot }: Status): void {
@@ -106,9 +106,9 @@ export class Snapshots {
 
 	#run(name: string, task: () => Promise<void>): void {
 		if (this.#tasks.has(name)) return;
-		const { network, folder } = this.#parts;
+		const { network, directory } = this.#parts;
 		const warn = (error: unknown): void =>
-			network.log('warn', `this member could not ${name}`, { folder, error: errorText(error) });
+			network.log('warn', `this member could not ${name}`, { directory, error: errorText(error) });
 		this.#tasks.set(
 			name,
 			task()

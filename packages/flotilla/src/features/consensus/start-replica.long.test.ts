@@ -19,7 +19,7 @@ function flipBit(pattern: string): void {
 /** Resolves when the log of the member no longer has the text. */
 async function compact(group: TestGroup, member: string, text: string): Promise<void> {
 	await group.read(member);
-	const logs = () => globSync(`${group.folder}/${member}/log-*`);
+	const logs = () => globSync(`${group.directory}/${member}/log-*`);
 	const [before = ''] = logs();
 	group.running.get(member)?.replica.compact();
 	await until(() => !existsSync(before));
@@ -39,9 +39,9 @@ for (const protocol of ['raft', 'paxos'] as const) {
 			assert.deepEqual(await group.read('c'), items);
 			assert.equal(state.restores, 1);
 			await group.append('more');
-			writeFileSync(`${group.folder}/c/snapshot-fetching`, 'the rest of a transfer');
+			writeFileSync(`${group.directory}/c/snapshot-fetching`, 'the rest of a transfer');
 			await compact(group, 'c', 'more');
-			await until(() => globSync(`${group.folder}/c/snapshot-*`).length === 1);
+			await until(() => globSync(`${group.directory}/c/snapshot-*`).length === 1);
 			await group.stop('a', 'b', 'c');
 			await group.startAll();
 			for (const member of 'abc') assert.deepEqual(await group.read(member), [...items, 'more']);
@@ -55,7 +55,7 @@ for (const protocol of ['raft', 'paxos'] as const) {
 				await compact(group, 'c', 'first');
 				await group.append('second');
 				await group.stop('c');
-				flipBit(`${group.folder}/c/${file}-*`);
+				flipBit(`${group.directory}/c/${file}-*`);
 				await group.start('c');
 				const said = group.logged.find(({ level }) => level === 'error');
 				assert.match(`${said?.fields.error}`, new RegExp(`/c/${file}-.* is damaged`));
@@ -72,7 +72,7 @@ for (const protocol of ['raft', 'paxos'] as const) {
 			await group.append('first');
 			for (const member of ['a', 'b']) {
 				await compact(group, member, 'first');
-				flipBit(`${group.folder}/${member}/snapshot-*`);
+				flipBit(`${group.directory}/${member}/snapshot-*`);
 			}
 			const { c: _, ...members } = { ...group.members, ...(await freeAddresses(['d'])) };
 			await group.stop('c');
@@ -92,7 +92,7 @@ describe('refusals', { timeout: 5 * timeoutMs }, () => {
 		await group.startAll();
 		await group.stop('c');
 		await group.append('first');
-		rmSync(`${group.folder}/c`, { recursive: true });
+		rmSync(`${group.directory}/c`, { recursive: true });
 		await assert.rejects(group.start('c'), /DATA_MISMATCH: The group list knows the member c/);
 		const replaced = replaceMember(group, { member: 'c', by: 'c', timeoutMs });
 		await until(() => group.start('c').catch(() => undefined));
@@ -104,7 +104,7 @@ describe('refusals', { timeout: 5 * timeoutMs }, () => {
 		const group = await TestGroup.prepare(t);
 		await group.startAll();
 		await group.stop('c');
-		const folder = `${group.folder}/new`;
+		const directory = `${group.directory}/new`;
 		const reasons: string[] = [];
 		const waits = (reason: string) => reasons.push(reason);
 		const replaced = replaceMember(group, { member: 'c', by: 'c', timeoutMs, waits });
@@ -117,11 +117,11 @@ describe('refusals', { timeout: 5 * timeoutMs }, () => {
 			id: `c~new@${group.members.c}`,
 			founders: [],
 		};
-		await enterGroup(network, { folder, identity }).finally(() => network.close());
+		await enterGroup(network, { directory, identity }).finally(() => network.close());
 		await until(() => reasons.at(-1)?.startsWith('c to start at'));
 		await group.append('first', 'second', 'third');
 		assert.equal(await size(), 3);
-		await group.start('c', { folder });
+		await group.start('c', { directory });
 		await replaced;
 	});
 
@@ -149,19 +149,19 @@ describe('refusals', { timeout: 5 * timeoutMs }, () => {
 		const group = await TestGroup.prepare(t);
 		await group.startAll();
 		await group.stop('a', 'b', 'c');
-		const folder = `${group.folder}/a`;
+		const directory = `${group.directory}/a`;
 		await assert.rejects(
-			group.start('b', { folder }),
+			group.start('b', { directory }),
 			/belongs to the member a .* not to the member b/,
 		);
 		await assert.rejects(group.start('a', { protocol: 'paxos' }), /raft group .* paxos group/);
 		const members = { ...group.members, d: 'localhost:1', e: 'localhost:2' };
 		await assert.rejects(group.start('a', { members }), /has 3 members, but the list has 5/);
-		flipBit(`${folder}/member.json`);
+		flipBit(`${directory}/member.json`);
 		await assert.rejects(group.start('a'), /has a damaged member.json/);
-		writeFileSync(`${folder}/member.json`, '{"format":2}');
+		writeFileSync(`${directory}/member.json`, '{"format":2}');
 		await assert.rejects(group.start('a'), { code: 'FLOTILLA_DATA_NEWER' });
-		rmSync(`${folder}/member.json`);
+		rmSync(`${directory}/member.json`);
 		await assert.rejects(group.start('a'), /has a log, but no member.json/);
 	});
 
@@ -183,7 +183,7 @@ describe('refusals', { timeout: 5 * timeoutMs }, () => {
 			await assert.rejects(group.start('b', { members }), error);
 		}
 		await assert.rejects(group.start('b', { protocol: 'paxos' }), /b runs paxos, but a runs raft/);
-		assert.ok(!existsSync(`${group.folder}/b`));
+		assert.ok(!existsSync(`${group.directory}/b`));
 		stop.abort();
 		await assert.rejects(waiting, { code: 'FLOTILLA_CANCELLED' });
 	});

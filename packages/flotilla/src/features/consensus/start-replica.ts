@@ -49,13 +49,19 @@ export async function startReplica(
 	}
 }
 
-async function identify({ network, folder, group, formats, stateIndex }: Start): Promise<Identity> {
+async function identify({
+	network,
+	directory,
+	group,
+	formats,
+	stateIndex,
+}: Start): Promise<Identity> {
 	const { host, members } = network;
 	const fresh = { group, protocol: formats.name, id: drawId(network), founders: [] };
-	const identity = (await readIdentity({ host, folder }, fresh)) ?? fresh;
+	const identity = (await readIdentity({ host, directory }, fresh)) ?? fresh;
 	const size = identity.founders.length;
 	if (size === 0 && stateIndex > 0) {
-		const message = `The data of ${group} has entry ${stateIndex} of a log that is missing from ${folder}.`;
+		const message = `The data of ${group} has entry ${stateIndex} of a log that is missing from ${directory}.`;
 		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 	}
 	if (size > 0 && size !== members.size) {
@@ -71,10 +77,10 @@ function drawId(network: MemberNetwork): string {
 }
 
 async function recover(
-	{ network: { host }, folder, formats, tuning, stateIndex }: Start,
+	{ network: { host }, directory, formats, tuning, stateIndex }: Start,
 	{ id, founders }: Identity,
 ): Promise<Pick<ReplicaParts, 'core' | 'log'> | Damage> {
-	const opened = await DiskLog.open({ host, folder });
+	const opened = await DiskLog.open({ host, directory });
 	if ('damage' in opened) return opened;
 	const core = formats.create({
 		self: id,
@@ -86,8 +92,8 @@ async function recover(
 	});
 	const { snapshot } = core.inspect();
 	const isNeeded = snapshot !== undefined && snapshot.position.index > stateIndex;
-	if (isNeeded && !(await new SnapshotFiles({ host, folder }).isIntact(snapshot))) {
-		return { damage: `${folder}/snapshot-${snapshot.digest} is damaged or missing` };
+	if (isNeeded && !(await new SnapshotFiles({ host, directory }).isIntact(snapshot))) {
+		return { damage: `${directory}/snapshot-${snapshot.digest} is damaged or missing` };
 	}
 	return { core, log: opened.log };
 }

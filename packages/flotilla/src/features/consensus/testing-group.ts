@@ -49,17 +49,17 @@ export class TestGroup {
 	};
 	readonly running: Map<string, Running> = new Map();
 	members: Record<string, string> = {};
-	folder = '';
+	directory = '';
 	#options: Options = {};
 
 	static async prepare(t: TestContext, options: Options = {}): Promise<TestGroup> {
 		const group = new TestGroup();
 		group.#options = { signal: t.signal, ...options };
 		group.members = await freeAddresses(['a', 'b', 'c']);
-		group.folder = await mkdtemp(`${tmpdir()}/flotilla-members-`);
+		group.directory = await mkdtemp(`${tmpdir()}/flotilla-members-`);
 		t.after(async () => {
 			await group.stop(...group.running.keys());
-			await rm(group.folder, { recursive: true });
+			await rm(group.directory, { recursive: true });
 		});
 		return group;
 	}
@@ -73,7 +73,7 @@ export class TestGroup {
 		const network = await MemberNetwork.open({ host, token, members, member, ...given });
 		const state = new List();
 		const tuning = { keptBytes: 1, electionMs: 300 };
-		const usual = { group: 'list', folder: `${this.folder}/${member}`, state, tuning };
+		const usual = { group: 'list', directory: `${this.directory}/${member}`, state, tuning };
 		try {
 			const replica = await startReplica(network, { ...usual, ...this.#options, ...given });
 			this.running.set(member, { network, replica, state });

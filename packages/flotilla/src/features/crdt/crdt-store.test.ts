@@ -9,11 +9,16 @@ import { Telemetry } from '../../telemetry/telemetry.ts';
 import { CrdtStore } from './crdt-store.ts';
 
 test('a write is in the journal before another instance learns it, by a message or by a repair', async () => {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'shared-'));
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'shared-'));
 	const host = nodeHost();
 	const journals: string[] = [];
-	const leaves = () => journals.push(readFileSync(join(folder.path, 'board.shared'), 'utf8'));
-	const parts = { host, folder: folder.path, service: 'board', telemetry: new Telemetry(host) };
+	const leaves = () => journals.push(readFileSync(join(directory.path, 'board.shared'), 'utf8'));
+	const parts = {
+		host,
+		directory: directory.path,
+		service: 'board',
+		telemetry: new Telemetry(host),
+	};
 	const store = new CrdtStore({ ...parts, written: leaves });
 	await store.open();
 	await Promise.all([store.write(['note'], '"hello"'), store.differing({}, 0).then(leaves)]);

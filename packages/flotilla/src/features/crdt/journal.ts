@@ -11,7 +11,7 @@ const CHECKSUM_LENGTH = 8;
 
 export interface JournalParts {
 	readonly host: Pick<Host, 'disk' | 'crypto'>;
-	readonly folder: string;
+	readonly directory: string;
 	readonly service: string;
 	/** Returns the present states, which replace the lines of a file that has grown. */
 	readonly states: () => readonly ShardState[];
@@ -40,9 +40,9 @@ export class Journal {
 
 	/** @throws {FlotillaError} `FLOTILLA_DATA_NEWER`, or an error of the disk. */
 	async read(): Promise<{ readonly states: readonly ShardState[]; readonly damagedLines: number }> {
-		const { host, folder } = this.#parts;
-		const text = (await readWhole(host.disk, folder, this.#name)) ?? '';
-		const { values, writer } = this.#parse(text, folder);
+		const { host, directory } = this.#parts;
+		const text = (await readWhole(host.disk, directory, this.#name)) ?? '';
+		const { values, writer } = this.#parse(text, directory);
 		const damagedLines = values.filter((value) => value === undefined).length;
 		// Others may know the writes of a damaged line, whose dots must not be used again.
 		this.writer =
@@ -105,14 +105,14 @@ export class Journal {
 	}
 
 	async #rewrite(): Promise<void> {
-		const { host, folder, states } = this.#parts;
+		const { host, directory, states } = this.#parts;
 		const head = { format: FORMAT, writer: this.writer };
 		const text = [head, ...states()].map((value) => this.#encode(value)).join('');
 		const old = this.#file;
 		this.#file = undefined;
 		await old?.close();
-		await writeWhole(host.disk, folder, this.#name, text, 0o600);
-		this.#file = await host.disk.open(`${folder}/${this.#name}`);
+		await writeWhole(host.disk, directory, this.#name, text, 0o600);
+		this.#file = await host.disk.open(`${directory}/${this.#name}`);
 		this.#room = Math.max(text.length, crdtLimits.compactionLength);
 	}
 

@@ -23,10 +23,10 @@ const hourMs = eventLimits.subscriptionTtlMs + 1;
 
 /** The log of an emitter whose events all have one key, and which `mail` has read with a subscription to `placed`. */
 async function openLog(context: TestContext, known = [placed]) {
-	const folder = await mkdtemp(join(tmpdir(), 'backfill-'));
+	const directory = await mkdtemp(join(tmpdir(), 'backfill-'));
 	const host = nodeHost();
-	const database = await host.databases.open('orders', { folder });
-	context.after(() => database.close().then(() => rm(folder, { recursive: true })));
+	const database = await host.databases.open('orders', { directory });
+	context.after(() => database.close().then(() => rm(directory, { recursive: true })));
 	await migrate(database, { platform: messagingMigrations, service: [] }, host);
 	const tx = <T>(work: (session: SqlSession) => Promise<T>) => database.transaction(work);
 	let head = 0;

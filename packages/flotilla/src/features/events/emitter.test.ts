@@ -28,10 +28,10 @@ const address = 'orders@1/placed';
 
 test('an event that commits between the two phases of another one is not lost', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'emitter-'));
-	opened.defer(() => rm(folder, { recursive: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'emitter-'));
+	opened.defer(() => rm(directory, { recursive: true }));
 	const host = { ...nodeHost(), logs: { write: () => {}, flush: async () => {} } };
-	const database = await host.databases.open('orders', { folder });
+	const database = await host.databases.open('orders', { directory });
 	opened.defer(() => database.close());
 	await migrate(database, { platform: messagingMigrations, service: [] }, host);
 	await database.transaction((session) =>

@@ -242,25 +242,25 @@ test('fault points repeat deliveries, make batches small, and leave the cursor b
 });
 
 async function openWorld({ isHasty = false, wrongMs = (): number => 0 } = {}) {
-	const folder = await mkdtemp(join(tmpdir(), 'dispatcher-'));
+	const directory = await mkdtemp(join(tmpdir(), 'dispatcher-'));
 	const host = nodeHost();
 	const clock = isHasty ? hastyClock(host.clock, wrongMs) : host.clock;
-	const database = await host.databases.open('sender', { folder });
+	const database = await host.databases.open('sender', { directory });
 	await migrate(database, { platform: messagingMigrations, service: [] }, host);
-	return new World(folder, clock, database);
+	return new World(directory, clock, database);
 }
 
 class World {
 	/** The number of following database accesses that fail. */
 	refuse = 0;
 	readonly telemetry: Telemetry;
-	readonly #folder: string;
+	readonly #directory: string;
 	readonly #clock: Clock;
 	readonly #database: Database;
 	#dispatcher: LogDispatcher | undefined;
 
-	constructor(folder: string, clock: Clock, database: Database) {
-		this.#folder = folder;
+	constructor(directory: string, clock: Clock, database: Database) {
+		this.#directory = directory;
 		this.#clock = clock;
 		this.#database = database;
 		const logs = { write: () => {}, flush: () => Promise.resolve() };
@@ -323,7 +323,7 @@ class World {
 	async [Symbol.asyncDispose](): Promise<void> {
 		await this.close();
 		await this.#database.close();
-		await rm(this.#folder, { recursive: true });
+		await rm(this.#directory, { recursive: true });
 	}
 
 	#faulty(): Database {

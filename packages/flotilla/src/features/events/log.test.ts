@@ -19,10 +19,10 @@ async function openLog(
 	opened: AsyncDisposableStack,
 	platform = messagingMigrations,
 ): Promise<Database> {
-	const folder = await mkdtemp(join(tmpdir(), 'log-'));
-	opened.defer(() => rm(folder, { recursive: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'log-'));
+	opened.defer(() => rm(directory, { recursive: true }));
 	const host = nodeHost();
-	const database = await host.databases.open('sender', { folder });
+	const database = await host.databases.open('sender', { directory });
 	opened.defer(() => database.close());
 	await migrate(database, { platform, service: [] }, host);
 	return database;

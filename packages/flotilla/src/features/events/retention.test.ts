@@ -16,10 +16,10 @@ import { Retention } from './retention.ts';
 
 test('a reader that no longer runs is dropped, and one that runs survives a jump of the clock', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'retention-'));
-	opened.defer(() => rm(folder, { recursive: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'retention-'));
+	opened.defer(() => rm(directory, { recursive: true }));
 	const host = nodeHost();
-	const database = await host.databases.open('sender', { folder });
+	const database = await host.databases.open('sender', { directory });
 	opened.defer(() => database.close());
 	await migrate(database, { platform: messagingMigrations, service: [] }, host);
 	const clock = new ManualClock();

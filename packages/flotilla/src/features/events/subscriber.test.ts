@@ -37,7 +37,7 @@ async function openReader(
 	told: (data: unknown, delivery: { readonly id: string }) => unknown,
 	news = newsWith(Told),
 ) {
-	const folder = await mkdtemp(join(tmpdir(), 'flotilla-subscription-'));
+	const directory = await mkdtemp(join(tmpdir(), 'flotilla-subscription-'));
 	const real = nodeHost();
 	const times = { aheadMs: 0 };
 	const clock = Object.create(real.clock, {
@@ -49,7 +49,7 @@ async function openReader(
 		flush: () => Promise.resolve(),
 	};
 	const host = { ...real, clock, logs };
-	const database = await host.databases.open('reader', { folder });
+	const database = await host.databases.open('reader', { directory });
 	await migrate(database, { platform: idempotencyMigrations, service: [] }, host);
 	const telemetry = new Telemetry({ clock, logs });
 	const unit = new UnitOfWork({
@@ -75,7 +75,7 @@ async function openReader(
 		times,
 		async [Symbol.asyncDispose]() {
 			await database.close();
-			await rm(folder, { recursive: true });
+			await rm(directory, { recursive: true });
 		},
 	};
 }

@@ -27,8 +27,8 @@ const claimOf = (id: string, name = 'lock/a') => ({
 
 async function open() {
 	const host = nodeHost();
-	const folder = await mkdtemp(join(tmpdir(), 'claimant-'));
-	const database = await host.databases.open('books', { folder });
+	const directory = await mkdtemp(join(tmpdir(), 'claimant-'));
+	const database = await host.databases.open('books', { directory });
 	await migrate(
 		database,
 		{ platform: [...messagingMigrations, locksMigration], service: [] },
@@ -47,7 +47,7 @@ async function open() {
 			releases: new Set(),
 		});
 	};
-	const close = () => database.close().then(() => rm(folder, { recursive: true }));
+	const close = () => database.close().then(() => rm(directory, { recursive: true }));
 	return { database, clock, store, claimant, [Symbol.asyncDispose]: close };
 }
 

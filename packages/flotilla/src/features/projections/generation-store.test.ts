@@ -18,9 +18,9 @@ const lines = projection('lines', {
 
 test('a writer that knows an old state neither moves a generation nor makes the projection go back', async () => {
 	await using opened = new AsyncDisposableStack();
-	const { path: folder } = opened.use(await mkdtempDisposable(join(tmpdir(), 'projections-')));
+	const { path: directory } = opened.use(await mkdtempDisposable(join(tmpdir(), 'projections-')));
 	const { databases, clock } = nodeHost();
-	const database = await databases.open('notes', { folder });
+	const database = await databases.open('notes', { directory });
 	opened.defer(() => database.close());
 	const store = new GenerationStore(database, clock);
 	const newest = async () => (await store.list()).at(-1) ?? assert.fail();

@@ -64,14 +64,14 @@ export class Group {
 		return this.#replica?.status;
 	}
 
-	/** Opens the log in `folder`, and waits without a limit until this member has caught up with a majority. */
+	/** Opens the log in `directory`, and waits without a limit until this member has caught up with a majority. */
 	async join(
-		folder: string,
+		directory: string,
 		{ protocol, snapshotAfterEntries: entries }: MemberOptions,
 	): Promise<void> {
 		this.#replica = await startReplica(this.network, {
 			group: 'databases',
-			folder,
+			directory,
 			protocol,
 			state: this.stores,
 			changed: () => this.#leaderChanged(),

@@ -36,7 +36,7 @@ export class Member implements GroupMember {
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_ADDRESS_UNAVAILABLE` */
 	static async listen(options: MemberOptions, parts: GroupMemberParts): Promise<Member> {
-		const { host, transport, folder, rerunShare, limits } = parts;
+		const { host, transport, directory, rerunShare, limits } = parts;
 		if (!('openFile' in host.databases)) {
 			throw new FlotillaError(
 				'FLOTILLA_CONFIGURATION',
@@ -52,7 +52,7 @@ export class Member implements GroupMember {
 			listenHost: transport.listen?.host,
 		});
 		const group = new Group(network, (name) =>
-			files.openFile(name, { folder, rerunShare, limits }),
+			files.openFile(name, { directory, rerunShare, limits }),
 		);
 		return new Member(options, parts, group);
 	}
@@ -111,6 +111,6 @@ export class Member implements GroupMember {
 	}
 
 	get #logFolder(): string {
-		return `${this.#parts.folder}/log`;
+		return `${this.#parts.directory}/log`;
 	}
 }

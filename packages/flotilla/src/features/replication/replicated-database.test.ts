@@ -119,7 +119,7 @@ describe('a replicated database', () => {
 
 	test('refuses a file whose tables did not come from the log', async () => {
 		await using own = await TestMembers.start();
-		const file = openSqliteWriter(`${own.folder}/a/copied.sqlite`);
+		const file = openSqliteWriter(`${own.directory}/a/copied.sqlite`);
 		file.exec('create table t (id int primary key)');
 		file.close();
 		await assert.rejects(own.open('a', 'copied'), {
@@ -249,7 +249,7 @@ test('a new member, and one without its SQLite file, get every value from a snap
 		replaceMember(group, { member: 'c', by: 'd', timeoutMs: 60_000 }),
 	]);
 	await group.stop('b');
-	rmSync(`${group.folder}/b/test.sqlite`);
+	rmSync(`${group.directory}/b/test.sqlite`);
 	await group.start('b');
 	for (const name of ['b', 'd']) {
 		const copy = await group.open(name, 'test');
@@ -272,9 +272,9 @@ test('a purge removes deleted rows from the logs and the snapshots of all member
 		setTimer(ms === replicationLimits.purgeDelayMs ? 0 : ms, run),
 	);
 	const holders = (): string[] =>
-		readdirSync(group.folder, { recursive: true, encoding: 'utf8' }).filter((path) => {
+		readdirSync(group.directory, { recursive: true, encoding: 'utf8' }).filter((path) => {
 			try {
-				return readFileSync(`${group.folder}/${path}`).includes('Ada Lovelace');
+				return readFileSync(`${group.directory}/${path}`).includes('Ada Lovelace');
 			} catch {
 				return false; // A folder, or a file that is gone by now.
 			}

@@ -14,7 +14,7 @@ export class TestMembers implements AsyncDisposable {
 	readonly host: Host = { ...nodeHost(), logs: { write: () => {}, flush: async () => {} } };
 	readonly token = 'the token of this test';
 	members: Record<string, string> = {};
-	folder = '';
+	directory = '';
 	#options: Partial<ReplicatedOptions> = {};
 	readonly #running = new Map<string, Member>();
 
@@ -22,7 +22,7 @@ export class TestMembers implements AsyncDisposable {
 		const group = new TestMembers();
 		group.#options = options;
 		group.members = await freeAddresses(['a', 'b', 'c']);
-		group.folder = await mkdtemp(`${tmpdir()}/flotilla-replicated-`);
+		group.directory = await mkdtemp(`${tmpdir()}/flotilla-replicated-`);
 		await Promise.all(['a', 'b', 'c'].map((name) => group.start(name)));
 		return group;
 	}
@@ -32,7 +32,7 @@ export class TestMembers implements AsyncDisposable {
 		const parts = {
 			host,
 			transport: { token },
-			folder: `${this.folder}/${name}`,
+			directory: `${this.directory}/${name}`,
 			rerunShare: 0,
 			limits: defaultLimits,
 		};
@@ -55,6 +55,6 @@ export class TestMembers implements AsyncDisposable {
 
 	async [Symbol.asyncDispose](): Promise<void> {
 		await Promise.all([...this.#running.keys()].map((name) => this.stop(name)));
-		await rm(this.folder, { recursive: true });
+		await rm(this.directory, { recursive: true });
 	}
 }

@@ -30,7 +30,7 @@ create table flotilla_leases (
 export interface DatabaseRegistryParts {
 	readonly databases: Databases;
 	/** The data folder of this process, and the name that it keeps. */
-	readonly folder: { readonly path: string; readonly instance: string };
+	readonly directory: { readonly path: string; readonly instance: string };
 	readonly host: Host;
 	readonly transport: Omit<TransportOptions, 'registry'>;
 	/** The services of this process, with their major versions: `orders@1`. */
@@ -61,8 +61,8 @@ export class DatabaseRegistry implements Registry {
 	 * @throws {FlotillaError} The errors of opening and migrating a database.
 	 */
 	static async open(parts: DatabaseRegistryParts): Promise<DatabaseRegistry> {
-		const { databases, folder, host, limits } = parts;
-		const database = await databases.open(NAME, { folder: folder.path, limits });
+		const { databases, directory, host, limits } = parts;
+		const database = await databases.open(NAME, { directory: directory.path, limits });
 		try {
 			await migrate(database, { platform: [leases], service: [] }, host);
 			const registry = new DatabaseRegistry(parts, database);
@@ -76,7 +76,7 @@ export class DatabaseRegistry implements Registry {
 
 	private constructor(parts: DatabaseRegistryParts, database: Database) {
 		const {
-			folder,
+			directory,
 			transport,
 			host,
 			limits: { leaseMs },
@@ -85,7 +85,7 @@ export class DatabaseRegistry implements Registry {
 		this.#parts = parts;
 		this.#database = database;
 		// A process that starts again is another member: its former address may be gone.
-		const name = `${transport.instance ?? folder.instance}/${uuidV7(clock, random)}`;
+		const name = `${transport.instance ?? directory.instance}/${uuidV7(clock, random)}`;
 		this.#membership = new Membership({ database, clock, group: 'instances', name, leaseMs });
 		this.#poll = new BackgroundTask({
 			clock,

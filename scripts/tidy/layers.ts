@@ -32,6 +32,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 		'call',
 		'client',
 		'work',
+		'admin',
 		'service',
 		'features/events',
 		'features/event-streaming',

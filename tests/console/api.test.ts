@@ -8,7 +8,7 @@ import { request } from 'undici';
 import { flotilla } from '../../packages/cli/src/sim/testing-command.ts';
 import { found, troubledApp } from './testing-troubled-app.ts';
 
-const confirmed = { process: 'travel', confirm: true } as const;
+const confirmed = { confirm: true } as const;
 
 /** The different statuses that all operations give to a request without input. */
 async function statuses(url: string, headers: Record<string, string>): Promise<number[]> {
@@ -90,9 +90,12 @@ test('a change needs a confirmation and an entry in the audit log, and happens o
 	// Only one of the two events is gone so far.
 	await api.decideEvent(drop);
 	await assert.rejects(api.decideEvent(drop), { code: 'refused' });
-	await assert.rejects(api.beginFault({ ...confirmed, kind: 'kill', forSeconds: 1 }), {
-		code: 'refused',
-	});
+	await assert.rejects(
+		api.beginFault({ ...confirmed, process: 'travel', kind: 'kill', forSeconds: 1 }),
+		{
+			code: 'refused',
+		},
+	);
 	const { rows } = await api.audit({});
 	assert.deepEqual(
 		rows.map(({ action, outcome }) => `${action} ${outcome}`),
@@ -100,11 +103,11 @@ test('a change needs a confirmation and an entry in the audit log, and happens o
 	);
 	assert.partialDeepStrictEqual(rows[1], {
 		subject: 'console-token',
-		target: 'key ada from trips to hotels in travel',
+		target: 'key ada from trips to hotels',
 	});
 });
 
-test('a process that is away hides no other, and the outcome of a change there is unknown', async () => {
+test('a process that is unreachable hides no other, and is reported', async () => {
 	await using app = await troubledApp();
 	const away = join(app.data, '../away');
 	await mkdir(away);
@@ -116,12 +119,18 @@ test('a process that is away hides no other, and the outcome of a change there i
 	app.folders.push(away, app.data);
 	const { readers } = await found(
 		() => app.api.work({}),
-		(work) => work.unreachable.join() === 'away' && work,
+		(work) => work.unreachable.join() === away && work,
 	);
 	assert.equal(readers.filter(({ reader }) => reader === 'hotels').length, 1);
-	await assert.rejects(
-		app.api.decideJob({ ...confirmed, process: 'away', id: '1', action: 'drop' }),
-		{ code: 'unknown' },
+	const result = await app.api.try.decideJob({
+		...confirmed,
+		service: 'cars',
+		id: '1',
+		action: 'drop',
+	});
+	assert.match(
+		result.ok ? '' : result.error.data.reason,
+		/away does not respond.*Nothing was changed/,
 	);
 });
 

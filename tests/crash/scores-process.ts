@@ -1,9 +1,8 @@
 // Scores with 16 writers, reads the projections all the time, and rebuilds them again and again. Its argument has the
 // options as JSON. A later process makes the same scores, under the same keys.
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { postgres } from '@flotilla/postgres';
+import { adminClient, ProjectionsAdmin } from 'flotilla/admin';
 import { run } from 'flotilla/run';
 import { Games, League } from '../simulation/scores/contracts.ts';
 import { replay, type Score } from '../simulation/scores/replay.ts';
@@ -18,7 +17,7 @@ const databases = database && {
 };
 await using fleet = await run(scores(version), { dataDir, logLevel: 'error', ...databases });
 const [games, league] = [fleet.client(Games), fleet.client(League)];
-const operations = JSON.parse(await readFile(join(dataDir, 'operations.json'), 'utf8'));
+const projections = adminClient(ProjectionsAdmin, fleet);
 const made: Score[] = [];
 const isWriting = (): boolean => made.length < WRITERS * rounds * TIMES;
 
@@ -51,20 +50,9 @@ async function read(): Promise<void> {
 	}
 }
 
-async function operate(method: string, path: string) {
-	const headers = { authorization: `Bearer ${operations.token}` };
-	const response = await fetch(`${operations.url}/events/${path}`, { method, headers });
-	assert.equal(response.status, 200);
-	return (await response.json()) as readonly {
-		version: number;
-		state: string;
-		lagPositions: number;
-	}[];
-}
-
 async function built(): Promise<void> {
 	while (
-		(await operate('GET', 'projections')).some(
+		(await projections.list({})).items.some(
 			(one) => one.version === version && one.state !== 'live',
 		)
 	);
@@ -72,7 +60,7 @@ async function built(): Promise<void> {
 
 async function rebuild(): Promise<void> {
 	while (isWriting()) {
-		await operate('POST', 'rebuild?projection=totals');
+		await projections.rebuild({ projection: 'totals' }, { service: League.name });
 		await built();
 	}
 }
@@ -91,7 +79,7 @@ const writers = Array.from({ length: WRITERS }, (_, number) => write(`player${nu
 const [streamed] = await Promise.all([follow(), read(), rebuild(), ...writers]);
 assert.deepEqual(replay(streamed), replay(made));
 while (
-	(await operate('GET', 'projections')).some(
+	(await projections.list({})).items.some(
 		(one) => one.version === version && one.lagPositions !== 0,
 	)
 );

@@ -4,7 +4,8 @@ import { app, service } from 'flotilla';
 import { counter, crdts } from 'flotilla/crdt';
 import { replicated } from 'flotilla/replication';
 import { run } from 'flotilla/run';
-import { CUT_LASTS_MS, NetworkCut } from '../../packages/cli/src/up/network-cut.ts';
+import { FAULT_TTL_MS } from '../../packages/cli/src/up/drill-contracts.ts';
+import { NetworkCut } from '../../packages/cli/src/up/network-cut.ts';
 import { Count, Votes } from './testing-votes.ts';
 
 const [dataDir = '', member = '', members = ''] = process.argv.slice(2);
@@ -26,7 +27,7 @@ const votes = service(Votes, { migrations, uses: [crdts] }, ({ read, tx, crdt })
 	};
 });
 
-const drill = new NetworkCut().instance.operations;
+const cut = new NetworkCut();
 const fleet = await run(app('poll', [votes]), {
 	dataDir,
 	logLevel: 'error',
@@ -35,13 +36,12 @@ const fleet = await run(app('poll', [votes]), {
 });
 const { url } = await gateway(fleet, { port: 0, grpc: true });
 
-const request = { query: new URLSearchParams({ spare: new URL(url).port }), body: '' };
 let isCut = false;
-const renew = () => drill?.[`${isCut ? 'POST' : 'DELETE'} /drill/cut`]?.(request);
-setInterval(renew, CUT_LASTS_MS / 20);
+const renew = () => cut.set(isCut ? FAULT_TTL_MS : 0, Number(new URL(url).port));
+setInterval(renew, FAULT_TTL_MS / 20);
 process.on('message', async (message) => {
 	isCut = message === 'cut';
-	await renew();
+	renew();
 	process.send?.('done');
 });
 process.send?.(url);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { lockSuite } from '@flotilla/conformance';
 import { etcd } from '@flotilla/etcd';
 import { zookeeper } from '@flotilla/zookeeper';
 import { app, contract, service } from 'flotilla';
+import { adminClient, LocksAdmin } from 'flotilla/admin';
 import { nodeHost } from 'flotilla/engine';
 import { type HeldLock, locks, SqlLocks } from 'flotilla/locks';
 import { run } from 'flotilla/run';
@@ -128,19 +128,15 @@ test('a lock that its handler forgot expires', async () => {
 
 test('a lock has 1,000 waiters, which operators see, and which leave with their callers', async () => {
 	await using instance = await startInstance();
-	const { token } = JSON.parse(readFileSync(join(instance.dataDir, 'operations.json'), 'utf8'));
 	const hasWaiters = async (count: number): Promise<void> => {
-		const response = await fetch(`${instance.fleet.operationsUrl}/locks`, {
-			headers: { authorization: `Bearer ${token}` },
-		});
-		const [{ waiters, ...lock }] = JSON.parse(await response.text()).locks;
+		const [lock] = (await adminClient(LocksAdmin, instance.fleet).list({})).items;
 		assert.partialDeepStrictEqual(lock, {
 			service: 'notes',
 			kind: 'lock',
 			name: 'a/b',
 			holder: { token: 1 },
 		});
-		assert.equal(waiters.length, count);
+		assert.equal(lock?.waiters.length, count);
 	};
 	await instance.act(({ lock }) => lock('a/b', patient));
 	const callers = new AbortController();

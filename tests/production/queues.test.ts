@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { app, contract, service } from 'flotilla';
+import { adminClient, JobsAdmin } from 'flotilla/admin';
 import { run } from 'flotilla/run';
 import { oddErrors, Replay } from './testing-replay.ts';
 
@@ -56,11 +56,9 @@ test('a run that an operator has asked for survives a restart, and so does its s
 	const slow = books(1, close, '0 0 29 2 *');
 	const dataDir = join(replay.directory, 'data');
 	await using fleet = await run(slow, { dataDir, logLevel: 'error' });
-	const { token } = JSON.parse(await readFile(join(dataDir, 'operations.json'), 'utf8'));
-	const request = { method: 'POST', headers: { authorization: `Bearer ${token}` } };
-	const again = `${fleet.operationsUrl}/jobs/retry?id=every/close`;
+	const jobs = adminClient(JobsAdmin, fleet);
 	// The schedule may not be declared yet.
-	while ((await (await fetch(again, request)).text()) === '[]\n');
+	while ((await jobs.retry({ id: 'every/close' })).items.length === 0);
 	await begun.promise;
 	// The files as a crash would leave them.
 	cpSync(dataDir, join(replay.directory, 'crashed'), { recursive: true });

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { app, contract, type Environment, type Sql, service, sql } from 'flotilla';
+import { adminClient, connectAdmin, ProjectionsAdmin } from 'flotilla/admin';
 import { aggregate } from 'flotilla/event-sourcing';
 import { projection } from 'flotilla/projections';
 import { z } from 'zod';
@@ -105,11 +106,7 @@ export async function open({ use, ...scratch }: StoreOptions): Promise<FlotillaS
 /** Does the same as `flotilla events rebuild sales`. */
 async function askForRebuild(directory: string): Promise<void> {
 	const { url, token } = JSON.parse(await readFile(join(directory, 'operations.json'), 'utf8'));
-	const headers = { authorization: `Bearer ${token}` };
-	const response = await fetch(`${url}/events/rebuild?projection=sales`, {
-		method: 'POST',
-		headers,
-	});
-	const answer = await response.text();
-	if (!answer.includes('"generation"')) throw new Error(`No rebuild has begun: ${answer}`);
+	const projections = adminClient(ProjectionsAdmin, connectAdmin({ url, token }));
+	const { items } = await projections.rebuild({ projection: 'sales' }, { service: Orders.name });
+	if (items.length === 0) throw new Error('No rebuild has begun.');
 }

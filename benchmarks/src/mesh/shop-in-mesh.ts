@@ -28,7 +28,7 @@ export async function shopInMesh(plan: Plan): Promise<Counts> {
 	const until = async (holds: (status: MeshStatus) => boolean): Promise<void> => {
 		for (
 			const endMs = performance.now() + 60_000 + plan.certificateSeconds * 1_000;
-			!holds(await shop.ask('GET', '/mesh'));
+			!holds(await shop.ask('mesh/status'));
 			await sleep(250)
 		) {
 			assert.ok(
@@ -46,7 +46,7 @@ export async function shopInMesh(plan: Plan): Promise<Counts> {
 		else counts.failures.push(`${kind}: ${error}`);
 	});
 
-	const next = (await shop.ask('POST', '/mesh/rotations')).authorities[1]?.id;
+	const next = (await shop.ask('mesh-control/rotate')).authorities[1]?.id;
 	await until(
 		({ authorities, processes }) =>
 			authorities.length === 1 && processes.filter((one) => one.authority === next).length === 6,

@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import type { MeshPolicy, MeshStatus } from '@flotilla/mesh';
+import { connectAdmin } from 'flotilla/admin';
 import { freePorts } from '../load/ports.ts';
 import { openScratch } from '../load/scratch.ts';
 import { kill, spawnIn } from '../load/spawn-with-us.ts';
@@ -38,10 +39,9 @@ export class ShopProcesses extends AsyncDisposableStack {
 		];
 		await this.startControlPlane();
 		const join = async (services: string, args: readonly string[]) => {
-			const { token } = await this.ask<{ token: string }>(
-				'POST',
-				`/mesh/tokens?services=${services}`,
-			);
+			const { token } = await this.ask<{ token: string }>('mesh-control/token', {
+				services: services.split(','),
+			});
 			const { line } = await this.#spawn(
 				[...FLOTILLA, ...args, `--mesh=https://${control}`, '--json'],
 				{ FLOTILLA_JOIN_TOKEN: token },
@@ -94,16 +94,13 @@ export class ShopProcesses extends AsyncDisposableStack {
 		);
 	}
 
-	/** Asks the operations port of the control plane. */
-	async ask<Answer = MeshStatus>(method: string, path: string): Promise<Answer> {
+	/** Calls an admin operation of the control plane. */
+	async ask<Result = MeshStatus>(operation: string, input: object = {}): Promise<Result> {
 		const { url, token } = JSON.parse(
 			await readFile(`${this.#directory}/control/operations.json`, 'utf8'),
 		);
-		const response = await fetch(url + path, {
-			method,
-			headers: { authorization: `Bearer ${token}` },
-		});
-		return (await response.json()) as Answer;
+		const { items } = await connectAdmin({ url, token }).admin(operation, { input });
+		return items[0] as Result;
 	}
 
 	async #spawn(command: readonly string[], environment: object = {}) {

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';
 import { Command, CommanderError } from 'commander';
+import { addAdmin } from './admin/command.ts';
 import { addCall } from './call/command.ts';
 import { addCapacity } from './capacity/command.ts';
 import { addCollect } from './collect/command.ts';
@@ -120,6 +121,7 @@ export function commands(programArguments: readonly string[] = []): Command {
 	addSagas(program);
 	addTransactions(program);
 	addMembers(program);
+	addAdmin(program);
 	addContract(program);
 	addSim(program);
 	addVerify(program);

@@ -7,15 +7,24 @@
  * @module
  */
 
+import { MeshStatusSchema } from '@flotilla/mesh/admin';
 import { type QueryName, queries, Trace } from '@flotilla/opentelemetry/queries';
+import {
+	GroupStatus,
+	JobSummary,
+	LockStatus,
+	ParkedKeyStatus,
+	ReaderStatus,
+	SagaSummary,
+	TransactionInDoubt,
+} from 'flotilla/admin';
 import { type Contract, contract, error } from 'flotilla/client';
 import { z } from 'zod';
 import { limits } from './limits.ts';
-import { Mesh } from './mesh.ts';
-import { SagaJournal, Work } from './work.ts';
 
 const auth = 'operator';
 const name = z.string().min(1).max(limits.nameLength);
+const processName = name.describe('As `faults` names it.');
 
 /** The ways to break a process. */
 export const FaultKind = z.enum(['delay', 'cut', 'freeze', 'kill']);
@@ -35,6 +44,35 @@ export const AuditEntry = z.object({
 });
 export type AuditEntry = z.infer<typeof AuditEntry>;
 
+const ofService = <Item extends z.ZodType>(item: Item) =>
+	item.and(z.object({ service: z.string() }));
+
+/** A saga with its journal. Input and results are left out: they may be personal. */
+const SagaJournal = ofService(SagaSummary).and(
+	z.object({
+		traceId: z.string(),
+		steps: z.array(z.object({ name: z.string(), state: z.string(), atMs: z.number() })).readonly(),
+	}),
+);
+
+const Work = z.object({
+	asked: z.int().describe('The number of processes that responded.'),
+	unreachable: z
+		.array(z.string())
+		.describe('The processes, services or lists that may be missing.'),
+	truncated: z.array(z.string()).describe('The lists that have more rows than are shown.'),
+	readers: z.array(ofService(ReaderStatus)),
+	parked: z.array(ofService(ParkedKeyStatus)),
+	jobs: z.array(ofService(JobSummary)),
+	sagas: z.array(ofService(SagaSummary)),
+	transactions: z.array(ofService(TransactionInDoubt)).describe('Once for each participant.'),
+	locks: z.array(ofService(LockStatus)),
+	groups: z.array(GroupStatus),
+});
+
+/** The work that is waiting in the app now. */
+export type Work = z.infer<typeof Work>;
+
 const get = (path: string, description: string) =>
 	({ description, auth, http: `GET /${path}` }) as const;
 
@@ -50,10 +88,7 @@ const change = <Fields extends z.ZodRawShape>(path: string, description: string,
 		auth,
 		http: `POST /${path}`,
 		input: z
-			.object({
-				process: name.describe('As `work` or `faults` names it.'),
-				confirm: z.literal(true).describe('States that you mean it.'),
-			})
+			.object({ confirm: z.literal(true).describe('States that you mean it.') })
 			.extend(fields),
 		output: AuditEntry,
 		errors: {
@@ -112,7 +147,7 @@ export const Console = belowApi(
 			mesh: {
 				...get('mesh', 'Returns the rules, calls and certificates of the mesh, if there is one.'),
 				input: z.object({}),
-				output: z.object({ mesh: Mesh.nullable(), unreachable: z.array(z.string()) }),
+				output: z.object({ mesh: MeshStatusSchema.nullable(), unreachable: z.array(z.string()) }),
 			},
 			faults: {
 				...get('faults', 'Lists the processes that can be broken, each with its present fault.'),
@@ -150,14 +185,17 @@ export const Console = belowApi(
 				},
 			),
 			decideJob: change('decide-job', 'Runs a job again now, or deletes it.', {
+				service: name,
 				id: name,
 				action: z.enum(['retry', 'drop']),
 			}),
 			decideSaga: change('decide-saga', 'Lets a saga go on now, or compensates it.', {
+				service: name,
 				id: name,
 				action: z.enum(['retry', 'compensate']),
 			}),
 			beginFault: change('begin-fault', 'Breaks a process for a while.', {
+				process: processName,
 				kind: FaultKind,
 				forSeconds: z
 					.int()
@@ -165,7 +203,7 @@ export const Console = belowApi(
 					.max(limits.faultSeconds)
 					.describe('A kill lasts until the successor is ready.'),
 			}),
-			endFault: change('end-fault', 'Ends the fault of a process early.', {}),
+			endFault: change('end-fault', 'Ends the fault of a process early.', { process: processName }),
 		},
 	}),
 );

@@ -1,5 +1,6 @@
 import type { Verifier } from '@flotilla/gateway';
 import type { Collector } from '@flotilla/opentelemetry/collector';
+import type { AdminEndpoint } from 'flotilla/admin';
 import type { InjectFault } from './faults.ts';
 
 /** The sources of a console, and the access to it. */
@@ -14,6 +15,8 @@ export interface ConsoleOptions {
 	readonly auth?: Verifier | undefined;
 	/** Returns the data folders of the processes whose work it shows. No other user may be able to write to them. */
 	readonly dataDirectories: () => readonly string[];
+	/** The operations port of any process of an app on other machines, whose work it shows too. */
+	readonly remote?: AdminEndpoint | undefined;
 	/** Breaks one of these processes; when absent, none can be broken. */
 	readonly injectFault?: InjectFault | undefined;
 	/** Reports that the console cannot start. It tries again every 5 seconds. */

@@ -28,6 +28,7 @@ export async function serveConsole(
 	await using opened = new AsyncDisposableStack();
 	const service = consoleService({
 		store,
+		remote: options.remote,
 		processes: () => processesOn(options.dataDirectories()),
 		audit: opened.use(new AuditLog(join(directory, 'audit.sqlite'))),
 		faults: opened.use(injectFault && new Faults(injectFault, store)),

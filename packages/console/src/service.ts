@@ -1,15 +1,28 @@
+import { MeshAdmin } from '@flotilla/mesh/admin';
 import { type QueryName, queries, type Store } from '@flotilla/opentelemetry/queries';
-import { type Principal, type Service, service } from 'flotilla';
+import { isFlotillaError, type Principal, type Service, service } from 'flotilla';
+import {
+	type AdminCallOptions,
+	type AdminConnection,
+	type AdminEndpoint,
+	type AdminPage,
+	adminClient,
+	describeFailure,
+	EventsAdmin,
+	JobsAdmin,
+	SagasAdmin,
+} from 'flotilla/admin';
 import type { AuditLog } from './audit-log.ts';
 import { type AuditEntry, Console } from './contract.ts';
 import type { Faults } from './faults.ts';
-import { Mesh } from './mesh.ts';
-import { ask, type LocalProcess, Survey } from './processes.ts';
-import { readWork, SagaJournal } from './work.ts';
+import { limits } from './limits.ts';
+import { connectTo, type LocalProcess } from './processes.ts';
+import { Lists, nowhere, readWork } from './work.ts';
 
 interface ConsoleParts {
 	readonly store: Store;
 	readonly processes: () => Promise<readonly LocalProcess[]>;
+	readonly remote: AdminEndpoint | undefined;
 	readonly audit: AuditLog;
 	/** `undefined` if no supervisor would bring a process back. */
 	readonly faults: Faults | undefined;
@@ -22,37 +35,37 @@ interface CommandCall {
 }
 
 interface Decision {
-	readonly process: string;
 	readonly action: string;
-	/** The thing in the process, if not the process itself. */
-	readonly thing?: string;
+	readonly target: string;
 	/** Returns the reason if it has changed nothing. */
-	readonly apply: (process: LocalProcess) => Promise<string | undefined> | string | undefined;
+	readonly apply: () => Promise<string | undefined>;
 }
 
 const NO_FAULTS = 'Only the processes of `flotilla up` can be broken.';
 
 /** Implements the API as a service like any other. */
 export function consoleService(parts: ConsoleParts): Service {
-	const { store, processes, audit, faults } = parts;
-	const decide = (call: CommandCall, decision: Decision) => audited(parts, call, decision);
+	const { store, processes, remote, audit, faults } = parts;
+	const decide = (call: CommandCall, decision: Decision) => audited(audit, call, decision);
+	const connect = async () => connectTo(await processes(), remote) ?? nowhere;
+	const inService = (name: string, command: Command) => async () =>
+		outcomeOf(command(await connect(), { service: name, timeoutMs: limits.changeMs }));
 	return service(Console, { migrations: [] }, () => ({
 		queries: {
 			...queriesOf(store),
 			trace: async (input) => ({ trace: await store.trace(input) }),
-			work: async () => readWork(new Survey(await processes())),
+			work: async () => readWork(await connect()),
 			saga: async ({ id }) => {
-				const survey = new Survey(await processes());
-				const [saga = null] = await survey.rows(
-					`/sagas/one?${new URLSearchParams({ id })}`,
-					SagaJournal,
-				);
+				const sagas = adminClient(SagasAdmin, await connect());
+				const [saga = null] = await new Lists().all('sagas', (page) => sagas.show({ id }, page));
 				return { saga };
 			},
 			mesh: async () => {
-				const survey = new Survey(await processes());
-				const [mesh = null] = await survey.rows('/mesh', Mesh);
-				return { mesh, unreachable: [...survey.unreachable] };
+				const [lists, client] = [new Lists(), adminClient(MeshAdmin, await connect())];
+				const [mesh = null] = await lists.all('the control plane', (page) =>
+					client.status({}, page),
+				);
+				return { mesh, unreachable: [...lists.unreachable] };
 			},
 			faults: async () => ({
 				rows: (faults ? await processes() : []).map(({ name, processId }) => ({
@@ -64,38 +77,46 @@ export function consoleService(parts: ConsoleParts): Service {
 			audit: async ({ cursor }) => audit.list(cursor),
 		},
 		commands: {
-			decideEvent: ({ process, service, reader, key, action }, call) =>
+			decideEvent: ({ service, reader, key, action }, call) =>
 				decide(call, {
-					process,
 					action,
-					thing: `key ${key} from ${service} to ${reader}`,
-					apply: post(`/events/${action}`, { service, reader, key }),
+					target: `key ${key} from ${service} to ${reader}`,
+					apply: inService(service, (app, options) =>
+						adminClient(EventsAdmin, app)[action]({ reader, key }, options),
+					),
 				}),
-			decideJob: ({ process, id, action }, call) =>
+			decideJob: ({ service, id, action }, call) =>
 				decide(call, {
-					process,
 					action,
-					thing: `job ${id}`,
-					apply: post(`/jobs/${action}`, { id }),
+					target: `job ${id} of ${service}`,
+					apply: inService(service, (app, options) =>
+						adminClient(JobsAdmin, app)[action]({ id }, options),
+					),
 				}),
-			decideSaga: ({ process, id, action }, call) =>
+			decideSaga: ({ service, id, action }, call) =>
 				decide(call, {
-					process,
 					action,
-					thing: `saga ${id}`,
-					apply: post(`/sagas/${action}`, { id }),
+					target: `saga ${id} of ${service}`,
+					apply: inService(service, (app, options) =>
+						adminClient(SagasAdmin, app)[action]({ id }, options),
+					),
 				}),
 			beginFault: ({ process, kind, forSeconds }, call) =>
 				decide(call, {
-					process,
 					action: kind === 'kill' ? kind : `${kind} for ${forSeconds} s`,
-					apply: (found) => (faults ? faults.begin(found, kind, forSeconds * 1_000) : NO_FAULTS),
+					target: process,
+					apply: async () => {
+						if (faults === undefined) return NO_FAULTS;
+						const found = (await processes()).find(({ name }) => name === process);
+						if (found === undefined) return `No process '${process}' runs on this machine.`;
+						return faults.begin(found, kind, forSeconds * 1_000);
+					},
 				}),
 			endFault: ({ process }, call) =>
 				decide(call, {
-					process,
 					action: 'end fault',
-					apply: () => faults?.end(process) ?? NO_FAULTS,
+					target: process,
+					apply: async () => faults?.end(process) ?? NO_FAULTS,
 				}),
 		},
 	}));
@@ -111,25 +132,31 @@ function queriesOf(store: Store): Omit<Store, 'mark'> {
 	) as never;
 }
 
-function post(path: string, query: Record<string, string>): Decision['apply'] {
-	return async (process) => {
-		const changed = await ask(process, 'POST', `${path}?${new URLSearchParams(query)}`);
-		return changed.length > 0 ? undefined : 'It is gone, or waits for no such decision.';
-	};
+type Command = (app: AdminConnection, options: AdminCallOptions) => Promise<AdminPage<unknown>>;
+
+/** Returns the reason if a command has changed nothing. Rejects if that is unknown. */
+async function outcomeOf(command: Promise<AdminPage<unknown>>): Promise<string | undefined> {
+	try {
+		const { items, isComplete, failures } = await command;
+		if (items.length > 0) return undefined;
+		if (isComplete) return 'It is gone, or waits for no such decision.';
+		const reason = failures.map(describeFailure).join(' ');
+		if (failures.every(({ effect }) => effect === 'none')) return reason;
+		throw new Error(reason);
+	} catch (error) {
+		if (isFlotillaError(error) && error.effect === 'none') return error.message;
+		throw error;
+	}
 }
 
 async function audited(
-	{ audit, processes }: ConsoleParts,
+	audit: AuditLog,
 	{ commandId, principal, errors }: CommandCall,
-	{ process, action, thing, apply }: Decision,
+	{ action, target, apply }: Decision,
 ): Promise<AuditEntry> {
-	const target = thing === undefined ? process : `${thing} in ${process}`;
 	const entry = await audit.record(
 		{ commandId, subject: nameOf(principal), action, target },
-		async () => {
-			const found = (await processes()).find(({ name }) => name === process);
-			return found === undefined ? `No process '${process}' runs on this machine.` : apply(found);
-		},
+		apply,
 	);
 	if (entry.outcome !== 'done') throw errors[entry.outcome](entry);
 	return entry;

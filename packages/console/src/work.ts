@@ -1,122 +1,106 @@
-import { z } from 'zod';
+import {
+	type AdminCallOptions,
+	type AdminConnection,
+	type AdminPage,
+	adminClient,
+	allPages,
+	EventsAdmin,
+	JobsAdmin,
+	LocksAdmin,
+	ProcessesAdmin,
+	ReplicationAdmin,
+	SagasAdmin,
+	TransactionsAdmin,
+} from 'flotilla/admin';
+import type { Work } from './contract.ts';
 import { limits } from './limits.ts';
-import type { Survey } from './processes.ts';
 
-const located = {
-	process: z.string().describe('The process that told of it.'),
-	service: z.string(),
-};
-const failures = { attempts: z.int(), error: z.string() };
+type Query<Item> = (options: AdminCallOptions) => Promise<AdminPage<Item>>;
 
-const Reader = z.object({
-	...located,
-	reader: z.string(),
-	waiting: z.int(),
-	oldestAtMs: z.number().optional(),
-	parked: z.int(),
-});
-const ParkedKey = z.object({ ...located, ...failures, reader: z.string(), key: z.string() });
-const Task = z.object({
-	...located,
-	...failures,
-	id: z.string(),
-	command: z.string(),
-	state: z.string(),
-});
-const Job = Task.extend({ sentAtMs: z.number(), dueAtMs: z.number() });
-const Saga = Task.extend({
-	isOpen: z.boolean().describe('False once it has ended.'),
-	beganAtMs: z.number(),
-	changedAtMs: z.number(),
-	wakeAtMs: z.number().optional(),
-});
-const Transaction = z.object({
-	...located,
-	id: z.string(),
-	coordinator: z.string(),
-	ageMs: z.number(),
-});
-const Lock = z.object({
-	...located,
-	name: z.string(),
-	kind: z.string(),
-	holder: z.object({ instance: z.string(), token: z.number(), ttlMs: z.number() }),
-	waiters: z.array(z.object({ instance: z.string() })),
-});
-const Group = z.object({
-	member: z.string().describe('The member whose view this is.'),
-	protocol: z.string(),
-	term: z.number(),
-	leader: z.string().nullable(),
-	decided: z.number(),
-	members: z.array(
-		z.object({
-			name: z.string(),
-			address: z.string(),
-			role: z.string(),
-			behind: z.number().nullable(),
-		}),
-	),
-});
+/** Reads lists of the operator API, and collects what is missing from them. */
+export class Lists {
+	readonly unreachable = new Set<string>();
+	readonly truncated = new Set<string>();
 
-/** A saga with its journal. Input and results stay in the service: they may be personal. */
-export const SagaJournal = Saga.extend({
-	traceId: z.string(),
-	steps: z.array(z.object({ name: z.string(), state: z.string(), atMs: z.number() })),
-});
+	/** Reads the first rows of a list. @param parts Its queries, the most urgent first. */
+	async first<Item>(name: string, ...parts: readonly Query<Item>[]): Promise<Item[]> {
+		const options = { limit: limits.answerRows, timeoutMs: limits.questionMs };
+		const pages = await Promise.all(parts.map((query) => this.#read(name, query, options)));
+		const items = pages.flatMap((page) => page?.items ?? []);
+		if (items.length > limits.answerRows || pages.some((page) => page?.hasMore)) {
+			this.truncated.add(name);
+		}
+		return items.slice(0, limits.answerRows);
+	}
 
-/** Everything that waits, as the processes tell it now. */
-export const Work = z.object({
-	asked: z.int().describe('The number of processes.'),
-	unreachable: z
-		.array(z.string())
-		.describe('The processes whose work is missing, or a part of it.'),
-	readers: z.array(Reader),
-	parked: z.array(ParkedKey),
-	jobs: z.array(Job),
-	sagas: z.array(Saga),
-	transactions: z.array(Transaction).describe('Those in doubt, once for each participant.'),
-	locks: z.array(Lock),
-	groups: z.array(Group),
-});
+	async all<Item>(name: string, query: Query<Item>): Promise<readonly Item[]> {
+		const whole: Query<Item> = (options) => allPages(query, options);
+		return (await this.#read(name, whole, { timeoutMs: limits.questionMs }))?.items ?? [];
+	}
 
-/** Asks all processes. The instances of a service share its database, so their rows count once. */
-export async function readWork(survey: Survey): Promise<z.infer<typeof Work>> {
-	const [readers, parked, jobs, sagas, transactions, locks, groups] = await Promise.all([
-		survey.rows('/events', Reader),
-		survey.rows('/events/parked', ParkedKey),
-		survey.rows('/jobs', Job),
-		survey.rows('/sagas', Saga),
-		survey.rows('/transactions', Transaction),
-		survey.rows('/locks', Lock, 'locks'),
-		survey.rows('/members', Group),
+	/** A list that fails does not hide the others. */
+	async #read<Item>(name: string, query: Query<Item>, options: AdminCallOptions) {
+		try {
+			const page = await query(options);
+			for (const { process, services } of page.failures) {
+				this.unreachable.add(services.join(', ') || (process ?? name));
+			}
+			return page;
+		} catch {
+			this.unreachable.add(name);
+			return undefined;
+		}
+	}
+}
+
+export async function readWork(app: AdminConnection): Promise<Work> {
+	const lists = new Lists();
+	const events = adminClient(EventsAdmin, app);
+	const listJobs = adminClient(JobsAdmin, app).list;
+	const listSagas = adminClient(SagasAdmin, app).list;
+	const [processes, readers, parked, jobs, sagas, transactions, locks, groups] = await Promise.all([
+		lists.all('processes', (page) => adminClient(ProcessesAdmin, app).list({}, page)),
+		lists.all('subscribers', (page) => events.readers({}, page)),
+		lists.first('parked keys', (page) => events.parked({}, page)),
+		lists.first(
+			'jobs',
+			(page) => listJobs({ failing: true }, page),
+			(page) => listJobs({ failing: false }, page),
+		),
+		lists.first(
+			'sagas',
+			(page) => listSagas({ failing: true }, page),
+			(page) => listSagas({ failing: false, open: true }, page),
+			(page) => listSagas({ open: false }, page),
+		),
+		lists.first('transactions', (page) => adminClient(TransactionsAdmin, app).list({}, page)),
+		lists.first('locks', (page) => adminClient(LocksAdmin, app).list({}, page)),
+		lists.all('members', (page) => adminClient(ReplicationAdmin, app).status({}, page)),
 	]);
 	return {
-		asked: survey.asked,
-		unreachable: [...survey.unreachable],
-		readers: distinct(
-			readers.toSorted((a, b) => b.waiting - a.waiting),
-			'service',
-			'reader',
-		),
-		parked: distinct(parked.toSorted(byFailures), 'service', 'reader', 'key'),
-		jobs: distinct(jobs.toSorted(byFailures), 'service', 'id'),
-		sagas: distinct(
-			sagas.toSorted((a, b) => byFailures(a, b) || Number(b.isOpen) - Number(a.isOpen)),
-			'service',
-			'id',
-		),
-		transactions: distinct(transactions, 'service', 'id'),
-		locks: distinct(locks, 'service', 'kind', 'name'),
-		groups,
+		asked: processes.length,
+		unreachable: [...lists.unreachable],
+		truncated: [...lists.truncated],
+		readers: readers.toSorted((a, b) => b.waiting - a.waiting),
+		parked: parked.toSorted(byFailures),
+		jobs: distinct(jobs).toSorted(byFailures),
+		sagas: distinct(sagas),
+		transactions,
+		locks,
+		groups: [...groups],
 	};
 }
+
+/** The connection of a console that knows no process. */
+export const nowhere: AdminConnection = {
+	admin: async () => ({ items: [], hasMore: false, cursor: '', failures: [], isComplete: true }),
+};
 
 function byFailures(a: { readonly attempts: number }, b: { readonly attempts: number }): number {
 	return b.attempts - a.attempts;
 }
 
-function distinct<Row>(rows: readonly Row[], ...key: readonly (keyof Row)[]): Row[] {
-	const byKey = new Map(rows.map((row) => [JSON.stringify(key.map((field) => row[field])), row]));
-	return [...byKey.values()].slice(0, limits.answerRows);
+/** An item may change its state between the queries of one list. */
+function distinct<Row extends Record<'service' | 'id', string>>(rows: readonly Row[]): Row[] {
+	return [...new Map(rows.map((row) => [`${row.service} ${row.id}`, row])).values()];
 }

@@ -18,8 +18,6 @@ export {
 	type FeatureParts,
 	type FeatureTransaction,
 	feature,
-	type OperationsHandler,
-	type OperationsRequest,
 	type ServedCall,
 } from './service/feature.ts';
 export { checkingPeer } from './transport/handlers.ts';

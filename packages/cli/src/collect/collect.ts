@@ -31,7 +31,14 @@ export async function collect(request: CollectRequest): Promise<void> {
 		const opened = new AsyncDisposableStack();
 		const isDevelopment = token === undefined && isLoopback(listener.address.host);
 		opened.use(collector);
-		opened.use(serveConsole(collector, { data, processes: [request.processes], isDevelopment }));
+		opened.use(
+			serveConsole(collector, {
+				data,
+				processes: [request.processes],
+				isDevelopment,
+				hasRemote: true,
+			}),
+		);
 		const text = `The collector runs in process ${processId}, data in ${data}\n\n  OTLP     ${url}\n  Console  ${url}\n`;
 		print(json ? JSON.stringify({ url, processId, data }) : text);
 		return opened;

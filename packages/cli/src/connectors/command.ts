@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { operatorCommand } from '../project/operator-command.ts';
+import { addPaging, operatorCommand } from '../project/operator-command.ts';
 
 /** `flotilla connectors`: shows, retries or drops the messages that inbound connectors have rejected. */
 export function addConnectors(program: Command): void {
@@ -7,7 +7,7 @@ export function addConnectors(program: Command): void {
 	const add = operatorCommand(program, 'connectors', about, () => import('./connectors.ts'));
 	const connector = ['<CONNECTOR>', 'the name of its contract'] as const;
 	const cursor = ['<CURSOR>', "the place of a message, or 'all'"] as const;
-	add('rejected', 'Lists the rejected messages with their errors');
+	addPaging(add('rejected', 'Lists the rejected messages with their errors'));
 	add('retry', "Judges rejected messages again, by today's contract", 'carrier all')
 		.argument(...connector)
 		.argument(...cursor);

@@ -1,32 +1,41 @@
-import { type AskedProcesses, askProcesses } from '../project/operations-port.ts';
+import { adminClient, ConnectorsAdmin } from 'flotilla/admin';
+import { connectTo, type TargetArguments } from '../project/operations-port.ts';
+import { found, type ListArguments, printList } from '../terminal/print-page.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { firstLine, table } from '../terminal/table.ts';
 
-type Row<Field extends string> = Readonly<Record<'service' | 'cursor' | Field, string>>;
-type Decide = (connector: string, cursor: string, asked: AskedProcesses) => Promise<void>;
+type Decide = (connector: string, cursor: string, options: TargetArguments) => Promise<void>;
 
-export async function rejected(asked: AskedProcesses): Promise<void> {
-	const messages = await askProcesses<Row<'error'>>(asked, 'GET /connectors/rejected');
-	printRows(messages, asked.json, () => {
-		if (messages.length === 0) return 'No inbound connector keeps a rejected message.';
-		const rows = messages.map(({ service, cursor, error }) => [service, cursor, firstLine(error)]);
-		return table([['CONNECTOR', 'CURSOR', 'ERROR'], ...rows]);
-	});
+const connectorsOf = (options: TargetArguments) => adminClient(ConnectorsAdmin, connectTo(options));
+
+export async function rejected(options: ListArguments): Promise<void> {
+	const client = connectorsOf(options);
+	await printList(
+		(page) => client.rejected({}, page),
+		options,
+		(messages) => {
+			if (messages.length === 0) return 'No inbound connector keeps a rejected message.';
+			const rows = messages.map(({ service, cursor, error }) => [
+				service,
+				cursor,
+				firstLine(error),
+			]);
+			return table([['CONNECTOR', 'CURSOR', 'ERROR'], ...rows]);
+		},
+	);
 }
 
-export const retry: Decide = deciding('POST /connectors/retry');
-export const drop: Decide = deciding('POST /connectors/drop');
+export const retry: Decide = deciding('retry');
+export const drop: Decide = deciding('drop');
 
-function deciding(route: string): Decide {
-	return async (connector, cursor, asked) => {
+function deciding(action: 'retry' | 'drop'): Decide {
+	return async (connector, cursor, options) => {
 		const missing = `${connector} has no such message here. See \`flotilla connectors rejected\`.`;
-		const decided = await askProcesses<Row<'outcome'>>(
-			asked,
-			route,
-			{ connector, cursor },
+		const decided = found(
+			await connectorsOf(options)[action]({ cursor }, { service: connector }),
 			missing,
 		);
-		printRows(decided, asked.json, () =>
+		printRows(decided, options.json, () =>
 			table([['CURSOR', 'OUTCOME'], ...decided.map((one) => [one.cursor, one.outcome])]),
 		);
 	};

@@ -2,9 +2,9 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { isOwnProcess } from '@flotilla/server/cli';
-import { askOperations, findOperationsPorts } from '../project/operations-port.ts';
+import { connectToPorts, findOperationsPorts } from '../project/operations-port.ts';
+import { CutAdmin, DelayAdmin, FAULT_TTL_MS } from '../up/drill-contracts.ts';
 import { type FleetProcess, replace } from '../up/fleet-process.ts';
-import { CUT_LASTS_MS } from '../up/network-cut.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** A slow process runs for a tenth of each period, like a container with a tenth of a processor. */
@@ -31,8 +31,8 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
 		await using _ = finallyRun('kill', '-CONT', `${first.processId}`);
 		await stop(first, forMs, signal);
 	},
-	cut: renewed('cut'),
-	delay: renewed('delay'),
+	cut: renewed(CutAdmin),
+	delay: renewed(DelayAdmin),
 	slow: async ([first], forMs) => {
 		await using _ = finallyRun('kill', '-CONT', `${first.processId}`);
 		for (const endMs = performance.now() + forMs; performance.now() < endMs; ) {
@@ -57,15 +57,18 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
 };
 
 /** A fault that the process causes itself, as long as it is asked again and again. */
-function renewed(name: 'cut' | 'delay'): Fault {
+function renewed(contract: typeof CutAdmin): Fault {
 	return async ([{ data }], forMs, signal) => {
 		const ports = findOperationsPorts(data).slice(0, 1);
-		const spare = URL.parse(ports[0]?.url ?? '')?.port;
+		const sparedPort = Number(URL.parse(ports[0]?.url ?? '')?.port);
+		// Unlike `adminClient`, this fails if the process was not started by `flotilla up`.
+		const set = (active: boolean) =>
+			connectToPorts(ports).admin(`${contract.name}/set`, { input: { active, sparedPort } });
 		for (const endMs = performance.now() + forMs; performance.now() < endMs && !signal?.aborted; ) {
-			await askOperations(ports, `POST /drill/${name}`, { spare });
-			await setTimeout(Math.max(0, Math.min(CUT_LASTS_MS / 4, endMs - performance.now())));
+			await set(true);
+			await setTimeout(Math.max(0, Math.min(FAULT_TTL_MS / 4, endMs - performance.now())));
 		}
-		await askOperations(ports, `DELETE /drill/${name}`);
+		await set(false);
 	};
 }
 

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { operatorCommand } from '../project/operator-command.ts';
+import { addPaging, operatorCommand } from '../project/operator-command.ts';
 import { wholeNumber } from '../terminal/arguments.ts';
 
 /** `flotilla events`: shows event logs, and retries or drops parked keys. */
@@ -11,18 +11,18 @@ export function addEvents(program: Command): void {
 	}));
 	const count = new Option('--count <N>', 'how many of each log').default(20);
 	const reader = ['<READER>', 'the subscribing service'] as const;
-	add('list', 'Lists the readers of each log and their undelivered events');
+	addPaging(add('list', 'Lists the readers of each log and their undelivered events'));
 	add('tail', 'Prints the newest events', '--count 100', '--key 7f3a --follow')
 		.option('--key <KEY>', 'only events with this ordering key')
 		.addOption(count.argParser(wholeNumber(1, 500)))
 		.option('--follow', 'continue with new events until Ctrl-C');
-	add('projections', 'Lists projections with their lag');
+	addPaging(add('projections', 'Lists projections with their lag'));
 	add(
 		'rebuild',
 		'Builds a projection again beside its tables, then switches to the new ones',
 		'popular',
 	).argument('<PROJECTION>', 'its name, or SERVICE/NAME');
-	add('parked', 'Lists the parked keys, whose first event keeps failing');
+	addPaging(add('parked', 'Lists the parked keys, whose first event keeps failing'));
 	add('retry', 'Retries the events of parked keys now', 'mail', 'mail 7f3a')
 		.argument(...reader)
 		.argument('[KEY]', 'the ordering key (default: all parked keys)');

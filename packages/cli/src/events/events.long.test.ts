@@ -113,7 +113,7 @@ test('`events drop` drops one event, although several processes and logs have th
 		for (const total of [1, 2]) await fleet.client(Orders).place({ id: 'bad', total });
 		await fleet.client(Quotes).place({ id: 'bad', total: 3 });
 		let parked = await events('parked', '--json');
-		while (rowsOf(parked).length < 4) parked = await events('parked', '--json');
+		while (rowsOf(parked).length < 2) parked = await events('parked', '--json');
 
 		const unclear = await events('drop', 'mail', 'bad');
 		assert.match(unclear.stderr, /in the logs of orders, quotes\. Nothing was dropped/);

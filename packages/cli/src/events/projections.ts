@@ -1,11 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
-import {
-	type AskedProcesses,
-	askOperations,
-	askProcesses,
-	findOperationsPorts,
-	type OperationsPort,
-} from '../project/operations-port.ts';
+import { adminClient, allPages, type ProjectionProgress, ProjectionsAdmin } from 'flotilla/admin';
+import { connectTo, type TargetArguments } from '../project/operations-port.ts';
+import { found, type ListArguments, printList } from '../terminal/print-page.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { duration, quantity, rate } from '../terminal/quantity.ts';
 import { firstLine, table } from '../terminal/table.ts';
@@ -13,45 +9,47 @@ import { UsageError } from '../usage-error.ts';
 
 const PROGRESS_EVERY_MS = 1_000;
 
-interface ProjectionProgress {
-	readonly service: string;
-	readonly projection: string;
-	readonly version: number;
-	readonly generation: number;
-	readonly state: 'building' | 'live';
-	readonly lagPositions?: number;
-	readonly lagSeconds?: number;
-	readonly perSecond?: number;
-	readonly secondsLeft?: number;
-	readonly error?: string;
+type Progress = ProjectionProgress & { readonly service: string };
+
+const nameOf = ({ service, projection }: Progress): string => `${service}/${projection}`;
+const projectionsOf = (options: TargetArguments) =>
+	adminClient(ProjectionsAdmin, connectTo(options));
+
+export async function projections(options: ListArguments): Promise<void> {
+	const client = projectionsOf(options);
+	await printList(
+		(page) => client.list({}, page),
+		options,
+		(all) => {
+			if (all.length === 0) return 'No service here has a projection.';
+			const rows = all.map((row) => [
+				nameOf(row),
+				String(row.version),
+				row.state,
+				progressText(row),
+			]);
+			return table([['PROJECTION', 'VERSION', 'STATE', 'PROGRESS'], ...rows]);
+		},
+	);
 }
 
-const nameOf = ({ service, projection }: ProjectionProgress): string => `${service}/${projection}`;
-const idOf = (row: ProjectionProgress): string => `${nameOf(row)} ${row.generation}`;
-
-export async function projections(asked: AskedProcesses): Promise<void> {
-	const answers = await askProcesses<ProjectionProgress>(asked, 'GET /events/projections');
-	// Each instance of a service reports the same projections.
-	const all = [...new Map(answers.map((row) => [idOf(row), row])).values()];
-	printRows(all, asked.json, () => {
-		if (all.length === 0) return 'No service here has a projection.';
-		const rows = all.map((row) => [nameOf(row), String(row.version), row.state, progressText(row)]);
-		return table([['PROJECTION', 'VERSION', 'STATE', 'PROGRESS'], ...rows]);
-	});
-}
-
-export async function rebuild(projection: string, asked: AskedProcesses): Promise<void> {
-	const ports = [await portOf(projection, asked)];
-	const [begun] = await askOperations<ProjectionProgress>(ports, 'POST /events/rebuild', {
-		projection,
-	});
+export async function rebuild(wanted: string, options: TargetArguments): Promise<void> {
+	const client = projectionsOf(options);
+	const { service, projection } = await findProjection(wanted, options);
+	const [begun] = found(await client.rebuild({ projection }, { service }), missing(wanted));
 	for (;;) {
-		const all = await askOperations<ProjectionProgress>(ports, 'GET /events/projections');
-		const row = all.find((one) => begun !== undefined && idOf(one) === idOf(begun));
+		const page = await allPages((next) => client.list({}, next), { service });
+		const row = found(page, missing(wanted)).find(
+			(one) => one.projection === projection && one.generation === begun.generation,
+		);
 		if (row === undefined)
 			throw new UsageError(`Another rebuild of ${projection} has replaced this one.`);
 		const isDone = row.state === 'live';
-		printRows([row], asked.json, () => `${nameOf(row)}: ${isDone ? 'rebuilt' : progressText(row)}`);
+		printRows(
+			[row],
+			options.json,
+			() => `${nameOf(row)}: ${isDone ? 'rebuilt' : progressText(row)}`,
+		);
 		if (isDone) return;
 		if (row.error !== undefined) {
 			process.stderr.write('Queries still read the old tables. The service keeps trying.\n');
@@ -62,22 +60,20 @@ export async function rebuild(projection: string, asked: AskedProcesses): Promis
 	}
 }
 
-/** Finds one process with the projection: its instances share the tables. */
-async function portOf(projection: string, { data }: AskedProcesses): Promise<OperationsPort> {
-	const found = new Map<string, OperationsPort>();
-	for (const port of findOperationsPorts(data)) {
-		for (const row of await askOperations<ProjectionProgress>([port], 'GET /events/projections')) {
-			if (projection === row.projection || projection === nameOf(row)) found.set(nameOf(row), port);
-		}
-	}
-	const [port] = found.values();
-	if (port === undefined)
-		throw new UsageError(
-			`No service here has a projection '${projection}'. See \`flotilla events projections\`.`,
-		);
-	if (found.size > 1)
-		throw new UsageError(`Name one of these projections: ${[...found.keys()].join(', ')}.`);
-	return port;
+/** @param wanted The name of a projection, or `SERVICE/NAME`. */
+async function findProjection(wanted: string, options: TargetArguments): Promise<Progress> {
+	const client = projectionsOf(options);
+	const page = await allPages((next) => client.list({}, next));
+	const items = page.items.filter((row) => wanted === row.projection || wanted === nameOf(row));
+	const matches = found({ ...page, items }, missing(wanted));
+	const names = new Set(matches.map(nameOf));
+	if (names.size > 1)
+		throw new UsageError(`Name one of these projections: ${[...names].join(', ')}.`);
+	return matches[0];
+}
+
+function missing(wanted: string): string {
+	return `No service here has a projection '${wanted}'. See \`flotilla events projections\`.`;
 }
 
 function progressText({
@@ -86,7 +82,7 @@ function progressText({
 	perSecond,
 	secondsLeft = 0,
 	error,
-}: ProjectionProgress): string {
+}: Progress): string {
 	if (error !== undefined) return `stuck: ${firstLine(error)}`;
 	if (lagPositions === 0) return 'up to date';
 	const behind = `${quantity(lagPositions, 'position')} behind`;

@@ -1,66 +1,70 @@
-import { type AskedProcesses, askProcesses } from '../project/operations-port.ts';
+import { adminClient, type JobDetails, type JobSummary, JobsAdmin } from 'flotilla/admin';
+import { connectTo, type TargetArguments } from '../project/operations-port.ts';
+import { found, type ListArguments, printList } from '../terminal/print-page.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { duration } from '../terminal/quantity.ts';
 import { details, firstLine, table } from '../terminal/table.ts';
 
 const DAY_MS = 86_400_000;
 
-interface Job {
-	/** The sending service. */
-	readonly service: string;
-	readonly id: string;
-	readonly command: string;
-	readonly state: 'due' | 'delayed' | 'parked' | 'refused';
-	readonly key?: string;
-	readonly dueAtMs: number;
-	readonly attempts: number;
-	readonly error: string;
-	readonly sentAtMs: number;
-	/** Only in the answer for a single job. */
-	readonly input?: unknown;
-	readonly principal?: { readonly subject: string; readonly tenant?: string };
+const jobsOf = (options: TargetArguments) => adminClient(JobsAdmin, connectTo(options));
+
+export async function list(options: ListArguments & { readonly failing?: boolean }): Promise<void> {
+	const client = jobsOf(options);
+	await printList(
+		(page) => client.list({ failing: options.failing }, page),
+		options,
+		(jobs) => {
+			if (jobs.length === 0) return 'No job waits here.';
+			const rows = jobs
+				.toSorted(byUrgency)
+				.map((job) => [
+					job.id,
+					job.service,
+					job.command,
+					stateOf(job),
+					String(job.attempts),
+					firstLine(job.error),
+				]);
+			return table([['ID', 'FROM', 'COMMAND', 'STATE', 'FAILURES', 'LAST ERROR'], ...rows]);
+		},
+	);
 }
 
-export async function list(asked: AskedProcesses): Promise<void> {
-	const jobs = await askProcesses<Job>(asked, 'GET /jobs');
-	printRows(jobs, asked.json, () => {
-		if (jobs.length === 0) return 'No job waits here.';
-		const rows = jobs.map((job) => [
-			job.id,
-			job.service,
-			job.command,
-			stateOf(job),
-			String(job.attempts),
-			firstLine(job.error),
-		]);
-		return table([['ID', 'FROM', 'COMMAND', 'STATE', 'FAILURES', 'LAST ERROR'], ...rows]);
-	});
+export async function show(id: string, options: TargetArguments): Promise<void> {
+	const jobs = found(await jobsOf(options).show({ id }), missing(id));
+	printRows(jobs, options.json, () => jobs.map(description).join('\n\n'));
 }
 
-export async function show(id: string, asked: AskedProcesses): Promise<void> {
-	const jobs = await ask('GET /jobs/one', id, asked);
-	printRows(jobs, asked.json, () => jobs.map(description).join('\n\n'));
+export async function retry(id: string, options: TargetArguments): Promise<void> {
+	const page = await jobsOf(options).retry({ id });
+	const jobs = found(page, missing(id, ' that waits for a later time or a decision'));
+	printRows(jobs, options.json, () =>
+		jobs.map(({ command }) => `${command} runs again.`).join('\n'),
+	);
 }
 
-export async function retry(id: string, asked: AskedProcesses): Promise<void> {
-	const jobs = await ask('POST /jobs/retry', id, asked);
-	printRows(jobs, asked.json, () => jobs.map(({ command }) => `${command} runs again.`).join('\n'));
-}
-
-export async function drop(id: string, asked: AskedProcesses): Promise<void> {
-	const jobs = await ask('POST /jobs/drop', id, asked);
-	printRows(jobs, asked.json, () =>
+export async function drop(id: string, options: TargetArguments): Promise<void> {
+	const jobs = found(await jobsOf(options).drop({ id }), missing(id));
+	printRows(jobs, options.json, () =>
 		jobs.map((job) => `This job will never run again:\n${description(job)}`).join('\n'),
 	);
 }
 
-function ask(route: string, id: string, asked: AskedProcesses): Promise<readonly Job[]> {
-	const reason = route === 'POST /jobs/retry' ? ' that waits for a later time or a decision' : '';
-	const missing = `There is no job '${id}'${reason} here. See \`flotilla jobs list\`.`;
-	return askProcesses(asked, route, { id }, missing);
+function missing(id: string, condition = ''): string {
+	return `There is no job '${id}'${condition} here. See \`flotilla jobs list\`.`;
 }
 
-function stateOf({ state, dueAtMs }: Job): string {
+/** The jobs that need a decision first, then those that are being retried, then the others as they are due. */
+function byUrgency(left: JobSummary, right: JobSummary): number {
+	const rank = ({ state, attempts }: JobSummary): number => {
+		if (state !== 'due' && state !== 'delayed') return 0;
+		return attempts > 0 ? 1 : 2;
+	};
+	return rank(left) - rank(right) || left.dueAtMs - right.dueAtMs;
+}
+
+function stateOf({ state, dueAtMs }: JobSummary): string {
 	if (state !== 'delayed') return state;
 	const waitMs = Math.max(0, dueAtMs - Date.now());
 	// Far away, the day says more than the hours until then.
@@ -69,7 +73,7 @@ function stateOf({ state, dueAtMs }: Job): string {
 		: `due on ${new Date(dueAtMs).toISOString().slice(0, 10)}`;
 }
 
-function description(job: Job): string {
+function description(job: JobDetails & { readonly service: string }): string {
 	return details({
 		job: job.id,
 		command: job.command,

@@ -1,9 +1,5 @@
-import {
-	askOperations,
-	findOperationsPorts,
-	type OperationsPort,
-} from '../project/operations-port.ts';
-import type { ProcessStatus } from '../status/status.ts';
+import type { ProcessStatus } from 'flotilla/admin';
+import { findOperationsPorts, type OperationsPort, statusOf } from '../project/operations-port.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** The mean use of resources by one process. */
@@ -63,7 +59,7 @@ async function countersOf(data: string | undefined) {
 }
 
 async function ask(port: OperationsPort) {
-	const [status] = await askOperations<ProcessStatus>([port], 'GET /process');
+	const [status] = await statusOf([port]);
 	const atMs = performance.now();
 	const metrics = await (await fetch(`${port.url}/metrics`)).text();
 	const sums = metrics.matchAll(/^db_client_operation_duration_seconds_sum\{.*\} (\S+)$/gm);

@@ -1,6 +1,11 @@
 import { Argument, type Command, Option } from 'commander';
+import { addressOption } from '../project/operator-command.ts';
 
 const DATA = ['--data <DIR>', 'the data folder of the control plane', '.flotilla/mesh'] as const;
+const RUNNING = [
+	'--data <DIR>',
+	'the data directory of the control plane (default: .flotilla/mesh)',
+] as const;
 const FILE = ['[FILE]', 'the module that exports mesh({ ... }) by default', 'mesh.ts'] as const;
 const APP = [
 	'--app <APP>',
@@ -28,6 +33,11 @@ export function addMesh(program: Command): void {
 		.option(...APP)
 		.option(...DATA)
 		.option('--listen <HOST:PORT>', 'where processes reach it', '127.0.0.1:7401')
+		.option(
+			'--operations <HOST:PORT>',
+			'the address for health, metrics and operators, who need FLOTILLA_ADMIN_TOKEN',
+			'127.0.0.1:0',
+		)
 		.option('--certificate-seconds <SECONDS>', 'the life of certificates, 30 to 86400', '86400')
 		.option(
 			'--kubernetes <NAMESPACE>',
@@ -60,28 +70,30 @@ function addOperators(add: Add): void {
 		'flotilla mesh token orders,products',
 	)
 		.argument('<SERVICES>', 'the services that it may run, or gateway')
-		.option(...DATA)
+		.addOption(addressOption())
+		.option(...RUNNING)
 		.action(async (services, options) => (await load()).token(services, options));
 	add(
 		'status',
 		'Lists the processes, their certificates, and the calls between services',
 		'flotilla mesh status',
 	)
-		.option(...DATA)
-		.action(async (options) => (await load()).show('GET /mesh', options));
+		.addOption(addressOption())
+		.option(...RUNNING)
+		.action(async (options) => (await load()).status(options));
 	add('rotate', 'Begins to replace the authority, without a restart', 'flotilla mesh rotate')
-		.option(...DATA)
-		.action(async (options) => (await load()).show('POST /mesh/rotations', options));
+		.addOption(addressOption())
+		.option(...RUNNING)
+		.action(async (options) => (await load()).rotate(options));
 	add(
 		'remove',
 		'Takes a process out of the registry, and ends its renewals',
 		'flotilla mesh remove orders-5f0c2a91be47',
 	)
 		.argument('<PROCESS>', 'its name in flotilla mesh status')
-		.option(...DATA)
-		.action(async (process, options) =>
-			(await load()).show('POST /mesh/removals', options, { process }),
-		);
+		.addOption(addressOption())
+		.option(...RUNNING)
+		.action(async (process, options) => (await load()).remove(process, options));
 }
 
 function addPrograms(add: Add): void {

@@ -1,22 +1,48 @@
 import type { MeshStatus } from '@flotilla/mesh';
-import { type AskedProcesses, askProcesses } from '../project/operations-port.ts';
+import { MeshAdmin, MeshControlAdmin } from '@flotilla/mesh/admin';
+import { type AdminPage, adminClient } from 'flotilla/admin';
+import { connectTo, type TargetArguments } from '../project/operations-port.ts';
+import { found } from '../terminal/print-page.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { duration } from '../terminal/quantity.ts';
 import { table } from '../terminal/table.ts';
 
-export async function token(services: string, asked: AskedProcesses): Promise<void> {
-	const rows = await askProcesses<{ token: string }>(asked, 'POST /mesh/tokens', { services });
-	printRows(rows, asked.json, () => rows.map((row) => row.token).join('\n'));
+const NO_CONTROL_PLANE = 'This process is not the control plane of a mesh.';
+
+/** The data directory of the control plane has a default, which must not hide an address. */
+function connect({ address, data }: TargetArguments) {
+	const isRemote = address !== undefined || Boolean(process.env.FLOTILLA_ADMIN_ADDRESS);
+	if (data !== undefined) return connectTo({ data });
+	return connectTo(isRemote ? { ...(address && { address }) } : { data: '.flotilla/mesh' });
 }
 
-/** Sends a request whose answer is the state of the mesh, and prints that. */
-export async function show(
-	route: string,
-	asked: AskedProcesses,
-	query?: Readonly<Record<string, string>>,
-): Promise<void> {
-	const rows = (await askProcesses<MeshStatus>(asked, route, query)).slice(0, 1);
-	printRows(rows, asked.json, () => rows.map(textOf).join(''));
+const controlOf = (options: TargetArguments) => adminClient(MeshControlAdmin, connect(options));
+
+export async function token(services: string, options: TargetArguments): Promise<void> {
+	const page = await controlOf(options).token({ services: services.split(',') });
+	const rows = found(page, NO_CONTROL_PLANE);
+	printRows(rows, options.json, () => rows.map((row) => row.token).join('\n'));
+}
+
+export async function status(options: TargetArguments): Promise<void> {
+	print(
+		await adminClient(MeshAdmin, connect(options)).status({}),
+		options,
+		'This app is not in a mesh.',
+	);
+}
+
+export async function rotate(options: TargetArguments): Promise<void> {
+	print(await controlOf(options).rotate({}), options, NO_CONTROL_PLANE);
+}
+
+export async function remove(process: string, options: TargetArguments): Promise<void> {
+	print(await controlOf(options).remove({ process }), options, NO_CONTROL_PLANE);
+}
+
+function print(page: AdminPage<MeshStatus>, { json }: TargetArguments, missing: string): void {
+	const [mesh] = found(page, missing);
+	printRows([mesh], json, () => textOf(mesh));
 }
 
 function textOf({

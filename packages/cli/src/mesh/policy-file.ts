@@ -15,6 +15,7 @@ interface Options {
 interface ServeOptions extends Options {
 	readonly data: string;
 	readonly listen: string;
+	readonly operations: string;
 	readonly certificateSeconds: string;
 	readonly kubernetes?: string;
 }
@@ -22,6 +23,8 @@ interface ServeOptions extends Options {
 /** Runs a control plane until the process is asked to stop. */
 export async function serve(file: string, options: ServeOptions): Promise<void> {
 	const listen = addressIn('--listen', options.listen);
+	const operations = addressIn('--operations', options.operations);
+	const adminToken = process.env.FLOTILLA_ADMIN_TOKEN;
 	const dataDir = resolve(options.data);
 	const version = fileVersion(file);
 	const policy = await loadPolicy(file);
@@ -32,7 +35,15 @@ export async function serve(file: string, options: ServeOptions): Promise<void> 
 		const kubernetes =
 			options.kubernetes === undefined ? undefined : { namespace: options.kubernetes };
 		const plane = opened.use(
-			await serveMesh(policy, { dataDir, listen, contracts, certificateMs, kubernetes }),
+			await serveMesh(policy, {
+				dataDir,
+				listen,
+				contracts,
+				certificateMs,
+				kubernetes,
+				operations,
+				...(adminToken && { adminToken }),
+			}),
 		);
 		const watched = opened.use(new WatchedFiles());
 		watched.use(resolve(file), version);

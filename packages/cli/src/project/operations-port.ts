@@ -1,23 +1,72 @@
 import { join, resolve } from 'node:path';
 import { foldersIn, isOwnProcess, readOwn, upwards } from '@flotilla/server/cli';
+import {
+	type AdminConnection,
+	type AdminEndpoint,
+	adminClient,
+	allPages,
+	connectAdmin,
+	describeFailure,
+	localEndpoints,
+	ProcessesAdmin,
+	type ProcessStatus,
+} from 'flotilla/admin';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** The operations port of a local process, and its token. */
 export interface OperationsPort {
 	readonly data: string;
+	readonly app: string;
 	readonly url: string;
 	readonly token: string;
 }
 
-/** A process that answers this late is frozen, or very busy. */
-const ANSWER_MS = 10_000;
-
-/** Which processes a command asks, and how it prints their answers. */
-export interface AskedProcesses {
-	/** The data folder of one process or of a fleet, instead of all that run here. */
+/** The options that select a running app, and the format of the output. */
+export interface TargetArguments {
+	/** The operations port of any process of the app. */
+	readonly address?: string;
+	/** The data directory of one process or of a fleet, instead of all that run here. */
 	readonly data?: string;
 	readonly json?: boolean;
+}
+
+/**
+ * Connects to the app that a command names. By default that is the one at `FLOTILLA_ADMIN_ADDRESS`, in `FLOTILLA_DATA`
+ * (as in a container), or in this directory.
+ *
+ * @throws {UsageError} No process runs there, or the token for an address is missing.
+ */
+export function connectTo({ address, data }: TargetArguments): AdminConnection {
+	const { FLOTILLA_ADMIN_ADDRESS, FLOTILLA_DATA } = process.env;
+	const url = address ?? (data === undefined ? FLOTILLA_ADMIN_ADDRESS || undefined : undefined);
+	if (url !== undefined) return connectAdmin(remoteEndpoint(url));
+	return connectAdmin(localEndpoints(findOperationsPorts(data ?? (FLOTILLA_DATA || undefined))));
+}
+
+/** @throws {UsageError} `FLOTILLA_ADMIN_TOKEN` is not set. */
+export function remoteEndpoint(url: string): AdminEndpoint {
+	const token = process.env.FLOTILLA_ADMIN_TOKEN;
+	if (token) return { url, token };
+	throw new UsageError('An address needs the operator token of the app. Set FLOTILLA_ADMIN_TOKEN.');
+}
+
+/** Connects to exactly these processes, which forward nothing. */
+export function connectToPorts(ports: readonly OperationsPort[]): AdminConnection {
+	return connectAdmin(localEndpoints(ports).map((endpoint) => ({ ...endpoint, forward: false })));
+}
+
+/** Asks exactly these processes for their status. @throws {UsageError} One does not respond. */
+export async function statusOf(
+	ports: readonly OperationsPort[],
+): Promise<readonly ProcessStatus[]> {
+	const { list } = adminClient(ProcessesAdmin, connectToPorts(ports));
+	const {
+		items,
+		failures: [failure],
+	} = await allPages((page) => list({}, page));
+	if (failure !== undefined) throw new UsageError(describeFailure(failure));
+	return items;
 }
 
 /**
@@ -41,72 +90,16 @@ export function findOperationsPorts(data: string | undefined): readonly Operatio
 	}
 	const place = shownPath(process.cwd());
 	throw new UsageError(
-		`No app is running in ${place}. Start it, or name the data folder of the process with --data.`,
+		`No app is running in ${place}. Start it, or name it with --address or --data.`,
 	);
-}
-
-/**
- * Sends a request to each port and concatenates the returned rows.
- *
- * @param route Such as `GET /events`.
- * @throws {UsageError} A process does not respond, or refuses the request.
- */
-export async function askOperations<Row>(
-	ports: readonly OperationsPort[],
-	route: string,
-	query: Readonly<Record<string, string | undefined>> = {},
-	body: string | null = null,
-): Promise<readonly Row[]> {
-	const [method = '', path = ''] = route.split(' ');
-	const given = Object.entries(query).filter(([, value]) => value !== undefined);
-	const search = new URLSearchParams(given as [string, string][]);
-	const answers = ports.map(async ({ url, token, data }) => {
-		const headers = { authorization: `Bearer ${token}` };
-		let response: Response;
-		try {
-			response = await fetch(`${url}${path}?${search}`, {
-				method,
-				headers,
-				body,
-				signal: AbortSignal.timeout(ANSWER_MS),
-			});
-		} catch (error) {
-			const { cause = error } = error as Error;
-			const reason = (cause as Error).message;
-			throw new UsageError(`The process on ${shownPath(data)} does not answer: ${reason}.`);
-		}
-		const answer = (await response.json()) as readonly Row[] & { readonly error: string };
-		// The process does not use the feature that serves this route.
-		if (response.status === 404) return [];
-		if (!response.ok) throw new UsageError(answer.error);
-		return answer;
-	});
-	return (await Promise.all(answers)).flat();
-}
-
-/**
- * Sends a request to the processes that a command asks, and returns their rows.
- *
- * @param missing The error when there are no rows; when absent, none are an answer, too.
- * @throws {UsageError} Like `askOperations`.
- */
-export async function askProcesses<Row>(
-	{ data }: AskedProcesses,
-	route: string,
-	query?: Readonly<Record<string, string | undefined>>,
-	missing?: string,
-): Promise<readonly Row[]> {
-	const rows = await askOperations<Row>(findOperationsPorts(data), route, query);
-	if (rows.length === 0 && missing !== undefined) throw new UsageError(missing);
-	return rows;
 }
 
 function readPort(data: string): OperationsPort | undefined {
 	try {
 		const text = readOwn(data, 'operations.json');
-		const { url, token, processId } = JSON.parse(text) as Readonly<Record<string, unknown>>;
+		const { app, url, token, processId } = JSON.parse(text) as Readonly<Record<string, unknown>>;
 		if (typeof url !== 'string' || typeof token !== 'string') return undefined;
-		return isOwnProcess(Number(processId)) ? { data, url, token } : undefined;
+		return isOwnProcess(Number(processId)) ? { data, app: String(app), url, token } : undefined;
 	} catch {
 		return undefined;
 	}

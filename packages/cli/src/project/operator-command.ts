@@ -1,21 +1,42 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
+import { wholeNumber } from '../terminal/arguments.ts';
 
-type Ask = (...given: never[]) => Promise<void>;
+type Action = (...given: never[]) => Promise<void>;
 
-/** Adds the options for the processes that a command asks, and for the format of their answers. */
-export function askingProcesses(command: Command): Command {
+export function addressOption(): Option {
+	return new Option(
+		'--address <ADDRESS>',
+		'the operations port of any process of the app, as HOST:PORT or URL (default: FLOTILLA_ADMIN_ADDRESS); needs FLOTILLA_ADMIN_TOKEN',
+	).conflicts('data');
+}
+
+/** Adds the options that select a running app, and `--json`. */
+export function addTarget(command: Command): Command {
 	return command
-		.option('--data <DIR>', 'the data folder of a process or a fleet (default: all that run here)')
-		.option('--json', 'JSON: an object in each line');
+		.addOption(addressOption())
+		.option(
+			'--data <DIR>',
+			'the data directory of a local app (default: the apps running in this directory)',
+		)
+		.option('--json', 'print one JSON object per line');
+}
+
+/** Adds the options of a command that prints a list. */
+export function addPaging(command: Command): Command {
+	return command
+		.option('--service <NAME>', 'only this service')
+		.option('--limit <N>', 'the number of items per page (default: 1000)', wholeNumber(1, 1_000))
+		.option('--cursor <CURSOR>', 'continue after the page that printed this cursor')
+		.option('--all', 'print all pages');
 }
 
 /**
- * Adds a command whose own commands ask the processes that run here, such as `flotilla jobs`.
+ * Adds a command whose subcommands call the operator API, such as `flotilla jobs`.
  *
  * @param load Imports the functions behind them, by name. Each takes the arguments, then the options.
  * @returns A function that adds one of them. The examples contain only what follows its name.
  */
-export function operatorCommand<Functions extends Readonly<Record<string, Ask>>>(
+export function operatorCommand<Functions extends Readonly<Record<string, Action>>>(
 	program: Command,
 	name: string,
 	description: string,
@@ -26,7 +47,7 @@ export function operatorCommand<Functions extends Readonly<Record<string, Ask>>>
 		const lines = (examples.length === 0 ? [''] : examples).map((example) =>
 			`  flotilla ${name} ${own} ${example}`.trimEnd(),
 		);
-		return askingProcesses(parent.command(own).description(about))
+		return addTarget(parent.command(own).description(about))
 			.addHelpText('after', `\nExamples:\n${lines.join('\n')}`)
 			.action(async (...given) => (await load())[own]?.(...(given as never[])));
 	};

@@ -1,76 +1,79 @@
-import { type AskedProcesses, askProcesses } from '../project/operations-port.ts';
+import {
+	adminClient,
+	type SagaDetails,
+	type SagaFilter,
+	type SagaSummary,
+	SagasAdmin,
+} from 'flotilla/admin';
+import { connectTo, type TargetArguments } from '../project/operations-port.ts';
+import { found, type ListArguments, printList } from '../terminal/print-page.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { duration } from '../terminal/quantity.ts';
 import { details, firstLine, table } from '../terminal/table.ts';
 
-interface Saga {
-	readonly service: string;
-	readonly id: string;
-	readonly command: string;
-	/** `running`, `waiting`, `compensating`, `blocked`, `answered`, `compensated`, or the code of a declared error. */
-	readonly state: string;
-	readonly attempts: number;
-	readonly error: string;
-	readonly beganAtMs: number;
-	readonly changedAtMs: number;
-	/** Only in the answer for a single saga. */
-	readonly input?: unknown;
-	readonly principal?: { readonly subject: string; readonly tenant?: string };
-	readonly steps?: readonly Step[];
+const sagasOf = (options: TargetArguments) => adminClient(SagasAdmin, connectTo(options));
+
+export async function list(options: ListArguments & SagaFilter): Promise<void> {
+	const client = sagasOf(options);
+	const { open, failing } = options;
+	await printList(
+		(page) => client.list({ open, failing }, page),
+		options,
+		(sagas) => {
+			if (sagas.length === 0) return 'There are no sagas here.';
+			const rows = sagas
+				.toSorted(byUrgency)
+				.map(({ id, command, state, attempts, error, beganAtMs }) => [
+					id,
+					command,
+					state,
+					`${duration(Date.now() - beganAtMs)} ago`,
+					String(attempts),
+					firstLine(error),
+				]);
+			return table([['ID', 'COMMAND', 'STATE', 'BEGAN', 'FAILURES', 'LAST ERROR'], ...rows]);
+		},
+	);
 }
 
-interface Step {
-	readonly name: string;
-	readonly state: string;
-	readonly atMs: number;
-	readonly result?: unknown;
+export async function show(id: string, options: TargetArguments): Promise<void> {
+	const sagas = found(await sagasOf(options).show({ id }), missing(id));
+	printRows(sagas, options.json, () => sagas.map(description).join('\n\n'));
 }
 
-export async function list(asked: AskedProcesses): Promise<void> {
-	const sagas = await askProcesses<Saga>(asked, 'GET /sagas');
-	printRows(sagas, asked.json, () => {
-		if (sagas.length === 0) return 'There are no sagas here.';
-		const rows = sagas.map(({ id, command, state, attempts, error, beganAtMs }) => [
-			id,
-			command,
-			state,
-			`${duration(Date.now() - beganAtMs)} ago`,
-			String(attempts),
-			firstLine(error),
-		]);
-		return table([['ID', 'COMMAND', 'STATE', 'BEGAN', 'FAILURES', 'LAST ERROR'], ...rows]);
-	});
+export async function retry(id: string, options: TargetArguments): Promise<void> {
+	const sagas = found(
+		await sagasOf(options).retry({ id }),
+		missing(id, ' that is blocked or fails'),
+	);
+	printRows(sagas, options.json, () =>
+		sagas.map(({ command }) => `${command} goes on.`).join('\n'),
+	);
 }
 
-export async function show(id: string, asked: AskedProcesses): Promise<void> {
-	const sagas = await ask('GET /sagas/one', id, asked);
-	printRows(sagas, asked.json, () => sagas.map(description).join('\n\n'));
-}
-
-export async function retry(id: string, asked: AskedProcesses): Promise<void> {
-	const sagas = await ask('POST /sagas/retry', id, asked, ' that is blocked or fails');
-	printRows(sagas, asked.json, () => sagas.map(({ command }) => `${command} goes on.`).join('\n'));
-}
-
-export async function compensate(id: string, asked: AskedProcesses): Promise<void> {
-	const sagas = await ask('POST /sagas/compensate', id, asked, ' that goes forward');
-	printRows(sagas, asked.json, () =>
+export async function compensate(id: string, options: TargetArguments): Promise<void> {
+	const sagas = found(await sagasOf(options).compensate({ id }), missing(id, ' that goes forward'));
+	printRows(sagas, options.json, () =>
 		sagas.map(({ command }) => `${command} is being compensated.`).join('\n'),
 	);
 }
 
-function ask(
-	route: string,
-	id: string,
-	asked: AskedProcesses,
-	condition = '',
-): Promise<readonly Saga[]> {
-	const missing = `There is no saga '${id}'${condition} here. See \`flotilla sagas list\`.`;
-	return askProcesses(asked, route, { id }, missing);
+function missing(id: string, condition = ''): string {
+	return `There is no saga '${id}'${condition} here. See \`flotilla sagas list\`.`;
 }
 
-function description(saga: Saga): string {
-	const { id, command, input, service, principal, state, attempts, error, steps = [] } = saga;
+/** The sagas that need a decision first, then those that are being retried, then the open ones. */
+function byUrgency(left: SagaSummary, right: SagaSummary): number {
+	const rank = ({ state, isOpen, attempts }: SagaSummary): number => {
+		if (state === 'blocked') return 0;
+		if (!isOpen) return 3;
+		return attempts > 0 ? 1 : 2;
+	};
+	return rank(left) - rank(right);
+}
+
+function description(saga: SagaDetails & { readonly service: string }): string {
+	const { id, command, input, service, principal, state, attempts, error, steps } = saga;
 	const about = details({
 		saga: id,
 		command,

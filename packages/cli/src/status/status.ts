@@ -1,75 +1,48 @@
 import {
-	type AskedProcesses,
-	askOperations,
-	findOperationsPorts,
-} from '../project/operations-port.ts';
+	adminClient,
+	allPages,
+	describeFailure,
+	EventsAdmin,
+	ProcessesAdmin,
+	type ProcessStatus,
+	type ReaderStatus,
+} from 'flotilla/admin';
+import { connectTo, type TargetArguments } from '../project/operations-port.ts';
+import { reportFailures } from '../terminal/print-page.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { duration, quantity } from '../terminal/quantity.ts';
 import { table } from '../terminal/table.ts';
 
-/** A process, as its operations port describes it. */
-export interface ProcessStatus {
-	readonly app: string;
-	readonly instance: string;
-	readonly processId: number;
-	/** Its services with their major versions. */
-	readonly serves: readonly string[];
-	readonly startedAtMs: number;
-	/** Where other processes reach it, `127.0.0.1:7400`; `null` if it only calls. */
-	readonly endpoint: string | null;
-	/** How long its event loop has been busy since the start. */
-	readonly busyMs: number;
-	/** The CPU time of all its threads since the start. */
-	readonly cpuMs: number;
-	readonly residentBytes: number;
-	readonly links: readonly {
-		readonly service: string;
-		readonly endpoint: string;
-		readonly instance: string | null;
-		readonly breaker: 'closed' | 'open' | 'half-open';
-		readonly lastFailure: string | null;
-	}[];
-}
-
-/** A subscriber of a service, as the process of that service describes it. */
-export interface ReaderStatus {
-	readonly service: string;
-	readonly reader: string;
-	readonly waiting: number;
-	readonly oldestAtMs?: number;
-}
-
-export async function status({ data, json }: AskedProcesses): Promise<void> {
-	const ports = findOperationsPorts(data);
-	const silent: string[] = [];
-	/** A process that does not answer is what the operator looks for, so it hides no other. */
-	const ask = async <Row>(route: string): Promise<readonly Row[]> => {
-		const answers = await Promise.allSettled(
-			ports.map((port) => askOperations<Row>([port], route)),
-		);
-		return answers.flatMap((answer) => {
-			if (answer.status === 'fulfilled') return answer.value;
-			silent.push((answer.reason as Error).message);
-			return [];
-		});
-	};
+export async function status(options: TargetArguments): Promise<void> {
+	const app = connectTo(options);
 	const [processes, readers] = await Promise.all([
-		ask<ProcessStatus>('GET /process'),
-		ask<ReaderStatus>('GET /events'),
+		allPages((page) => adminClient(ProcessesAdmin, app).list({}, page)),
+		// The processes are worth showing even while all databases are unavailable.
+		allPages((page) => adminClient(EventsAdmin, app).readers({}, page)).catch(
+			(error: Error) => error,
+		),
 	]);
-	const unanswered = [...new Set(silent)];
-	const rows = processes.map(({ app, processId, serves, startedAtMs }) => [
-		app,
-		String(processId),
-		duration(Date.now() - startedAtMs),
-		serves.join(', ') || 'the gateway',
+	const rows = processes.items
+		.toSorted((left, right) => String(left.serves).localeCompare(String(right.serves)))
+		.map(({ app: name, processId, startedAtMs, serves, instance }) => [
+			name,
+			String(processId),
+			duration(Date.now() - startedAtMs),
+			serves.join(', ') || 'the gateway',
+			instance,
+		]);
+	const problems = new Set([
+		...processes.failures.map(describeFailure),
+		...processes.items.flatMap(brokenLinks),
+		...(readers instanceof Error
+			? [`The event backlog is unknown. ${readers.message}`]
+			: [...readers.failures.map(describeFailure), ...readers.items.flatMap(backlog)]),
 	]);
-	const problems = [...unanswered, ...processes.flatMap(brokenLinks), ...readers.flatMap(backlog)];
-	const all = table([['APP', 'PROCESS', 'SINCE', 'RUNS'], ...rows]);
-	printRows(processes, json, () =>
-		[all, ...(problems.length === 0 ? [] : ['', ...problems])].join('\n'),
+	const all = table([['APP', 'PROCESS', 'SINCE', 'RUNS', 'INSTANCE'], ...rows]);
+	printRows(processes.items, options.json, () =>
+		[all, ...(problems.size === 0 ? [] : ['', ...problems])].join('\n'),
 	);
-	if (json) for (const one of unanswered) console.error(one);
+	if (options.json) reportFailures(processes);
 }
 
 function brokenLinks({ processId, links }: ProcessStatus): readonly string[] {
@@ -82,7 +55,12 @@ function brokenLinks({ processId, links }: ProcessStatus): readonly string[] {
 		});
 }
 
-function backlog({ service, reader, waiting, oldestAtMs }: ReaderStatus): readonly string[] {
+function backlog({
+	service,
+	reader,
+	waiting,
+	oldestAtMs,
+}: ReaderStatus & { readonly service: string }): readonly string[] {
 	if (waiting === 0) return [];
 	const since =
 		oldestAtMs === undefined ? '' : `, the oldest for ${duration(Date.now() - oldestAtMs)}`;

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { contract } from 'flotilla';
 import { openApiDocument } from 'flotilla/gateway';
@@ -19,17 +20,56 @@ const Shop = contract('shop', { version: 1, queries: { get: { http: 'GET /a', au
 test('no command prints the control characters of a process, a gateway or a file', () =>
 	inFolder({}, async (folder) => {
 		const text = 'evil\u001b]52;c;aWQK\u0007\u009b2J\u202e\r';
-		const link = { service: '', endpoint: '', instance: null, lastFailure: text };
-		const saga = { id: '1', command: '', state: '', beganAtMs: 0, error: text };
-		const answers: Readonly<Record<string, unknown>> = {
-			'/process': [{ app: '', serves: [], startedAtMs: 0, links: [link] }],
-			'/events': [],
-			'/sagas/one': [saga],
-			'/openapi.json': openApiDocument({ title: '', version: '1', contracts: [Shop] }),
+		const link = {
+			service: '',
+			endpoint: '',
+			instance: null,
+			breaker: 'open',
+			lastFailure: text,
+		} as const;
+		const counters = { processId: 0, startedAtMs: 0, busyMs: 0, cpuMs: 0, residentBytes: 0 };
+		const times = { attempts: 0, beganAtMs: 0, changedAtMs: 0 };
+		const items: Readonly<Record<string, object>> = {
+			'processes/list': {
+				app: '',
+				instance: '',
+				serves: [],
+				endpoint: null,
+				...counters,
+				links: [link],
+			},
+			'sagas/show': {
+				id: '1',
+				command: '',
+				state: '',
+				isOpen: true,
+				traceId: '',
+				steps: [],
+				...times,
+				error: text,
+			},
 		};
-		await using server = createServer((request, response) => {
-			const answer = answers[request.url?.split('?')[0] ?? ''];
-			response.writeHead(answer ? 200 : 400).end(JSON.stringify(answer ?? { error: text }));
+		const sources = [{ id: '', service: '', isShared: false }];
+		const offer = {
+			kind: 'query',
+			scope: 'service',
+			requiresService: false,
+			timeoutMs: 9_000,
+			sources,
+		};
+		const processes = [{ app: '', instance: '', services: [], expected: [], via: [], offer }];
+		const answerTo = async (request: IncomingMessage): Promise<unknown> => {
+			if (request.url === '/openapi.json')
+				return openApiDocument({ title: '', version: '1', contracts: [Shop] });
+			if (request.url === '/admin/survey') return { processes, failures: [] };
+			if (request.url !== '/admin/run') return undefined;
+			const item = items[((await json(request)) as { operation: string }).operation];
+			return item && { entries: [{ key: [], item }], hasMore: false };
+		};
+		const error = { code: 'FLOTILLA_UNAVAILABLE', effect: 'none', message: text };
+		await using server = createServer(async (request, response) => {
+			const answer = await answerTo(request);
+			response.writeHead(answer ? 200 : 400).end(JSON.stringify(answer ?? error));
 		});
 		await once(server.listen(0, '127.0.0.1'), 'listening');
 		const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -1,12 +1,12 @@
 import { Argument, type Command } from 'commander';
-import { operatorCommand } from '../project/operator-command.ts';
+import { addPaging, operatorCommand } from '../project/operator-command.ts';
 
 /** `flotilla transactions`: shows prepared transactions of several services, and decides about them. */
 export function addTransactions(program: Command): void {
 	const about = 'Shows transactions of several services that are in doubt, and ends them';
 	const add = operatorCommand(program, 'transactions', about, () => import('./transactions.ts'));
 	const outcome = new Argument('<OUTCOME>', 'the outcome if no coordinator answers');
-	add('list', 'Lists the prepared transactions that wait for their coordinator');
+	addPaging(add('list', 'Lists the prepared transactions that wait for their coordinator'));
 	add(
 		'decide',
 		'Ends a transaction as its coordinator says, or as you say if that is lost',

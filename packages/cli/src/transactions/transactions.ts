@@ -1,41 +1,49 @@
-import { type AskedProcesses, askProcesses } from '../project/operations-port.ts';
-import { printRows } from '../terminal/print-rows.ts';
+import { adminClient, type TransactionDecision, TransactionsAdmin } from 'flotilla/admin';
+import { connectTo, type TargetArguments } from '../project/operations-port.ts';
+import { type ListArguments, printList, printPage } from '../terminal/print-page.ts';
 import { duration } from '../terminal/quantity.ts';
 import { table } from '../terminal/table.ts';
+import { UsageError } from '../usage-error.ts';
 
-interface Transaction {
-	readonly id: string;
-	/** The service that has prepared its changes. */
-	readonly service: string;
-	/** The service that decides. */
-	readonly coordinator: string;
-	readonly ageMs: number;
+const transactionsOf = (options: TargetArguments) =>
+	adminClient(TransactionsAdmin, connectTo(options));
+
+export async function list(options: ListArguments): Promise<void> {
+	const client = transactionsOf(options);
+	await printList(
+		(page) => client.list({}, page),
+		options,
+		(all) => {
+			if (all.length === 0) return 'No transaction is in doubt here.';
+			const rows = all.map((one) => [one.id, one.service, one.coordinator, duration(one.ageMs)]);
+			return table([['ID', 'PREPARED BY', 'COORDINATOR', 'AGE'], ...rows]);
+		},
+	);
 }
 
-interface Decided extends Transaction {
-	readonly outcome: 'commit' | 'abort' | 'undecided';
-	/** Whether no coordinator has answered. */
-	readonly isForced: boolean;
+export async function decide(
+	id: string,
+	outcome: 'commit' | 'abort',
+	options: TargetArguments,
+): Promise<void> {
+	const page = await transactionsOf(options).decide({ id, outcome });
+	if (page.items.length === 0 && page.isComplete) {
+		throw new UsageError(
+			`No transaction '${id}' is in doubt here. See \`flotilla transactions list\`.`,
+		);
+	}
+	printPage(page, options, (decided) => decided.map(decisionText).join('\n'));
 }
 
-export async function list(asked: AskedProcesses): Promise<void> {
-	const found = await askProcesses<Transaction>(asked, 'GET /transactions');
-	printRows(found, asked.json, () => {
-		if (found.length === 0) return 'No transaction is in doubt here.';
-		const rows = found.map((one) => [one.id, one.service, one.coordinator, duration(one.ageMs)]);
-		return table([['ID', 'PREPARED BY', 'COORDINATOR', 'AGE'], ...rows]);
-	});
-}
-
-export async function decide(id: string, outcome: string, asked: AskedProcesses): Promise<void> {
-	const missing = `No transaction '${id}' is in doubt here. See \`flotilla transactions list\`.`;
-	const query = { id, outcome };
-	const decided = await askProcesses<Decided>(asked, 'POST /transactions/decide', query, missing);
-	printRows(decided, asked.json, () => decided.map(told).join('\n'));
-}
-
-function told({ id, service, coordinator, outcome, isForced }: Decided): string {
-	if (outcome === 'undecided') return `${coordinator} works on ${id}: ${service} waits on.`;
+function decisionText({
+	id,
+	service,
+	coordinator,
+	outcome,
+	isForced,
+}: TransactionDecision & { readonly service: string }): string {
+	if (outcome === 'undecided')
+		return `${id} is still in progress at ${coordinator}; ${service} keeps waiting.`;
 	const done = outcome === 'commit' ? 'committed' : 'aborted';
 	if (!isForced) return `${service} has ${done} ${id}, as ${coordinator} has decided.`;
 	return `${service} has ${done} ${id}. No instance of ${coordinator} answered, so compare the data of all its participants.`;

@@ -1,8 +1,8 @@
 import { setTimeout as after } from 'node:timers/promises';
 import { Autoscaler, type Load, type ScalingDecision } from '@flotilla/protocols';
 import type { ProcessGroup } from '@flotilla/server/project';
-import { askOperations, findOperationsPorts } from '../project/operations-port.ts';
-import type { ProcessStatus, ReaderStatus } from '../status/status.ts';
+import { adminClient, allPages, EventsAdmin, type ReaderStatus } from 'flotilla/admin';
+import { connectToPorts, findOperationsPorts, statusOf } from '../project/operations-port.ts';
 import type { Planned } from './plan.ts';
 import type { Processes } from './processes.ts';
 
@@ -64,12 +64,13 @@ export class Autoscaling implements Disposable {
 	async #ask(planned: Planned): Promise<readonly [Planned, Told][]> {
 		try {
 			const ports = findOperationsPorts(this.#parts.dataOf(planned));
-			const threads = await inTime(askOperations<ProcessStatus>(ports, 'GET /process'));
+			const threads = await inTime(statusOf(ports));
 			const atMs = performance.now();
 			if (threads === undefined) return [[planned, { atMs }]];
 			if (threads.length < planned.group.cpus) return [];
 			const busyMs = threads.reduce((sum, one) => sum + one.busyMs, 0) / threads.length;
-			const readers = await inTime(askOperations<ReaderStatus>(ports.slice(0, 1), 'GET /events'));
+			const events = adminClient(EventsAdmin, connectToPorts(ports.slice(0, 1)));
+			const readers = (await inTime(allPages((page) => events.readers({}, page))))?.items;
 			return [[planned, { atMs, processId: threads[0]?.processId, busyMs, readers }]];
 		} catch {
 			// It does not run now.

@@ -1,7 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import type { Feature } from 'flotilla';
 import { type FeatureInstance, feature } from 'flotilla/feature';
-import { CUT_LASTS_MS } from './network-cut.ts';
 
 const DELAY_MS = 500;
 
@@ -10,13 +9,22 @@ export const callDelay: Feature = feature({ name: 'callDelay', create });
 
 function create(): FeatureInstance {
 	let untilMs = 0;
-	const delayFor = (ms: number) => async () => {
-		untilMs = performance.now() + ms;
-		return [];
-	};
 	return {
 		middleware: (_, next) =>
 			performance.now() < untilMs ? setTimeout(DELAY_MS).then(next) : next(),
-		operations: { 'POST /drill/delay': delayFor(CUT_LASTS_MS), 'DELETE /drill/delay': delayFor(0) },
+		admin: async () => {
+			const [{ administer }, { DelayAdmin, FAULT_TTL_MS }] = await Promise.all([
+				import('flotilla/admin'),
+				import('./drill-contracts.ts'),
+			]);
+			return administer(DelayAdmin, {
+				commands: {
+					set: ({ active }) => {
+						untilMs = active ? performance.now() + FAULT_TTL_MS : 0;
+						return { active };
+					},
+				},
+			});
+		},
 	};
 }

@@ -1,10 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
-import {
-	askOperations,
-	findOperationsPorts,
-	type OperationsPort,
-} from '../project/operations-port.ts';
-import type { ProcessStatus } from '../status/status.ts';
+import type { ProcessStatus } from 'flotilla/admin';
+import { findOperationsPorts, type OperationsPort, statusOf } from '../project/operations-port.ts';
 import { UsageError } from '../usage-error.ts';
 
 const LOOK_EVERY_MS = 100;
@@ -85,7 +81,7 @@ async function isKnown(
 ): Promise<boolean> {
 	// A registry may have another name for the host.
 	const port = endpoint?.slice(endpoint.lastIndexOf(':')) ?? '';
-	const callers = await askOperations<ProcessStatus>(findOperationsPorts(fleet), 'GET /process');
+	const callers = await statusOf(findOperationsPorts(fleet));
 	return callers.every(({ links }) => {
 		const known = links.filter(({ service }) => serves.includes(service));
 		return known.length === 0 || known.some((link) => link.endpoint.endsWith(port));
@@ -93,6 +89,6 @@ async function isKnown(
 }
 
 async function processAt(port: OperationsPort): Promise<ProcessStatus> {
-	const [status] = await askOperations<ProcessStatus>([port], 'GET /process');
+	const [status] = await statusOf([port]);
 	return status as ProcessStatus;
 }

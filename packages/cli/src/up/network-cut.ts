@@ -3,9 +3,6 @@ import type { Socket } from 'node:net';
 import type { Feature } from 'flotilla';
 import { type FeatureInstance, feature } from 'flotilla/feature';
 
-/** A cut ends by itself unless it is renewed in this time, because the drill may be killed. */
-export const CUT_LASTS_MS = 2_000;
-
 /**
  * Lets `flotilla drill cut` take this process off the network, without an administrator. Like a firewall that rejects, it
  * breaks all TCP connections in both directions, also those of databases and `fetch`. Only processes of `up` have it.
@@ -28,19 +25,28 @@ export class NetworkCut {
 	readonly feature: Feature = feature({ name: 'networkCut', create: () => this.instance });
 
 	readonly instance: FeatureInstance = {
-		operations: {
-			'POST /drill/cut': async ({ query }) => {
-				this.#sparedPort = Number(query.get('spare'));
-				this.#untilMs = performance.now() + CUT_LASTS_MS;
-				for (const socket of this.#sockets) this.#break(socket);
-				return [];
-			},
-			'DELETE /drill/cut': async () => {
-				this.#untilMs = 0;
-				return [];
-			},
+		admin: async () => {
+			const [{ administer }, { CutAdmin, FAULT_TTL_MS }] = await Promise.all([
+				import('flotilla/admin'),
+				import('./drill-contracts.ts'),
+			]);
+			return administer(CutAdmin, {
+				commands: {
+					set: ({ active, sparedPort }) => {
+						this.set(active ? FAULT_TTL_MS : 0, sparedPort);
+						return { active };
+					},
+				},
+			});
 		},
 	};
+
+	/** Cuts the network for `forMs` from now; 0 ends a cut. */
+	set(forMs: number, sparedPort: number | undefined): void {
+		this.#sparedPort = sparedPort;
+		this.#untilMs = performance.now() + forMs;
+		if (forMs > 0) for (const socket of this.#sockets) this.#break(socket);
+	}
 
 	#opened(socket: Socket): void {
 		this.#sockets.add(socket);

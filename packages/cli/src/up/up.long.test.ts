@@ -3,10 +3,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
-import { askOperations, findOperationsPorts } from '../project/operations-port.ts';
+import { findOperationsPorts, statusOf } from '../project/operations-port.ts';
 import { gone, RunningCommand } from '../run/testing-running-command.ts';
 import { flotilla, inFolder } from '../sim/testing-command.ts';
-import type { ProcessStatus } from '../status/status.ts';
 import { PROCESSES } from './testing-processes.ts';
 
 test('each instance is a process; one that is killed fails no call, and is replaced', async () => {
@@ -59,7 +58,7 @@ test('each instance is a process; one that is killed fails no call, and is repla
 /** Otherwise the restart of the next process would leave its callers without a reachable one. */
 async function callersKnow(service: string, directory: string): Promise<void> {
 	const ports = findOperationsPorts(join(directory, '.flotilla'));
-	const processes = await askOperations<ProcessStatus>(ports, 'GET /process');
+	const processes = await statusOf(ports);
 	const running = processes.filter(({ serves }) => serves.includes(service));
 	const known = processes.flatMap(({ links }) => links.filter((link) => link.service === service));
 	for (const { endpoint } of running) {

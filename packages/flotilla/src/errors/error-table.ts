@@ -409,6 +409,18 @@ export const errorTable = {
 		status: 503,
 		remedy: 'Retry with the same idempotency key: the command cannot take effect twice.',
 	},
+	FLOTILLA_ADMIN_OPERATION_UNKNOWN: {
+		when: 'No process has an admin operation with this name, for example because the app does not use its feature.',
+		effect: 'none',
+		status: 404,
+		remedy: 'Run `flotilla admin` to list the operations.',
+	},
+	FLOTILLA_ADMIN_NO_RESPONSE: {
+		when: 'A process did not respond to an admin operation in time, or the connection to it broke.',
+		effect: 'unknown',
+		status: 504,
+		remedy: 'Before you repeat a command, check whether it took effect.',
+	},
 	FLOTILLA_NOT_LISTENING: {
 		when: 'An event reached an instance whose version does not subscribe to it.',
 		effect: 'none',

@@ -22,6 +22,12 @@ export interface Registry {
 	 */
 	instancesOf(service: string): readonly Endpoint[];
 
+	/**
+	 * For a registry that reads its source only on demand: resolves when its first read for a service has ended, with or
+	 * without success. Until then `instancesOf` may be incomplete.
+	 */
+	loaded?(service: string): Promise<void>;
+
 	/** Calls `listener` after each change, until the function that it returns is called. */
 	onChange?(listener: () => void): () => void;
 
@@ -67,6 +73,8 @@ export function eitherRegistry(
 			const endpoints = first.instancesOf(service);
 			return endpoints.length > 0 ? endpoints : second.instancesOf(service);
 		},
+		loaded: async (service) =>
+			void (await Promise.all([first.loaded?.(service), second.loaded?.(service)])),
 		onChange: (listener) => both(first.onChange?.(listener), second.onChange?.(listener)),
 		onFailure: (listener) => both(first.onFailure?.(listener), second.onFailure?.(listener)),
 	};

@@ -55,15 +55,22 @@ export function dns(options: DnsOptions): Registry {
 			setTimeout(lookUp, LOOK_UP_EVERY_MS, service).unref();
 		}
 	};
+	const firstLookUps = new Map<string, Promise<void>>();
+	const follow = (service: string): Promise<void> => {
+		const first = firstLookUps.get(service) ?? lookUp(service);
+		firstLookUps.set(service, first);
+		return first;
+	};
 	return {
 		instancesOf: (service) => {
 			const plain = serviceName(service);
 			const instances = known.get(plain);
 			if (instances !== undefined) return instances;
 			known.set(plain, []);
-			void lookUp(plain);
+			void follow(plain);
 			return known.get(plain) ?? [];
 		},
+		loaded: (service) => follow(serviceName(service)),
 		onChange: listeners.onChange,
 		onFailure: listeners.onFailure,
 	};

@@ -8,7 +8,6 @@ import { bind } from './listener.ts';
 export interface HttpRequest {
 	/** The method and the path without its query, such as `GET /metrics`. */
 	readonly route: string;
-	readonly query: URLSearchParams;
 	/** The `Authorization` header. */
 	readonly authorization: string | undefined;
 	/** The body as text; empty when there is none. */
@@ -115,10 +114,9 @@ function bodyOf(request: IncomingMessage, lengthMax: number): Promise<string | u
 }
 
 function requestOf({ method, url = '/', headers }: IncomingMessage, body: string): HttpRequest {
-	const [path, query] = url.split('?', 2);
+	const [path] = url.split('?', 1);
 	return {
 		route: `${method === 'HEAD' ? 'GET' : method} ${path}`,
-		query: new URLSearchParams(query),
 		authorization: headers.authorization,
 		body,
 	};

@@ -18,7 +18,6 @@ import type { Service } from '../service/service.ts';
 import type { Feature } from '../service/uses.ts';
 import { idempotencyMigrations } from '../work/idempotency-store.ts';
 import { RecordSweeper } from '../work/record-sweeper.ts';
-import { processStatus } from './process-status.ts';
 
 /**
  * The built-in features in the order in which they start; they close in reverse. A value is always on. A name is the
@@ -42,7 +41,6 @@ const builtIn: readonly (Feature | string)[] = [
 	jobs,
 	sagas,
 	'locks',
-	feature({ name: 'processStatus', create: processStatus }),
 ];
 
 /** The features that apply to some services of an app, in the order of their start. */

@@ -1,3 +1,4 @@
+import type { AdminConnection } from '../admin/client.ts';
 import type { Consistency, Seen } from '../context/consistency.ts';
 import type { Principal } from '../context/principal.ts';
 import type { TraceContext } from '../context/trace-context.ts';
@@ -10,7 +11,7 @@ import type { Limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 
 /** A running app. Close it, or declare it with `await using`. */
-export interface Fleet extends AsyncDisposable {
+export interface Fleet extends AsyncDisposable, AdminConnection {
 	/** The app's name. */
 	readonly name: string;
 	/** The contracts of all services that can be called here, wherever they run. */

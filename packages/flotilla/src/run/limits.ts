@@ -15,5 +15,5 @@ export const runLimits = {
 	/** Characters of a request body on the operations port. */
 	operationsBodyLength: 65_536,
 	/** The same for an import with the token: enough for the longest event, encrypted. */
-	importBodyLength: 8_388_608,
+	adminBodyLength: 8_388_608,
 } as const;

@@ -5,7 +5,9 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { FlotillaError } from '../errors/flotilla-error.ts';
+import { z } from 'zod';
+import { administer } from '../admin/administer.ts';
+import { adminContract } from '../admin/contract.ts';
 import { nodeLimits } from '../node/limits.ts';
 import { app } from '../service/app.ts';
 import { type FeatureFactory, feature } from '../service/feature.ts';
@@ -52,38 +54,72 @@ test('readiness probes reuse a recent check, and a direct question does not', as
 	assert.equal(mock.callCount(), 2);
 });
 
+const Letter = z.object({ text: z.string().min(1) });
+const MailAdmin = adminContract('mail', {
+	scope: 'process',
+	queries: { list: { description: 'List the letters.', input: z.object({}), output: Letter } },
+	commands: {
+		post: { description: 'Post a letter.', input: Letter, output: Letter },
+		burn: { description: 'Fail.', input: z.object({}), output: Letter },
+	},
+});
+
 const mailbox: FeatureFactory = () => {
-	const letters: string[] = [];
-	return {
-		operations: {
-			'GET /letters': async ({ query }) => letters.slice(0, Number(query.get('limit'))),
-			'POST /letters': async ({ body }) => {
-				if (body === '') throw new FlotillaError('FLOTILLA_INPUT_INVALID', 'A letter is empty.');
-				letters.push(body);
+	const letters: { text: string }[] = [];
+	const admin = () =>
+		administer(MailAdmin, {
+			queries: { list: (_, page) => page.slice(letters, ({ text }) => [text]) },
+			commands: {
+				post: (letter) => void letters.push(letter),
+				burn: () => Promise.reject(new Error('it burns')),
 			},
-			'POST /fire': () => Promise.reject(new Error('it burns')),
-		},
-	};
+		});
+	return { admin };
 };
 
-test('a feature serves operators who can read the data folder, and nobody else', async () => {
-	await using post = await open({}, [feature({ name: 'mailbox', create: mailbox })]);
+const adminToken = 'a-secret-of-the-operators';
+const posting = (token: string, request: object = {}): RequestInit => ({
+	method: 'POST',
+	headers: { authorization: `Bearer ${token}` },
+	body: JSON.stringify(request),
+});
+
+test('the operator API accepts the token in the data directory and the configured one, and no other', async () => {
+	await using post = await open({ adminToken }, [feature({ name: 'mailbox', create: mailbox })]);
 	const file = join(post.dataDir, 'operations.json');
 	assert.equal((await stat(file)).mode & 0o777, 0o600);
-	const { url, token, processId } = JSON.parse(await readFile(file, 'utf8'));
+	const description = await readFile(file, 'utf8');
+	assert.ok(!description.includes(adminToken));
+	const { url, token, processId } = JSON.parse(description);
 	assert.deepEqual([url, processId], [post.fleet.operationsUrl, process.pid]);
-	const headers = { authorization: `Bearer ${token}` };
-	for (const refused of [{}, { authorization: 'Bearer guessed' }]) {
-		const init = { method: 'POST', headers: refused, body: 'forged' };
-		assert.equal((await post.ask('/letters', init)).status, 401);
+	const send = (text: string, as: string) =>
+		post.ask('/admin/mail/post', posting(as, { input: { text } }));
+	for (const wrong of ['', 'guessed', 'undefined', `${adminToken}x`, adminToken.slice(0, -1)]) {
+		assert.equal((await send('forged', wrong)).status, 401);
 	}
-	const send = (body: string) => post.ask('/letters', { method: 'POST', headers, body });
-	assert.deepEqual(await (await send('first')).json(), null);
-	await send('second');
-	assert.deepEqual(await (await post.ask('/letters?limit=1', { headers })).json(), ['first']);
-	assert.equal((await send('')).status, 422);
-	assert.equal((await send('x'.repeat(65_537))).status, 413);
-	assert.equal((await post.ask('/fire', { method: 'POST', headers })).status, 500);
+	assert.equal((await send('first', token)).status, 200);
+	assert.equal((await send('second', adminToken)).status, 200);
+	assert.equal((await send('', token)).status, 422);
+	assert.partialDeepStrictEqual(
+		await (await post.ask('/admin/mail/list', posting(token, { limit: 1 }))).json(),
+		{
+			items: [{ text: 'first' }],
+			hasMore: true,
+		},
+	);
+	assert.equal((await send('x'.repeat(runLimits.adminBodyLength), token)).status, 413);
+	assert.equal((await post.ask('/admin/mail/burn', posting(token))).status, 500);
+	assert.equal((await post.ask('/admin/mail/lost', posting(token))).status, 404);
+	assert.equal((await post.ask('/admin/mail/list', posting(token, { limt: 1 }))).status, 422);
+});
+
+test('a weak operator token is rejected at the start, without being shown', async () => {
+	for (const weak of ['short', 'long enough, but with spaces']) {
+		await assert.rejects(
+			open({ adminToken: weak }),
+			({ message }: Error) => /'adminToken'/.test(message) && !message.includes(weak),
+		);
+	}
 });
 
 test('only the loopback address reaches the port, and no other spelling of a route skips the token', async () => {
@@ -91,12 +127,13 @@ test('only the loopback address reaches the port, and no other spelling of a rou
 	const { port } = new URL(post.fleet.operationsUrl ?? '');
 	const signal = AbortSignal.timeout(2_000);
 	await assert.rejects(fetch(`http://127.0.0.2:${port}/metrics`, { signal }));
-	assert.equal((await post.ask('/letters', { method: 'HEAD' })).status, 401);
-	assert.equal((await post.ask('/letters?/metrics')).status, 401);
-	for (const path of ['//letters', '/%6cetters', '/metrics/..%2fletters'])
-		assert.equal((await post.ask(path)).status, 404, path);
+	for (const path of ['mail/list', 'mail/list?/metrics', 'survey', 'run'])
+		assert.equal((await post.ask(`/admin/${path}`, posting('undefined'))).status, 401, path);
+	for (const path of ['//admin/mail/list', '/%61dmin/mail/list', '/metrics/..%2fadmin/mail/list'])
+		assert.equal((await post.ask(path, posting(''))).status, 404, path);
+	assert.equal((await post.ask('/admin/mail/list')).status, 404);
 	const body = 'x'.repeat(runLimits.operationsBodyLength + 1);
-	assert.equal((await post.ask('/aggregates/import', { method: 'POST', body })).status, 413);
+	assert.equal((await post.ask('/admin/aggregates/import', { method: 'POST', body })).status, 413);
 });
 
 test('a client cannot pile up responses by pipelining its requests', async () => {

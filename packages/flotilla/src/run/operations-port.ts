@@ -1,5 +1,5 @@
 import { errorTable } from '../errors/error-table.ts';
-import { isFlotillaError } from '../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { Address } from '../host/network.ts';
 import { writeWhole } from '../host/whole-file.ts';
@@ -10,8 +10,8 @@ import {
 	serveHttp,
 } from '../node/http-server.ts';
 import { thisProcess } from '../node/process.ts';
-import type { OperationsHandler } from '../service/feature.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
+import { encodeError } from '../transport/error-body.ts';
 import type { Health } from './fleet.ts';
 import { runLimits } from './limits.ts';
 
@@ -24,14 +24,20 @@ export interface OperationsPortParts {
 	/** The path of the data folder. */
 	readonly directory: string;
 	readonly health: () => Promise<Health>;
-	/** The handlers of the features, by method and path. */
-	readonly routes: ReadonlyMap<string, OperationsHandler>;
+	/** The name of the app. */
+	readonly app: string;
+	/** The configured token of operators. */
+	readonly adminToken: string | undefined;
+	/** Serves `POST /admin/PATH` for an authenticated operator. */
+	readonly admin: (path: string, body: string) => Promise<object>;
 }
 
+const adminPrefix = 'POST /admin/';
+
 /**
- * The small HTTP server by which operators watch and steer one process: health, metrics, and the routes of
- * features. Everybody who reaches the port may read health and metrics. The other routes need the token in
- * `operations.json`, which only the owner of the data folder can read.
+ * The HTTP server for health, metrics and the operator API. Everybody who reaches the port may read health and metrics.
+ * The operator API needs the configured token, or the one in `operations.json`, which only the owner of the data
+ * directory can read.
  */
 export class OperationsPort {
 	/** The address as a URL, without a slash at the end. */
@@ -53,13 +59,18 @@ export class OperationsPort {
 			at,
 			(request) => answer(request, token, parts),
 			(head) =>
-				head.route.endsWith('/import') && hasToken(head, token, parts.host)
-					? runLimits.importBodyLength
-					: runLimits.operationsBodyLength,
+				hasToken(head, token, parts) ? runLimits.adminBodyLength : runLimits.operationsBodyLength,
 		);
 		const port = new OperationsPort(server, parts);
 		try {
-			const text = `${JSON.stringify({ format: 1, url: port.url, processId: thisProcess().id, token })}\n`;
+			const description = {
+				format: 1,
+				app: parts.app,
+				url: port.url,
+				processId: thisProcess().id,
+				token,
+			};
+			const text = `${JSON.stringify(description)}\n`;
 			await writeWhole(disk, parts.directory, descriptionFile, text, 0o600);
 		} catch (error) {
 			server.close();
@@ -77,9 +88,10 @@ export class OperationsPort {
 async function answer(
 	request: HttpRequest,
 	token: string,
-	{ host, telemetry, health, routes }: OperationsPortParts,
+	parts: OperationsPortParts,
 ): Promise<HttpResponse> {
-	const { route, query, body } = request;
+	const { telemetry, health, admin } = parts;
+	const { route, body } = request;
 	switch (route) {
 		case 'GET /health/live':
 			return json(200, { live: true });
@@ -94,29 +106,42 @@ async function answer(
 				body: telemetry.metrics.prometheusText(),
 			};
 	}
-	const handler = routes.get(route);
-	if (handler === undefined) {
-		const known = ['GET /health/live', 'GET /health/ready', 'GET /metrics', ...routes.keys()];
-		return json(404, { error: `There is no ${route}, only ${known.join(', ')}.` });
+	if (!route.startsWith(adminPrefix)) {
+		const known = `GET /health/live, GET /health/ready, GET /metrics, ${adminPrefix}CONTRACT/OPERATION`;
+		return json(404, { message: `There is no route ${route}. The routes are: ${known}.` });
 	}
-	if (!hasToken(request, token, host)) {
-		return json(401, {
-			error: `${route} needs the token in ${descriptionFile} of the data folder.`,
-		});
+	if (!hasToken(request, token, parts)) {
+		const message =
+			parts.adminToken === undefined
+				? `This process accepts only the token in its ${descriptionFile}, because it was started without FLOTILLA_ADMIN_TOKEN.`
+				: 'The operator token is missing or wrong.';
+		return failure(new FlotillaError('FLOTILLA_UNAUTHENTICATED', message));
 	}
 	try {
-		return json(200, (await handler({ query, body })) ?? null);
+		return json(200, await admin(route.slice(adminPrefix.length), body));
 	} catch (error) {
-		if (!isFlotillaError(error)) {
-			telemetry.log('error', 'a request of an operator failed', { route, error: String(error) });
-		}
-		const status = isFlotillaError(error) ? errorTable[error.code].status : 500;
-		return json(status, { error: (error as Error).message });
+		if (isFlotillaError(error)) return failure(error);
+		telemetry.log('error', 'the operator API failed', { route, error: String(error) });
+		return failure(new FlotillaError('FLOTILLA_HANDLER_FAILED', String(error)));
 	}
 }
 
-function hasToken({ authorization = '' }: HttpRequest, token: string, { crypto }: Host): boolean {
-	return crypto.equal(crypto.digest(authorization), crypto.digest(`Bearer ${token}`));
+/** Compares digests in constant time, so that neither the content nor the length of a token leaks. */
+function hasToken(
+	{ authorization = '' }: HttpRequest,
+	token: string,
+	{ host: { crypto }, adminToken = token }: OperationsPortParts,
+): boolean {
+	const given = crypto.digest(authorization);
+	const matches = [token, adminToken].map((one) =>
+		crypto.equal(given, crypto.digest(`Bearer ${one}`)),
+	);
+	return matches.includes(true);
+}
+
+function failure(error: FlotillaError): HttpResponse {
+	const { status } = errorTable[error.code];
+	return { status, contentType: 'application/json', body: `${encodeError(error)}\n` };
 }
 
 function json(status: number, value: unknown): HttpResponse {

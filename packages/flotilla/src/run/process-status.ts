@@ -1,22 +1,32 @@
+import { type Administration, administer } from '../admin/administer.ts';
+import { ProcessesAdmin } from '../admin/process-contract.ts';
 import { processUsage, thisProcess } from '../node/process.ts';
 import { addressesServed } from '../service/app.ts';
-import type { FeatureInstance, FeatureParts } from '../service/feature.ts';
+import type { FeatureParts } from '../service/feature.ts';
 
-/** A feature: `GET /process` describes this process and its ways to others, for `flotilla status`. */
-export function processStatus({ app, services, peers, host }: FeatureParts): FeatureInstance {
-	const startedAtMs = host.clock.wallMs();
-	const status = async (): Promise<readonly object[]> => [
-		{
-			app: app.name,
-			instance: peers.instance,
-			processId: thisProcess().id,
-			serves: addressesServed(services),
-			startedAtMs,
-			endpoint: peers.address ? `${peers.address.host}:${peers.address.port}` : null,
-			busyMs: Math.round(thisProcess().busyMs),
-			...processUsage(),
-			links: peers.instances?.links ?? [],
+const unmeasured = { processId: 0, busyMs: 0, cpuMs: 0, residentBytes: 0 };
+
+/** Implements `ProcessesAdmin`. A simulated process reports no resource usage, which would differ between runs. */
+export function administerProcess(
+	{ app, services, peers }: Pick<FeatureParts, 'app' | 'services' | 'peers'>,
+	{ startedAtMs, isSimulated }: { readonly startedAtMs: number; readonly isSimulated: boolean },
+): Administration {
+	return administer(ProcessesAdmin, {
+		queries: {
+			list: () => ({
+				app: app.name,
+				instance: peers.instance,
+				serves: addressesServed(services),
+				startedAtMs,
+				endpoint: peers.address ? `${peers.address.host}:${peers.address.port}` : null,
+				...(isSimulated ? unmeasured : measured()),
+				links: peers.instances?.links ?? [],
+			}),
 		},
-	];
-	return { operations: { 'GET /process': status } };
+	});
+}
+
+function measured(): typeof unmeasured {
+	const { id, busyMs } = thisProcess();
+	return { processId: id, busyMs: Math.round(busyMs), ...processUsage() };
 }

@@ -58,6 +58,11 @@ export interface RunOptions {
 	 * Overrides limits of this process: `{ drainMs: 60_000 }`. `limitTable` has their ranges and defaults.
 	 */
 	readonly limits?: Partial<Limits>;
+	/**
+	 * The secret with which operators call the operator API from other machines: at least 16 printable ASCII characters,
+	 * without spaces. By default only the token in `operations.json` is accepted, which changes at each start.
+	 */
+	readonly adminToken?: string;
 	/** Another host than the real one, for simulations. */
 	readonly host?: Host;
 	/** Sends spans, log lines and metrics to a collector: `openTelemetry({ url })`. When absent they stay in memory. */
@@ -83,6 +88,7 @@ const runOptions: OptionNames<RunOptions> = {
 	broker: true,
 	lockStore: true,
 	operations: true,
+	adminToken: true,
 	limits: true,
 	host: true,
 	telemetry: true,

@@ -98,6 +98,8 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		const poison = options.host ? undefined : await avoidPoison(services, host, directory.path);
 		const fleet = new RunningFleet({
 			broker: options.broker,
+			adminToken: options.adminToken,
+			isSimulated: options.host !== undefined,
 			observers: [...observersOf(options), () => poison?.feature ?? {}],
 			lockStore: options.lockStore,
 			otherDirectories: storage.otherDirectories,
@@ -171,6 +173,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 			"'middleware' must be a function: (call, next) => next().",
 		);
 	}
+	checkAdminToken(options);
 	const rerunShare = checkedShare(options);
 	const names = contractsOf(app).map(({ name }) => name);
 	checkPolicies(options.policies ?? {}, names);
@@ -190,6 +193,22 @@ function observersOf({ host, telemetry }: RunOptions): readonly FeatureFactory[]
 	};
 	const [first, last] = host === undefined ? [[gauges], [startChecks]] : [[], []];
 	return [...first, ...(telemetry ? [telemetry] : []), ...last];
+}
+
+function checkAdminToken({
+	adminToken,
+	transport,
+}: Pick<RunOptions, 'adminToken' | 'transport'>): void {
+	if (adminToken === undefined) return;
+	if (!/^[!-~]{16,}$/.test(adminToken)) {
+		const message = "'adminToken' must have at least 16 printable ASCII characters, and no spaces.";
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
+	if (adminToken === transport?.token) {
+		const message =
+			"'adminToken' must differ from the fleet token, which is never sent over the network.";
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
 }
 
 function checkedShare({ rerunTransactions = 0 }: Pick<RunOptions, 'rerunTransactions'>): number {

@@ -1,3 +1,5 @@
+import type { AdminPage, AdminRequest } from '../admin/request.ts';
+import type { AdminServer } from '../admin/server.ts';
 import { CallPipeline } from '../call/call-pipeline.ts';
 import { callHandler } from '../call/call-request.ts';
 import { CallServer } from '../call/call-server.ts';
@@ -7,6 +9,7 @@ import { Seen } from '../context/consistency.ts';
 import type { Client } from '../contract/client.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import type { Contract } from '../contract/contract.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Broker } from '../host/broker.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
@@ -24,7 +27,7 @@ import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { DatabaseRegistry } from '../transport/discovery/database-registry.ts';
 import { Peers, type TransportOptions } from '../transport/discovery/peers.ts';
 import type { Policy } from '../transport/discovery/policy.ts';
-import { checkingPeer } from '../transport/handlers.ts';
+import { checkingPeer, type PeerHandler } from '../transport/handlers.ts';
 import type { IncomingRequest } from '../transport/incoming-request.ts';
 import { UnitOfWork } from '../work/unit-of-work.ts';
 import type { DataFolder } from './data-folder.ts';
@@ -42,6 +45,8 @@ interface RunningFleetParts {
 	readonly settings: ReadonlyMap<string, unknown>;
 	readonly transport: TransportOptions | undefined;
 	readonly broker: Broker | undefined;
+	readonly adminToken: string | undefined;
+	readonly isSimulated: boolean;
 	/** Features that start first and close last, so that they see all others. */
 	readonly observers: readonly FeatureFactory[];
 	readonly lockStore: LockStore | undefined;
@@ -78,6 +83,9 @@ export class RunningFleet implements Fleet {
 	readonly #health: HealthCheck;
 	/** The session of all clients. */
 	readonly #seen = new Seen();
+	readonly #adminToken: string | undefined;
+	/** Loads the operator API at its first use. */
+	readonly #adminServer: () => Promise<AdminServer>;
 	#operations: OperationsPort | undefined;
 	#ready: Promise<unknown> = Promise.resolve();
 	#isReady = false;
@@ -129,6 +137,8 @@ export class RunningFleet implements Fleet {
 		for (const { handlers = {} } of this.#features) {
 			for (const [name, handler] of Object.entries(handlers)) this.#peers.handle(name, handler);
 		}
+		this.#adminToken = parts.adminToken;
+		this.#adminServer = this.#serveAdmin(parts);
 		for (const service of services) {
 			const unit = units.get(service.contract.name);
 			const settings = parts.settings.get(service.contract.name);
@@ -147,7 +157,9 @@ export class RunningFleet implements Fleet {
 			telemetry,
 			directory: this.#directory.path,
 			health: () => this.health({ cached: true }),
-			routes: new Map(this.#features.flatMap(({ operations = {} }) => Object.entries(operations))),
+			app: this.name,
+			adminToken: this.#adminToken,
+			admin: async (path, body) => (await this.#adminServer()).http(path, body),
 		});
 		telemetry.resource['flotilla.operations.url'] = this.#operations.url;
 	}
@@ -208,6 +220,15 @@ export class RunningFleet implements Fleet {
 		});
 	}
 
+	admin(operation: string, request: AdminRequest = {}): Promise<AdminPage> {
+		return this.host.clock.detach(async () => {
+			if (this.#closing !== undefined) {
+				throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'This process is stopping.');
+			}
+			return (await this.#adminServer()).call(operation, JSON.stringify(request));
+		});
+	}
+
 	async health({ cached = false }: Parameters<Fleet['health']>[0] = {}): Promise<Health> {
 		const { ready, parts } = await (cached ? this.#health.cached() : this.#health.run());
 		return { ready: ready && this.#isReady && this.#closing === undefined, parts };
@@ -234,6 +255,26 @@ export class RunningFleet implements Fleet {
 			run: remoteHandler(this.host, instances, operation),
 			logger: loggerOf(this.telemetry, operation.service),
 		}));
+	}
+
+	/** Serves the admin operations that other processes forward. Returns the function that loads the operator API. */
+	#serveAdmin(parts: RunningFleetParts): () => Promise<AdminServer> {
+		const startedAtMs = this.host.clock.wallMs();
+		const loaders = this.#features.flatMap((feature) => feature.admin?.bind(feature) ?? []);
+		const own = { peers: this.#peers, token: parts.adminToken, loaders, startedAtMs };
+		let loading: Promise<AdminServer> | undefined;
+		const load = (): Promise<AdminServer> => {
+			loading ??= import('./admin-server.ts').then((module) =>
+				module.loadAdminServer({ ...parts, ...own }),
+			);
+			return loading;
+		};
+		const forwarded: PeerHandler = async (body, peer) => {
+			const text = new TextDecoder().decode(body);
+			return (await load()).forwarded(text, peer);
+		};
+		this.#peers.handle('admin', checkingPeer(forwarded));
+		return load;
 	}
 
 	#unitOf(service: Service): readonly (readonly [string, UnitOfWork])[] {

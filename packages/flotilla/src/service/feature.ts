@@ -1,3 +1,4 @@
+import type { Administration } from '../admin/administer.ts';
 import type { CallPipeline } from '../call/call-pipeline.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { Migration } from '../database/migration.ts';
@@ -74,10 +75,10 @@ export interface FeatureInstance<
 	/** Handlers for requests of other instances, by name: `peers.request(to, name, body)`. For a mesh, see `checkingPeer`. */
 	readonly handlers?: Readonly<Record<string, PeerHandler>>;
 	/**
-	 * Handlers for requests of operators, by method and path: `GET /events`. The operations port of the
-	 * process serves them to callers with its token.
+	 * Returns the operations for operators, made with `administer` or `administerServices` of `flotilla/admin`. It is called
+	 * once, at the first request of an operator, so it can import them lazily. They may be called before `start`.
 	 */
-	readonly operations?: Readonly<Record<string, OperationsHandler>>;
+	admin?(): Administration | Promise<Administration>;
 	/**
 	 * Adds members to the environment of a service.
 	 *
@@ -142,19 +143,6 @@ export interface ServedCall extends Omit<Call, 'errors'> {
 	};
 	/** The input as the caller gave it, after any upcasters. It matches its schema. */
 	readonly input: unknown;
-}
-
-/**
- * Answers a request of an operator with a JSON value. An error of the platform gives its own status, any
- * other one 500; both show their message.
- */
-export type OperationsHandler = (request: OperationsRequest) => Promise<unknown>;
-
-/** A request of an operator. */
-export interface OperationsRequest {
-	readonly query: URLSearchParams;
-	/** The body as text; empty when there is none. */
-	readonly body: string;
 }
 
 /** Creates a feature for one process. It must not use a database before `start`. */

@@ -46,6 +46,9 @@ export interface CallClaims {
 	readonly principalToken: string | undefined;
 }
 
+/** The name of a gateway among the `services` of a certificate. */
+export const gatewayIdentity = 'gateway';
+
 /** Stands for the events of a service where a mesh expects an operation. */
 export const ofEvents = ':events';
 

@@ -1,8 +1,11 @@
 import { gateway, listen } from '@flotilla/gateway';
+import type { Feature } from 'flotilla';
 import { app, type Contract, FlotillaError } from 'flotilla';
+import { administer } from 'flotilla/admin';
 import { makeDataDirectory, nodeHost } from 'flotilla/engine';
-import { type FeatureInstance, feature } from 'flotilla/feature';
+import { feature } from 'flotilla/feature';
 import { type Address, type RunOptions, run } from 'flotilla/run';
+import { MeshAdmin, MeshControlAdmin } from '../admin.ts';
 import { certifiedClients } from '../identity/certified-clients.ts';
 import { meshLimits } from '../limits.ts';
 import { checkedServices } from '../policy/names.ts';
@@ -13,7 +16,8 @@ import type { KubernetesOptions } from './kubernetes.ts';
 import type { MeshStatus } from './messages.ts';
 
 /** The options of a control plane. */
-export interface ControlPlaneOptions extends Pick<RunOptions, 'dataDir' | 'logLevel'> {
+export interface ControlPlaneOptions
+	extends Pick<RunOptions, 'dataDir' | 'logLevel' | 'operations' | 'adminToken'> {
 	/** The contracts of all services, with which the names of each policy are compared. */
 	readonly contracts: readonly Contract[];
 	readonly listen: Address;
@@ -46,7 +50,7 @@ export async function serveMesh(
 	policy: MeshPolicy,
 	options: ControlPlaneOptions,
 ): Promise<ControlPlane> {
-	const { dataDir, contracts, kubernetes, logLevel = 'info' } = options;
+	const { dataDir, contracts, kubernetes, operations, adminToken, logLevel = 'info' } = options;
 	const certificateMs = checkedLife(options);
 	checkedServices(policy, contracts);
 	await using opened = new AsyncDisposableStack();
@@ -57,13 +61,16 @@ export async function serveMesh(
 	await makeDataDirectory(parts.host.disk, dataDir);
 	const store = opened.use(await ControlStore.open(`${dataDir}/authority`, parts));
 	const actions = actionsOf(store);
-	const features = [
-		feature({ name: 'meshControl', create: () => ({ operations: operationsOf(actions) }) }),
-	];
+	const features = adminFeatures(actions);
 	const own = app('mesh', [controlService(store, kubernetes)], { features });
 	// Each process reports every ten seconds, which must not fill the log.
 	const fleet = opened.use(
-		await run(own, { dataDir, logLevel: logLevel === 'info' ? 'warn' : logLevel }),
+		await run(own, {
+			dataDir,
+			logLevel: logLevel === 'info' ? 'warn' : logLevel,
+			...(operations !== undefined && { operations }),
+			...(adminToken !== undefined && { adminToken }),
+		}),
 	);
 	const server = await gateway(fleet, {
 		listener,
@@ -126,20 +133,17 @@ function actionsOf(store: ControlStore): Actions {
 	};
 }
 
-function operationsOf({
-	status,
-	token,
-	rotate,
-	remove,
-}: Actions): NonNullable<FeatureInstance['operations']> {
-	return {
-		'GET /mesh': async () => status(),
-		'POST /mesh/tokens': async ({ query }) => ({
-			token: await token(query.get('services')?.split(',') ?? []),
-		}),
-		'POST /mesh/rotations': () => rotate().then(status),
-		'POST /mesh/removals': ({ query }) => remove(query.get('process') ?? '').then(status),
-	};
+function adminFeatures({ status, token, rotate, remove }: Actions): readonly Feature[] {
+	const control = administer(MeshControlAdmin, {
+		commands: {
+			token: async ({ services }) => ({ token: await token(services) }),
+			rotate: () => rotate().then(status),
+			remove: ({ process }) => remove(process).then(status),
+		},
+	});
+	return [administer(MeshAdmin, { queries: { status } }), control].map((one) =>
+		feature({ name: one.contract.name, create: () => ({ admin: () => one }) }),
+	);
 }
 
 function checkedLife({ certificateMs = meshLimits.certificateMs }: ControlPlaneOptions): number {

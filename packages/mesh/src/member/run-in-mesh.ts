@@ -50,7 +50,13 @@ export async function runInMesh(app: App, { mesh, ...options }: MeshRunOptions):
 	const create = (parts: FeatureParts): FeatureInstance => {
 		measure(plane, parts);
 		return {
-			operations: { 'GET /mesh': () => member.status() },
+			admin: async () => {
+				const [{ administer }, { MeshAdmin }] = await Promise.all([
+					import('flotilla/admin'),
+					import('../admin.ts'),
+				]);
+				return administer(MeshAdmin, { queries: { status: () => member.status() } });
+			},
 			drain: () => member.register(null).then(() => grpc?.close()),
 			close: () => member[Symbol.asyncDispose](),
 		};

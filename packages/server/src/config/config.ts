@@ -130,6 +130,8 @@ export interface Config {
 	 * port of `127.0.0.1` when absent.
 	 */
 	readonly operations?: string;
+	/** The secret with which operators on other machines call the operator API, at least 16 characters. */
+	readonly adminToken?: string;
 	/**
 	 * The URL of a receiver of OTLP over HTTP, or `off`. When absent, a whole app keeps its telemetry in its data
 	 * folder, and a process with `serve` keeps none.

@@ -121,6 +121,10 @@ export const settings: Readonly<Record<keyof Config, Setting>> = {
 		description: 'the secret of all processes, from FLOTILLA_FLEET_TOKEN or the file',
 		...text('a text of at least 16 characters', (value) => isText(value) && value.length >= 16),
 	},
+	adminToken: {
+		description: 'the secret of operators on other machines, from FLOTILLA_ADMIN_TOKEN or the file',
+		...text('a string of at least 16 characters', (value) => isText(value) && value.length >= 16),
+	},
 	mesh: {
 		description: 'the control plane of a mesh, which this process joins',
 		placeholder: 'URL',

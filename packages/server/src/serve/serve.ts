@@ -80,6 +80,7 @@ export async function startApp(
 			logLevel,
 			...part.options,
 			...defined({ appDir, databases, broker, lockStore, policies, middleware, operations }),
+			...defined({ adminToken: settings.adminToken }),
 			...defined({ settings: settings.settings, telemetry: telemetry?.feature }),
 		}),
 	);

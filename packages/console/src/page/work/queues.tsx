@@ -44,14 +44,14 @@ export function Readers({ readers }: Work) {
 }
 
 export function ParkedKeys({ parked }: Work) {
-	const actions = ({ process, service, reader, key }: Work['parked'][number]) => (
+	const actions = ({ service, reader, key }: Work['parked'][number]) => (
 		<div class="actions">
 			<Action
 				label="Retry"
 				question={`Deliver ${key} again?`}
 				effect={`${reader} gets the events of this key now.`}
 				command="decideEvent"
-				input={{ process, service, reader, key, action: 'retry' }}
+				input={{ service, reader, key, action: 'retry' }}
 			/>
 			<Action
 				label="Drop"
@@ -59,7 +59,7 @@ export function ParkedKeys({ parked }: Work) {
 				question={`Drop the first event of ${key}?`}
 				effect={`${reader} will never see it. Later events of this key go on.`}
 				command="decideEvent"
-				input={{ process, service, reader, key, action: 'drop' }}
+				input={{ service, reader, key, action: 'drop' }}
 			/>
 		</div>
 	);
@@ -90,7 +90,7 @@ export function ParkedKeys({ parked }: Work) {
 }
 
 export function Jobs({ jobs }: Work) {
-	const actions = ({ process, id, command, state }: Work['jobs'][number]) => (
+	const actions = ({ service, id, command, state }: Work['jobs'][number]) => (
 		<div class="actions">
 			{state !== 'due' && (
 				<Action
@@ -98,7 +98,7 @@ export function Jobs({ jobs }: Work) {
 					question={`Run ${command} now?`}
 					effect={`The job ${id} runs without further waiting.`}
 					command="decideJob"
-					input={{ process, id, action: 'retry' }}
+					input={{ service, id, action: 'retry' }}
 				/>
 			)}
 			{!id.startsWith('every/') && (
@@ -108,7 +108,7 @@ export function Jobs({ jobs }: Work) {
 					question={`Drop ${command}?`}
 					effect={`The job ${id} will never run again.`}
 					command="decideJob"
-					input={{ process, id, action: 'drop' }}
+					input={{ service, id, action: 'drop' }}
 				/>
 			)}
 		</div>

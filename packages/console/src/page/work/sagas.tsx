@@ -63,7 +63,7 @@ export function SagaView({ id }: { readonly id: string }) {
 }
 
 function WholeSaga(saga: Journal) {
-	const { id, process, command, state, attempts, error, traceId, steps, wakeAtMs } = saga;
+	const { id, service, command, state, attempts, error, traceId, steps, wakeAtMs } = saga;
 	const answer = useQuery('trace', { traceId }).value;
 	const trace = answer?.trace;
 	const tries = trace ? triesOf(id, trace) : [];
@@ -84,7 +84,7 @@ function WholeSaga(saga: Journal) {
 						question="Let this saga go on now?"
 						effect="It repeats the step that failed."
 						command="decideSaga"
-						input={{ process, id, action: 'retry' }}
+						input={{ service, id, action: 'retry' }}
 					/>
 				)}
 				{saga.isOpen && state !== 'compensating' && (
@@ -94,7 +94,7 @@ function WholeSaga(saga: Journal) {
 						question="Compensate this saga?"
 						effect="It compensates all its steps, the last one first."
 						command="decideSaga"
-						input={{ process, id, action: 'compensate' }}
+						input={{ service, id, action: 'compensate' }}
 					/>
 				)}
 			</div>

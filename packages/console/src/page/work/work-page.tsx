@@ -20,12 +20,13 @@ function Overview() {
 }
 
 function AllWork(work: Answer<'work'>) {
-	const { asked, unreachable, readers, parked, jobs, sagas, transactions, locks, groups } = work;
+	const { asked, unreachable, truncated } = work;
+	const { readers, parked, jobs, sagas, transactions, locks, groups } = work;
 	if (asked === 0)
 		return (
 			<p class="card empty">
-				The console reaches no process. It asks those whose data folders are on its machine. Metrics
-				has the waiting events and jobs of all others.
+				The console reaches no process. For an app on other machines, set FLOTILLA_ADMIN_ADDRESS and
+				FLOTILLA_ADMIN_TOKEN.
 			</p>
 		);
 	const parkedKeys = readers.reduce((sum, reader) => sum + reader.parked, 0);
@@ -33,7 +34,13 @@ function AllWork(work: Answer<'work'>) {
 		<>
 			{unreachable.length > 0 && (
 				<Notice tone="warn">
-					The work of {unreachable.join(', ')} is missing: no answer in time.
+					Work may be missing. No response from: {unreachable.join('; ')}.
+				</Notice>
+			)}
+			{truncated.length > 0 && (
+				<Notice tone="warn">
+					Only the first {limits.answerRows} {truncated.join(' and ')} are shown. The command line
+					lists all of them.
 				</Notice>
 			)}
 			<Facts

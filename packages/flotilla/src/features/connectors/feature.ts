@@ -1,11 +1,7 @@
+import type { Administration } from '../../admin/administer.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerClient } from '../../host/broker.ts';
-import {
-	type FeatureInstance,
-	type FeatureParts,
-	feature,
-	type OperationsHandler,
-} from '../../service/feature.ts';
+import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
 import { requireDatabase } from '../../work/calling-context.ts';
@@ -13,7 +9,6 @@ import type { LogEvent } from '../events/log.ts';
 import { toCloudEvent } from './cloud-event.ts';
 import type { InboundService } from './definition.ts';
 import { InboundReader } from './inbound-reader.ts';
-import { connectorLimits } from './limits.ts';
 import { Outage } from './outage.ts';
 
 /** The feature that runs connectors. They share one client of the broker. */
@@ -23,16 +18,6 @@ export const connectors: Feature = feature({
 });
 
 class Brokers implements FeatureInstance {
-	readonly operations: Readonly<Record<string, OperationsHandler>> = {
-		'GET /connectors/rejected': async () => {
-			const lists = [...this.#readers].map(async ([service, { inbox }]) =>
-				(await inbox.rejected()).map((message) => ({ service, ...message })),
-			);
-			return (await Promise.all(lists)).flat();
-		},
-		'POST /connectors/retry': ({ query }) => this.#decide(query, 'retry'),
-		'POST /connectors/drop': ({ query }) => this.#decide(query, 'drop'),
-	};
 	readonly #parts: FeatureParts;
 	readonly #readers = new Map<string, InboundReader>();
 	#opened: BrokerClient | undefined;
@@ -73,6 +58,11 @@ class Brokers implements FeatureInstance {
 		return { publish };
 	}
 
+	async admin(): Promise<Administration> {
+		const { administerConnectors } = await import('./administration.ts');
+		return administerConnectors(this.#readers);
+	}
+
 	async start(): Promise<void> {
 		for (const inbound of this.#readers.values()) inbound.start();
 	}
@@ -94,23 +84,5 @@ class Brokers implements FeatureInstance {
 			telemetry.log('info', 'connected to the broker', facts),
 		);
 		return this.#opened;
-	}
-
-	/** Retries or drops the rejected messages of an inbound connector: the one at `cursor`, or `all`. */
-	async #decide(query: URLSearchParams, action: 'retry' | 'drop'): Promise<readonly object[]> {
-		const connector = query.get('connector') ?? '';
-		const inbox = this.#readers.get(connector)?.inbox;
-		if (inbox === undefined) return [];
-		const decided: object[] = [];
-		const kept = (await inbox.rejected()).map(({ cursor }) => cursor);
-		const wanted = kept.filter((cursor) => [cursor, 'all'].includes(query.get('cursor') ?? ''));
-		while (wanted.length > 0) {
-			const cursors = wanted.splice(0, connectorLimits.batchSize);
-			const outcomes = await inbox[action](cursors);
-			decided.push(
-				...outcomes.map((outcome, at) => ({ service: connector, cursor: cursors[at], outcome })),
-			);
-		}
-		return decided;
 	}
 }

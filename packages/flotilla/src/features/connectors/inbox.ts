@@ -10,6 +10,7 @@ import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { workLimits } from '../../work/limits.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Emission } from '../events/emission.ts';
+import type { RejectedMessage } from './admin-contract.ts';
 import type { Inbound } from './definition.ts';
 import { judge, type Verdict } from './judge.ts';
 import { connectorLimits } from './limits.ts';
@@ -76,13 +77,19 @@ export class Inbox {
 	}
 
 	/** Lists the rejected messages, the oldest first, each with the start of its body. */
-	async rejected(): Promise<readonly { readonly cursor: string }[]> {
+	async rejected(): Promise<readonly (RejectedMessage & { readonly entry: number })[]> {
 		const rows = await this.#rows(sql`
-			select place, head, substr(body, 1, 1024) as body, error, at_ms from feed_rejected order by entry`);
+			select entry, place, head, substr(body, 1, 1024) as body, error, at_ms from feed_rejected order by entry`);
 		return rows.map((row) => {
 			const { body, ...head } = messageOf(row);
 			const text = new TextDecoder().decode(body);
-			return { ...head, text, error: row.error, atMs: Number(row.at_ms) };
+			return {
+				...head,
+				text,
+				error: String(row.error),
+				atMs: Number(row.at_ms),
+				entry: Number(row.entry),
+			};
 		});
 	}
 
@@ -90,7 +97,7 @@ export class Inbox {
 	async retry(cursors: readonly string[]): Promise<readonly Outcome[]> {
 		const rows = await this.#rows(sql`
 			select place, head, body from feed_rejected where place in (${list(cursors)}) order by entry`);
-		// The command asks each instance, and another one has been faster.
+		// A concurrent request has already handled one of them.
 		if (rows.length < cursors.length) return [];
 		return this.#enter(this.#judge(rows.map(messageOf)), (t) => forget(t, cursors));
 	}

@@ -1,14 +1,14 @@
+import { type Administration, administerServices } from '../../admin/administer.ts';
+import type { Listing, Pager } from '../../admin/page.ts';
 import { backgroundContext } from '../../context/background.ts';
 import { TraceContext } from '../../context/trace-context.ts';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
-import type { OperationsHandler } from '../../service/feature.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { wholeNumber } from '../events/administration.ts';
-import { type LogWriter, logOf } from '../events/log-writer.ts';
+import { type LogAccess, type LogWriter, logOf } from '../events/log-writer.ts';
+import { AggregatesAdmin } from './admin-contract.ts';
 import type { Repository } from './repository.ts';
 import type { Sealer } from './sealer.ts';
-import { exportEvents, importEvent } from './transfer.ts';
+import { type ExportedEvent, exportEvents, importEvent } from './transfer.ts';
 import { verifyNext } from './verification.ts';
 
 /** The aggregates of a service that runs in this process. */
@@ -19,65 +19,74 @@ export interface EventStore {
 	readonly sealer: Sealer;
 }
 
-/** The requests of `flotilla events show`, `verify`, `export` and `import`. Each handles one page of one service. */
-export function aggregateOperations(
+/** Implements `AggregatesAdmin`. */
+export function administerAggregates(
 	stores: readonly EventStore[],
 	{ random }: Host,
-): Readonly<Record<string, OperationsHandler>> {
+): Administration {
 	const context = () => backgroundContext(TraceContext.root(random), undefined);
-	const storeOf = (query: URLSearchParams): EventStore =>
-		stores.find(({ service }) => service === query.get('service')) ?? refuse(query, 'service');
-	return {
-		'GET /aggregates': async () =>
-			stores.map(({ service, repositories }) => ({
-				service,
-				aggregates: repositories.map(({ model }) => model.name),
-			})),
-		'GET /aggregates/stream': ({ query }) => {
-			const { service, unit, repositories } = storeOf(query);
-			const repository =
-				repositories.find(({ model }) => model.name === query.get('aggregate')) ??
-				refuse(query, 'aggregate');
-			const id = query.get('id') ?? '';
-			const time = query.has('atMs') ? { time: new Date(wholeNumber(query, 'atMs')) } : undefined;
-			const moment = query.has('version') ? { version: wholeNumber(query, 'version') } : time;
-			return unit.read(context(), async (t) => {
-				const { state, version } = await repository.at(t, id, moment);
-				const count = Math.min(version, wholeNumber(query, 'count'));
-				const history = await repository.history(t, id, { after: version - count, count });
-				return [{ service, version, state, history }];
-			});
-		},
-		'GET /aggregates/verify': ({ query }) => {
-			const { unit, repositories } = storeOf(query);
-			const from = JSON.parse(query.get('from') ?? '{}');
-			return unit.read(context(), async (t) => [
-				await verifyNext(logOf(t).access, repositories, from),
-			]);
-		},
-		'GET /aggregates/export': ({ query }) =>
-			storeOf(query).unit.read(context(), (t) =>
-				exportEvents(logOf(t).access, wholeNumber(query, 'after'), query.has('keys')),
-			),
-		'POST /aggregates/import': async ({ query, body }) => {
-			const { service, unit, repositories, sealer } = storeOf(query);
-			const models = repositories.map(({ model }) => model);
-			let imported = 0;
-			await unit.transaction(context(), undefined, async (t) => {
-				imported = 0;
-				for (const line of body.split('\n')) {
-					if (await importEvent(logOf(t) as LogWriter, { service, models }, line)) imported++;
-				}
-			});
-			sealer.wake();
-			return [{ imported }];
-		},
-	};
+	const byService = new Map(stores.map((store) => [store.service, store]));
+	return administerServices(
+		AggregatesAdmin,
+		byService,
+		({ service, unit, repositories, sealer }) => ({
+			queries: {
+				list: (_, page) =>
+					page.slice(
+						repositories.map(({ model }) => ({ aggregate: model.name })),
+						({ aggregate }) => [aggregate],
+					),
+				show: async ({ aggregate, id, version: atVersion, atMs, count: most }) => {
+					const repository = repositories.find(({ model }) => model.name === aggregate);
+					if (repository === undefined) return undefined;
+					const time = atMs === undefined ? undefined : { time: new Date(atMs) };
+					const moment = atVersion === undefined ? time : { version: atVersion };
+					return unit.read(context(), async (t) => {
+						const { state, version } = await repository.at(t, id, moment);
+						if (version === 0) return undefined;
+						const count = Math.min(version, most);
+						const history = await repository.history(t, id, { after: version - count, count });
+						return { version, state, history };
+					});
+				},
+				verify: ({ from, anchor }) =>
+					unit.read(context(), (t) =>
+						verifyNext(logOf(t).access, repositories, from ?? { anchor }),
+					),
+				export: ({ keys = false }, page) =>
+					unit.read(context(), (t) => exportPage(logOf(t).access, keys, page)),
+			},
+			commands: {
+				import: async ({ lines }) => {
+					const models = repositories.map(({ model }) => model);
+					let imported = 0;
+					await unit.transaction(context(), undefined, async (t) => {
+						imported = 0;
+						for (const line of lines) {
+							if (await importEvent(logOf(t) as LogWriter, { service, models }, line)) imported++;
+						}
+					});
+					sealer.wake();
+					return { imported };
+				},
+			},
+		}),
+	);
 }
 
-function refuse(query: URLSearchParams, name: string): never {
-	throw new FlotillaError(
-		'FLOTILLA_INPUT_INVALID',
-		`This process keeps no streams of the ${name} '${query.get(name)}'.`,
-	);
+type Exported = ExportedEvent & { readonly position: number };
+
+async function exportPage(
+	access: LogAccess,
+	hasKeys: boolean,
+	page: Pager,
+): Promise<Listing<Exported>> {
+	const events: Exported[] = [];
+	while (events.length < page.count) {
+		const after = events.at(-1)?.position ?? Number(page.after?.[0] ?? 0);
+		const batch = await exportEvents(access, after, hasKeys);
+		if (batch.length === 0) break;
+		events.push(...batch);
+	}
+	return page.of(events, ({ position }) => [position]);
 }

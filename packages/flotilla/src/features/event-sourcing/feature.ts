@@ -1,18 +1,14 @@
+import type { Administration } from '../../admin/administer.ts';
 import { sameJson } from '../../call/input-digest.ts';
 import type { LoggedType } from '../../contract/compile-events.ts';
 import type { Contract } from '../../contract/contract.ts';
-import {
-	type FeatureInstance,
-	type FeatureParts,
-	feature,
-	type OperationsHandler,
-} from '../../service/feature.ts';
+import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { AnyAggregate, Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
 import type { TransactionPart } from '../../work/transaction-part.ts';
 import { checkPersonal } from '../events/erasure-rules.ts';
 import { checkSchemaVersions } from '../events/schema-versions.ts';
-import { aggregateOperations, type EventStore } from './administration.ts';
+import type { EventStore } from './administration.ts';
 import { checkRenamed, findDeletedEvent } from './event-names.ts';
 import type { Model } from './fold.ts';
 import { aggregatesMigration } from './migration.ts';
@@ -29,13 +25,11 @@ export const eventSourcing: Feature = feature({
 });
 
 class EventSourcing implements FeatureInstance {
-	readonly operations: Readonly<Record<string, OperationsHandler>>;
 	readonly #parts: FeatureParts;
 	readonly #stores: EventStore[] = [];
 
 	constructor(parts: FeatureParts) {
 		this.#parts = parts;
-		this.operations = aggregateOperations(this.#stores, parts.host);
 	}
 
 	implemented({ contract, aggregates = [] }: Service): void {
@@ -78,6 +72,11 @@ class EventSourcing implements FeatureInstance {
 	}
 
 	/** Refuses to start without an event that streams have. Beside other instances, which may be newer, it only warns. */
+	async admin(): Promise<Administration> {
+		const { administerAggregates } = await import('./administration.ts');
+		return administerAggregates(this.#stores, this.#parts.host);
+	}
+
 	async start(): Promise<void> {
 		const { telemetry } = this.#parts;
 		for (const { unit, repositories, sealer } of this.#stores) {

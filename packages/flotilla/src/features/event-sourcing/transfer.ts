@@ -19,7 +19,7 @@ import { eventHash } from './hash-chain.ts';
 import { lockHead, moveHead, readAllStreams, readStream } from './streams.ts';
 
 /** A line of an export: a row of the log as it is, so that its hash still matches. */
-interface ExportedEvent extends StreamEvent {
+export interface ExportedEvent extends StreamEvent {
 	/** The key of its person if keys were asked for, and always the mark of an erased one. */
 	readonly secret?: string | undefined;
 }
@@ -29,7 +29,7 @@ export async function exportEvents(
 	{ session, crypto }: LogAccess,
 	after: number,
 	hasKeys: boolean,
-): Promise<readonly ExportedEvent[]> {
+): Promise<readonly (ExportedEvent & { readonly position: number })[]> {
 	const events = (await readAllStreams(session, after)).map(({ event }) => event);
 	const secrets = await readSecrets(session, personsOf(events));
 	return events.map((event) => {

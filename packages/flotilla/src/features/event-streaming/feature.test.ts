@@ -83,10 +83,7 @@ test('a stream fails where retention has overtaken it, having read no more than 
 	const slow = notes.environment.events({ from: 'start' })[Symbol.asyncIterator]();
 	await slow.next();
 	notes.clock.advance(eventLimits.sweepIntervalMs);
-	await notes.until(
-		0,
-		async () => (await notes.operate('GET', '/events/log?count=2')).length === 1,
-	);
+	await notes.until(0, async () => (await notes.operate('events/log', { last: 2 })).length === 1);
 	assert.equal((await slow.next()).value.position, 2);
 	await assert.rejects(slow.next(), { code: 'FLOTILLA_POSITION_EXPIRED' });
 	await assert.rejects(first(notes, 1, { from: { token: 'notes:2' } }), {

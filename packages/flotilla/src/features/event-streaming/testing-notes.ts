@@ -1,4 +1,4 @@
-import { mkdtempDisposable, readFile } from 'node:fs/promises';
+import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -7,7 +7,6 @@ import { type Contract, contract } from '../../contract/contract.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import type { Fleet } from '../../run/fleet.ts';
 import { run } from '../../run/run.ts';
-import type { RunningFleet } from '../../run/running-fleet.ts';
 import { app } from '../../service/app.ts';
 import type { Environment } from '../../service/environment.ts';
 import { type ServiceOptions, service } from '../../service/service.ts';
@@ -54,8 +53,6 @@ export class TestedNotes implements AsyncDisposable {
 			logs: { write: () => {}, flush: async () => {} },
 		};
 		this.fleet = await run(app('tested', [notes]), { dataDir: await this.path(), host });
-		// `run` opens no port for a host of the caller.
-		await (this.fleet as RunningFleet).openOperations({ host: '127.0.0.1', port: 0 });
 	}
 
 	async path(): Promise<string> {
@@ -82,16 +79,13 @@ export class TestedNotes implements AsyncDisposable {
 		return token;
 	}
 
-	/** Sends a request to the operations port. */
-	async operate(method: string, path: string): Promise<Record<string, unknown>[]> {
-		const { url, token } = JSON.parse(
-			await readFile(join(await this.path(), 'operations.json'), 'utf8'),
-		);
-		const response = await fetch(url + path, {
-			method,
-			headers: { authorization: `Bearer ${token}`, connection: 'close' },
-		});
-		return (await response.json()) as Record<string, unknown>[];
+	/** Calls an admin operation for the service. */
+	async operate(
+		operation: string,
+		input: object = {},
+	): Promise<readonly Record<string, unknown>[]> {
+		const { items } = await this.fleet.admin(operation, { input, service: 'notes' });
+		return items.map((item) => ({ ...item }));
 	}
 
 	/** Turns the clock in steps until a condition holds. */

@@ -1,87 +1,54 @@
-import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Database, SqlSession } from '../../host/database.ts';
-import type { OperationsHandler } from '../../service/feature.ts';
-import { eventLimits } from './limits.ts';
-import { countWaiting, readTail } from './log.ts';
-import { countParked, dropParked, listParked, retryParked } from './parked.ts';
-import { listReaders, type Reader } from './readers.ts';
+import { type Administration, administerServices } from '../../admin/administer.ts';
+import { type AdministeredQueue, changeQueue, readQueue } from '../../admin/administered-queue.ts';
+import type { Listing, Pager } from '../../admin/page.ts';
+import { sql } from '../../database/sql.ts';
+import type { SqlSession } from '../../host/database.ts';
+import {
+	EventsAdmin,
+	type LogFilter,
+	type LoggedEvent,
+	type ReaderStatus,
+} from './admin-contract.ts';
+import { columns, countWaiting, toEvent } from './log.ts';
+import { countParked, dropParked, retryParked, toParkedKey } from './parked.ts';
+import { listReaders } from './readers.ts';
 
-/** The log of a service that runs in this process. */
-export interface AdministeredLog {
-	/** The emitting service. */
-	readonly service: string;
-	readonly database: Database;
-	/** Called after parked keys have become due. */
-	readonly retry: () => void;
+/** Implements `EventsAdmin`. @param logs By name of the emitting service. */
+export function administerEvents(logs: ReadonlyMap<string, AdministeredQueue>): Administration {
+	return administerServices(EventsAdmin, logs, (log) => ({
+		queries: {
+			readers: async (_, page) =>
+				page.slice(await readQueue(log, readerStates), ({ reader }) => [reader]),
+			log: (filter, page) => readQueue(log, (session) => readLog(session, filter, page)),
+			parked: ({ reader, key }, page) => {
+				const from = sql`
+					select * from flotilla_parked
+					where reader = coalesce(${reader}, reader) and ordering_key = coalesce(${key}, ordering_key)`;
+				return readQueue(log, (session) =>
+					page.select(session, { from, orderBy: ['reader', 'ordering_key'] }, (row) => ({
+						reader: String(row.reader),
+						...toParkedKey(row),
+					})),
+				);
+			},
+		},
+		commands: {
+			retry: ({ reader, key }) =>
+				changeQueue(log, async (session) => {
+					const keys = await retryParked(session, reader, key);
+					return keys === 0 ? undefined : { reader, keys };
+				}),
+			drop: ({ reader, key }) =>
+				changeQueue(log, async (session) => {
+					const found = (await listReaders(session)).find((one) => one.reader === reader);
+					return found && dropParked(session, found, key);
+				}),
+		},
+	}));
 }
 
-/**
- * The requests of operators about the logs of this process, as `flotilla events` sends them. Each returns
- * rows with the name of the emitting service.
- */
-export function eventOperations(
-	logs: () => readonly AdministeredLog[],
-): Readonly<Record<string, OperationsHandler>> {
-	const read =
-		(work: (session: SqlSession, query: URLSearchParams) => Promise<readonly object[]>) =>
-		({ query }: { readonly query: URLSearchParams }) =>
-			ofEach(logs(), ({ database }) => database.snapshot((session) => work(session, query)));
-	const change =
-		(work: (session: SqlSession, reader: Reader, query: URLSearchParams) => Promise<object[]>) =>
-		({ query }: { readonly query: URLSearchParams }) =>
-			ofEach(logs(), async ({ service, database, retry }) => {
-				// A reader may have parked the same key in the logs of several services.
-				if (service !== (query.get('service') ?? service)) return [];
-				const changed = await database.transaction(async (session) => {
-					const readers = await listReaders(session);
-					const reader = readers.find((one) => one.reader === query.get('reader'));
-					return reader === undefined ? [] : work(session, reader, query);
-				});
-				if (changed.length > 0) retry();
-				return changed;
-			});
-	return {
-		'GET /events': read(readerStates),
-		'GET /events/log': read((session, query) =>
-			readTail(session, {
-				key: query.get('key') ?? undefined,
-				count: Math.min(wholeNumber(query, 'count'), eventLimits.readBatchSize),
-			}),
-		),
-		'GET /events/parked': read(async (session) => {
-			const parked: object[] = [];
-			for (const { reader } of await listReaders(session)) {
-				const keys = await listParked(session, reader, eventLimits.parkedKeysListed);
-				parked.push(...keys.map((key) => ({ reader, ...key })));
-			}
-			return parked;
-		}),
-		'POST /events/retry': change(async (session, { reader }, query) => {
-			const keys = await retryParked(session, reader, query.get('key') ?? undefined);
-			return keys === 0 ? [] : [{ reader, keys }];
-		}),
-		'POST /events/drop': change(async (session, reader, query) => {
-			const event = await dropParked(session, reader, query.get('key') ?? '');
-			return event === undefined ? [] : [event];
-		}),
-	};
-}
-
-/** Adds the name of the service to the rows of each log. */
-async function ofEach(
-	logs: readonly AdministeredLog[],
-	rowsOf: (log: AdministeredLog) => Promise<readonly object[]>,
-): Promise<readonly object[]> {
-	const found: object[] = [];
-	for (const log of logs) {
-		const rows = await rowsOf(log);
-		found.push(...rows.map((row) => ({ service: log.service, ...row })));
-	}
-	return found;
-}
-
-async function readerStates(session: SqlSession): Promise<readonly object[]> {
-	const states: object[] = [];
+async function readerStates(session: SqlSession): Promise<readonly ReaderStatus[]> {
+	const states: ReaderStatus[] = [];
 	for (const { reader, events = [], position, renewedAtMs } of await listReaders(session)) {
 		const { events: waiting, oldestMs } = await countWaiting(session, events, position);
 		const parked = await countParked(session, reader);
@@ -90,8 +57,21 @@ async function readerStates(session: SqlSession): Promise<readonly object[]> {
 	return states;
 }
 
-export function wholeNumber(query: URLSearchParams, name: string): number {
-	const text = query.get(name) ?? '';
-	if (/^\d{1,15}$/.test(text)) return Number(text);
-	throw new FlotillaError('FLOTILLA_INPUT_INVALID', `'${name}' must be a whole number.`);
+/** Each log is read by position. The time in the sort key only interleaves the logs of several services. */
+async function readLog(
+	session: SqlSession,
+	{ key, last }: LogFilter,
+	page: Pager,
+): Promise<Listing<LoggedEvent>> {
+	const ofKey = key === undefined ? sql`` : sql`and ordering_key = ${key}`;
+	const after =
+		page.after === undefined && last !== undefined
+			? sql`coalesce((
+				select position from flotilla_log where position is not null ${ofKey}
+				order by position desc limit 1 offset ${last}), 0)`
+			: Number(page.after?.[1] ?? 0);
+	const { rows } = await session.query(sql`
+		select ${columns} from flotilla_log where position > ${after} ${ofKey}
+		order by position limit ${page.count}`);
+	return page.of(rows.map(toEvent), ({ emittedAtMs, position }) => [emittedAtMs, position]);
 }

@@ -1,13 +1,9 @@
+import type { Administration } from '../../admin/administer.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
 import { serviceName } from '../../host/registry.ts';
-import {
-	type FeatureInstance,
-	type FeatureParts,
-	feature,
-	type OperationsHandler,
-} from '../../service/feature.ts';
+import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import { loggerOf } from '../../service/running-service.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
@@ -16,7 +12,6 @@ import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
 import type { Peer } from '../../transport/incoming-request.ts';
 import { callingContext, requireDatabase } from '../../work/calling-context.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { eventOperations } from './administration.ts';
 import { Announcements } from './announcements.ts';
 import { Broadcaster } from './broadcaster.ts';
 import { Emitter } from './emitter.ts';
@@ -67,13 +62,6 @@ class Messaging implements FeatureInstance {
 			return '';
 		}),
 	};
-	readonly operations: Readonly<Record<string, OperationsHandler>> = eventOperations(() =>
-		[...this.#emitters].map(([service, { dispatcher }]) => ({
-			service,
-			database: this.#databaseOf(service),
-			retry: () => dispatcher?.retryParked(),
-		})),
-	);
 	readonly #parts: FeatureParts;
 	readonly #emitters = new Map<string, Emitter>();
 	/** Subscribers by name of the subscribing service, then by address of the event. */
@@ -122,6 +110,20 @@ class Messaging implements FeatureInstance {
 		const logger = loggerOf(telemetry, name);
 		const parts = { service, implementation, unit: units.get(name), host, telemetry, logger };
 		this.#subscriptions.set(name, subscriptionsOf(parts));
+	}
+
+	async admin(): Promise<Administration> {
+		const { administerEvents } = await import('./administration.ts');
+		const { clock } = this.#parts.host;
+		const logs = [...this.#emitters].map(([service, { dispatcher }]) => {
+			const database = this.#databaseOf(service);
+			const wake = (): void => {
+				dispatcher?.retryParked();
+				database.notify('');
+			};
+			return [service, { database, clock, wake }] as const;
+		});
+		return administerEvents(new Map(logs));
 	}
 
 	async start(): Promise<void> {

@@ -16,8 +16,6 @@ export const eventLimits = {
 	deliveryRetryMaxMs: 30_000,
 	/** Consecutive failures of an event after which its ordering key is parked. */
 	attemptsBeforeParking: 5,
-	/** Parked keys of a reader that `flotilla events` shows. */
-	parkedKeysListed: 1_000,
 	/** Interval at which the cursor of a reader is saved. After a crash, later events are delivered again. */
 	cursorSaveIntervalMs: 1_000,
 	/** Interval at which the backlog of a subscriber is counted. */

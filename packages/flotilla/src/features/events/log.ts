@@ -223,18 +223,6 @@ export function toEvent(row: SqlRow): StoredEvent {
 	};
 }
 
-/** Reads the newest events in order: of all ordering keys, or of one. */
-export async function readTail(
-	session: SqlSession,
-	{ key, count }: { readonly key: string | undefined; readonly count: number },
-): Promise<readonly StoredEvent[]> {
-	const ofKey = key === undefined ? sql`` : sql`and ordering_key = ${key}`;
-	const { rows } = await session.query(sql`
-		select ${columns} from flotilla_log where position is not null ${ofKey}
-		order by position desc limit ${count}`);
-	return rows.map(toEvent).reverse();
-}
-
 /** The events that wait for a subscriber, without those of parked keys. */
 export interface Backlog {
 	readonly events: number;

@@ -1,5 +1,5 @@
 import { list, type Sql, sql } from '../../database/sql.ts';
-import type { SqlSession } from '../../host/database.ts';
+import type { SqlRow, SqlSession } from '../../host/database.ts';
 import { columns, readEventsOfKey, type StoredEvent, toEvent } from './log.ts';
 
 /** An ordering key whose events wait in the database, because the first of them keeps failing, or was missed. */
@@ -39,13 +39,17 @@ export async function listParked(
 	const { rows } = await session.query(sql`
 		select ordering_key, position, attempts, next_at_ms, error from flotilla_parked
 		where reader = ${reader} order by next_at_ms, ordering_key limit ${count}`);
-	return rows.map((row) => ({
+	return rows.map(toParkedKey);
+}
+
+export function toParkedKey(row: SqlRow): ParkedKey {
+	return {
 		key: String(row.ordering_key),
 		position: Number(row.position),
 		attempts: Number(row.attempts),
 		nextAtMs: Number(row.next_at_ms),
 		error: String(row.error),
-	}));
+	};
 }
 
 /** A parked key of a reader, and the addresses of the events that the reader wants; at least one. */

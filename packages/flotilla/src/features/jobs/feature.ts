@@ -1,3 +1,4 @@
+import type { Administration } from '../../admin/administer.ts';
 import { readOrigin } from '../../context/origin.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import type { Contract } from '../../contract/contract.ts';
@@ -5,16 +6,10 @@ import { isDeclaredError } from '../../contract/declared-error.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
-import {
-	type FeatureInstance,
-	type FeatureParts,
-	feature,
-	type OperationsHandler,
-} from '../../service/feature.ts';
+import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { jobOperations } from './administration.ts';
 import { Enqueuer, jobsMessage } from './enqueuer.ts';
 import type { Job, Outcome } from './job.ts';
 import { JobCount } from './job-count.ts';
@@ -44,17 +39,6 @@ export const jobs: Feature = feature({
 });
 
 class Jobs implements FeatureInstance {
-	readonly operations: Readonly<Record<string, OperationsHandler>> = jobOperations(() =>
-		[...this.#queues].map(([service, { database, dispatcher }]) => ({
-			service,
-			database,
-			clock: this.#parts.host.clock,
-			wake: () => {
-				dispatcher.wake();
-				database.notify(jobsMessage);
-			},
-		})),
-	);
 	readonly #parts: FeatureParts;
 	readonly #queues = new Map<string, Queue>();
 
@@ -71,6 +55,19 @@ class Jobs implements FeatureInstance {
 		for (const schedule of schedulesOf(service, implementation)) {
 			queue?.schedules.set(schedule.id, schedule);
 		}
+	}
+
+	async admin(): Promise<Administration> {
+		const { administerJobs } = await import('./administration.ts');
+		const { clock } = this.#parts.host;
+		const queues = [...this.#queues].map(([service, { database, dispatcher }]) => {
+			const wake = (): void => {
+				dispatcher.wake();
+				database.notify(jobsMessage);
+			};
+			return [service, { database, clock, wake }] as const;
+		});
+		return administerJobs(new Map(queues));
 	}
 
 	async start(): Promise<void> {

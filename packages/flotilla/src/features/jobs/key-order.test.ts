@@ -2,12 +2,13 @@ import assert from 'node:assert/strict';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { callHandler } from '../../admin/testing-handlers.ts';
 import { sql } from '../../database/sql.ts';
 import { SqliteDatabase } from '../../database/sqlite/sqlite-database.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { NodeSqliteConnection } from '../../node/sqlite-connection.ts';
-import { jobOperations } from './administration.ts';
+import { administerJobs } from './administration.ts';
 import type { Decision, Job, NewJob } from './job.ts';
 import { type DueJobs, insertJobs, readDueJobs, recordDecision } from './job-store.ts';
 import { admitDelayed, putBehind } from './key-order.ts';
@@ -72,9 +73,8 @@ class Store {
 	/** Does to a job as an operator wants. */
 	async operate(action: 'retry' | 'drop', id: string): Promise<void> {
 		const clock = Object.assign(nodeHost().clock, { wallMs: () => this.nowMs });
-		const jobs = { service: 'orders', database: this.#database, clock, wake: () => {} };
-		const query = new URLSearchParams({ id });
-		await jobOperations(() => [jobs])[`POST /jobs/${action}`]?.({ query, body: '' });
+		const queue = { database: this.#database, clock, wake: () => {} };
+		await callHandler(administerJobs(new Map([['orders', queue]])), action, { id });
 	}
 
 	/** From now on `rowsSeen` counts, and nothing can be written. */

@@ -10,8 +10,6 @@ export const jobLimits = {
 	jobAttempts: 20,
 	/** Longest delay between two attempts of a job. */
 	jobRetryMaxMs: 3_600_000,
-	/** Jobs of one service that `flotilla jobs` lists. */
-	listed: 1_000,
 	/** Interval at which the jobs of a service are counted. */
 	countIntervalMs: 10_000,
 } as const;

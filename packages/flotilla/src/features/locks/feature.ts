@@ -1,11 +1,11 @@
+import type { Administration } from '../../admin/administer.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
 import type { LockQueues } from '../../host/lock-store.ts';
-import type { FeatureInstance, FeatureParts, OperationsHandler } from '../../service/feature.ts';
+import type { FeatureInstance, FeatureParts } from '../../service/feature.ts';
 import type { Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
 import { callingContext } from '../../work/calling-context.ts';
-import { type ListedLock, listLocks, listTasks } from './administration.ts';
 import { Election } from './election.ts';
 import { Fences } from './fence.ts';
 import type { Elections, HeldLock, LockEnvironment, LockMembers, LockOptions } from './lock.ts';
@@ -31,9 +31,6 @@ class Coordination implements FeatureInstance {
 	readonly implementationMembers = {
 		elect: (service: Service, elect: Elections<never>['elect']) =>
 			this.#addElections(service, elect),
-	};
-	readonly operations: Readonly<Record<string, OperationsHandler>> = {
-		'GET /locks': async () => ({ locks: await this.#list() }),
 	};
 	readonly #parts: FeatureParts;
 	readonly #locks = new Map<string, ServiceLocks>();
@@ -93,6 +90,11 @@ class Coordination implements FeatureInstance {
 		}
 	}
 
+	async admin(): Promise<Administration> {
+		const { administerLocks } = await import('./administration.ts');
+		return administerLocks(this.#locks, this.#parts.units);
+	}
+
 	async start(): Promise<void> {
 		for (const election of this.#elections) election.start();
 	}
@@ -120,15 +122,5 @@ class Coordination implements FeatureInstance {
 		if (locks !== undefined) return locks;
 		const message = `The service '${service}' has no place for locks: add \`migrations: []\` to its options, or configure a \`lockStore\`.`;
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
-	}
-
-	async #list(): Promise<readonly ListedLock[]> {
-		const lists = await Promise.all([
-			...[...this.#locks].map(async ([service, locks]) => listLocks(service, await locks.list())),
-			...[...this.#parts.units.values()].map(({ database, limits }) =>
-				listTasks(database, limits.leaseMs),
-			),
-		]);
-		return lists.flat();
 	}
 }

@@ -40,7 +40,7 @@ const shown = (notes: TestedNotes, after?: string | string[]) =>
 const tablesOf = (notes: TestedNotes) =>
 	select(notes, sql`select name as line from sqlite_schema where name like 'lines%' order by name`);
 const progress = async (notes: TestedNotes) =>
-	(await notes.operate('GET', '/events/projections')).at(-1) ?? {};
+	(await notes.operate('projections/list')).at(-1) ?? {};
 const stuck = (notes: TestedNotes) =>
 	notes.until(0, async () => 'error' in (await progress(notes)));
 const built = (notes: TestedNotes) =>
@@ -130,7 +130,7 @@ test('a projection keeps its log beyond retention for a rebuild, and unused tabl
 	const left = (tables: string) =>
 		notes.until(eventLimits.sweepIntervalMs, async () => (await tablesOf(notes)) === tables);
 	await left('lines_v2_g2_all');
-	await notes.operate('POST', '/events/rebuild?projection=lines');
+	await notes.operate('projections/rebuild', { projection: 'lines' });
 	await left('lines_v2_g3_all');
 	assert.equal(await shown(notes), 'a2 b2 c2');
 	await notes.start({ projections: [], uses: [projections] });
@@ -153,7 +153,7 @@ test('a rebuild repairs a projection whose log was restored from an older backup
 	await notes.start({ projections: [lines(1)] });
 	await shown(notes, await notes.write(['!']));
 	assert.match(String((await progress(notes)).error), /ends before the cursor/);
-	await notes.operate('POST', '/events/rebuild?projection=lines');
+	await notes.operate('projections/rebuild', { projection: 'lines' });
 	await built(notes);
 	assert.equal(await shown(notes), 'a1 x1 y1 z1 !1');
 	assert.equal((await progress(notes)).error, undefined);

@@ -9,16 +9,17 @@ import { ServiceProjections } from './service-projections.ts';
 export const projections: Feature = feature({ name: 'projections', create });
 
 function create(parts: FeatureParts): FeatureInstance {
-	const all = parts.services.map((service) => new ServiceProjections(service, parts));
+	const byService = new Map(
+		parts.services.map((service) => [
+			service.contract.name,
+			new ServiceProjections(service, parts),
+		]),
+	);
+	const all = [...byService.values()];
 	const each = <T>(work: (projections: ServiceProjections) => Promise<T>): Promise<T[]> =>
 		Promise.all(all.map(work));
 	return {
-		operations: {
-			'GET /events/projections': async () =>
-				(await each((projections) => projections.progress())).flat(),
-			'POST /events/rebuild': async ({ query }) =>
-				(await each((projections) => projections.rebuild(query.get('projection') ?? ''))).flat(),
-		},
+		admin: async () => (await import('./administration.ts')).administerProjections(byService),
 		start: async () => {
 			for (const projections of all) await projections.start();
 		},

@@ -1,29 +1,15 @@
+import type { ProjectionProgress } from './admin-contract.ts';
 import { type Generation, rewoundError } from './generations.ts';
 import type { ProjectionRuntime } from './runtime.ts';
 
-/** A generation of a projection, as `flotilla events projections` shows it. */
-export interface ProjectionProgress
-	extends Pick<Generation, 'projection' | 'version' | 'state' | 'error'> {
-	readonly service: string;
-	readonly generation: number;
-	/** The positions that it has yet to read, in all its logs. Absent while one of them does not answer. */
-	readonly lagPositions?: number;
-	/** The age of the oldest event that it has yet to apply. */
-	readonly lagSeconds?: number;
-	/** While it builds: the positions that it has read in a second, and the time for the rest at that rate. */
-	readonly perSecond?: number;
-	readonly secondsLeft?: number;
-}
-
 /** Compares a generation with its logs. Any instance can do that, not only the one that writes it. */
 export async function progressOf(
-	{ sources, store, host }: ProjectionRuntime,
+	{ sources, host }: ProjectionRuntime,
 	generation: Generation,
 ): Promise<ProjectionProgress> {
 	const { projection, version, number, state, error, cursors, positionsRead, createdAtMs } =
 		generation;
 	const known = {
-		service: store.database.name,
 		projection,
 		version,
 		generation: number,

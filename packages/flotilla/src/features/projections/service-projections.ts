@@ -7,12 +7,13 @@ import type { Service } from '../../service/service.ts';
 import { requireDatabase } from '../../work/calling-context.ts';
 import { FollowedLog } from '../event-streaming/followed-log.ts';
 import { ChangeSignal } from '../events/change-signal.ts';
+import type { ProjectionProgress } from './admin-contract.ts';
 import { type Projection, projectionsOf } from './definition.ts';
 import { GenerationStore } from './generation-store.ts';
 import { readable } from './generations.ts';
 import { refuseProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
-import { type ProjectionProgress, progressOf } from './progress.ts';
+import { progressOf } from './progress.ts';
 import { ProjectionReads } from './projection-reads.ts';
 import { Projector } from './projector.ts';
 import type { ProjectionRuntime, Source } from './runtime.ts';
@@ -133,16 +134,16 @@ export class ServiceProjections {
 	/** Begins to build a projection again. @returns The new generation; none if the service has no such projection. */
 	async rebuild(
 		wanted: string,
-	): Promise<readonly Pick<ProjectionProgress, 'service' | 'projection' | 'generation'>[]> {
+	): Promise<readonly Pick<ProjectionProgress, 'projection' | 'generation'>[]> {
 		const { database } = this.#store;
 		const projection = this.#runtimes
 			.map((one) => one.projection)
-			.find(({ name }) => [name, `${database.name}/${name}`].includes(wanted));
+			.find(({ name }) => name === wanted);
 		if (projection === undefined) return [];
 		const { number } = await this.#store.rebuild(projection);
 		this.#reload();
 		database.notify(messages.rebuilds);
-		return [{ service: database.name, projection: projection.name, generation: number }];
+		return [{ projection: projection.name, generation: number }];
 	}
 
 	async close(): Promise<void> {

@@ -90,8 +90,9 @@ export class Member implements GroupMember {
 		};
 		this.#group.wait.isStarting = true;
 		return {
-			operations: {
-				'GET /members': async () => ({ member, protocol, ...(await this.roster.describe()) }),
+			admin: async () => {
+				const { administerReplication } = await import('./administration.ts');
+				return administerReplication({ member, protocol, roster: this.roster });
 			},
 			ready: async () => {
 				this.#group.wait.isStarting = false;

@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
+import { adminClient } from '../../admin/client.ts';
 import { contract } from '../../contract/contract.ts';
 import { migrateApp } from '../../run/migrate-app.ts';
 import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
 import { service } from '../../service/service.ts';
 import { freeAddresses, until } from '../consensus/testing-group.ts';
+import { ReplicationAdmin } from './admin-contract.ts';
 import { decodeEntry, encodeLine, format } from './entry.ts';
 import { replicated } from './replicated.ts';
 
@@ -55,13 +57,10 @@ test('members find each other without a registry, show their group, and refuse f
 		await c.client(Bell).ring();
 		await b.close();
 		await a.client(Bell).ring();
-		const { token } = JSON.parse(await readFile(`${folder}/a/operations.json`, 'utf8'));
-		const answer = await fetch(`${a.operationsUrl}/members`, {
-			headers: { authorization: `Bearer ${token}` },
-		});
-		const group = (await answer.json()) as { members: { behind: number | null }[] };
+		const { items } = await adminClient(ReplicationAdmin, a).status({});
+		const group = items.find(({ member }) => member === 'a');
 		assert.deepEqual(
-			group.members.map(({ behind }) => behind === null),
+			group?.members.map(({ behind }) => behind === null),
 			[false, true, false],
 		);
 	} finally {

@@ -3,6 +3,7 @@ import { BackgroundTask } from '../../host/background-task.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../../host/registry.ts';
 import { RegistryListeners } from '../../host/registry-listeners.ts';
 import { parseAddress } from '../consensus/member-list.ts';
+import type { GroupStatus } from './admin-contract.ts';
 import { decodeLine, encodeLine } from './entry.ts';
 import { type Group, wayTo } from './group.ts';
 
@@ -55,7 +56,7 @@ export class Roster implements Registry {
 	}
 
 	/** The group as this member sees it. `behind` counts entries, and is null for a member that does not answer. */
-	async describe(): Promise<object> {
+	async describe(): Promise<Omit<GroupStatus, 'member' | 'protocol'>> {
 		const { term = 0, leader = null, decidedIndex = 0, members = [] } = this.#group.status ?? {};
 		const described = members.map(async ({ name, address, isVoter }) => {
 			const report = await this.#ask(name, address);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
+import { callHandler } from '../../admin/testing-handlers.ts';
 import { madeKeys } from '../../call/made-keys.ts';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { meanwhile } from '../../call/testing-meanwhile.ts';
@@ -21,7 +22,7 @@ import type { Call, Environment } from '../../service/environment.ts';
 import { type FeatureFactory, type FeatureParts, feature } from '../../service/feature.ts';
 import type { Saga, SagaTimeline } from '../../service/saga.ts';
 import { service } from '../../service/service.ts';
-import { sagaOperations } from './administration.ts';
+import { administerSagas } from './administration.ts';
 import { sagaLimits } from './limits.ts';
 
 const Trip = z.object({ id: z.string() });
@@ -75,9 +76,7 @@ interface World extends AsyncDisposable {
 	/** Counts the idempotency records of the seats. */
 	records(): Promise<number>;
 	/** Does something with the last saga, as an operator. */
-	operate(
-		what: 'GET /sagas/one' | 'POST /sagas/retry' | 'POST /sagas/compensate',
-	): Promise<Shown | undefined>;
+	operate(what: 'show' | 'retry' | 'compensate'): Promise<Shown | undefined>;
 }
 
 /** A saga as operators see it. */
@@ -134,9 +133,6 @@ async function openWorld(
 	const logs = { write: () => {}, flush: async () => {} };
 	let database: Database | undefined;
 	let ofServices: FeatureParts['units'] = new Map();
-	const operations = sagaOperations(() =>
-		database === undefined ? [] : [{ service: 'trips', database, clock, wake: () => {} }],
-	);
 	const spy: FeatureFactory = ({ units }) => {
 		database = units.get('trips')?.database;
 		ofServices = units;
@@ -167,12 +163,11 @@ async function openWorld(
 			return Number((await meanwhile(clock, Promise.resolve(found)))?.rows[0]?.records);
 		},
 		operate: async (what: Parameters<World['operate']>[0]) => {
-			const ask = async (route: string, id = ''): Promise<readonly Shown[]> => {
-				const request = { query: new URLSearchParams({ id }), body: '' };
-				return (await operations[route]?.(request)) as readonly Shown[];
-			};
-			const [saga] = await meanwhile(clock, ask('GET /sagas'));
-			return (await meanwhile(clock, ask(what, saga?.id)))[0];
+			const queue = { database: database as Database, clock, wake: () => {} };
+			const ask = (operation: string, id?: string): Promise<readonly Shown[]> =>
+				callHandler(administerSagas(new Map([['trips', queue]])), operation, { id });
+			const [saga] = await meanwhile(clock, ask('list'));
+			return (await meanwhile(clock, ask(what, saga?.id ?? '')))[0];
 		},
 		[Symbol.asyncDispose]: async () => {
 			await meanwhile(clock, fleet.close(), 1_000);
@@ -501,7 +496,7 @@ test('a step that is refused after one of its calls took effect never counts as 
 	const { effect } = await book(600_000);
 	assert.deepEqual([effect, world.seats], ['unknown', ['hold 0']]);
 	isRepaired = true;
-	await world.operate('POST /sagas/retry');
+	await world.operate('retry');
 	assert.deepEqual((await book(60_000)).code, 'declined');
 	assert.deepEqual(world.seats, ['hold 0', 'release 0']);
 });
@@ -528,7 +523,7 @@ test('a step that goes on after months takes no effect again, and its record end
 	await pass(60);
 	assert.equal(await world.records(), 1);
 	isRepaired = true;
-	await world.operate('POST /sagas/retry');
+	await world.operate('retry');
 	const answer = await world.during(world.trips().book({ id: 'ada' }, options), 100);
 	assert.deepEqual([answer.text, world.seats], ['seat 0', ['hold 0']]);
 	await pass(2);
@@ -545,7 +540,7 @@ test('a compensation while a step runs keeps the parallel steps behind it from t
 	});
 	const answer = world.trips().book({ id: 'ada' });
 	await world.during(until(() => world.seats.length > 0));
-	await world.operate('POST /sagas/compensate');
+	await world.operate('compensate');
 	holding.resolve();
 	await assert.rejects(world.during(answer, 100), {
 		code: 'FLOTILLA_SAGA_COMPENSATED',
@@ -557,10 +552,10 @@ test('a compensation while a step runs keeps the parallel steps behind it from t
 test('a saga that waits for ever can be shown and compensated', async () => {
 	await using world = await openWorld(async (s) => ({ text: await s.wait('end', z.string()) }));
 	const answer = world.trips().book({ id: 'ada' });
-	let shown = await world.operate('GET /sagas/one');
-	while (!shown?.steps?.length) shown = await world.operate('GET /sagas/one');
+	let shown = await world.operate('show');
+	while (!shown?.steps?.length) shown = await world.operate('show');
 	assert.equal(shown.steps[0]?.name, 'wait end');
-	await world.operate('POST /sagas/compensate');
+	await world.operate('compensate');
 	await assert.rejects(world.during(answer, 100), { code: 'FLOTILLA_SAGA_COMPENSATED' });
 });
 

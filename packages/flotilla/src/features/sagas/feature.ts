@@ -1,13 +1,9 @@
+import type { Administration } from '../../admin/administer.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import type { Schema } from '../../contract/schema.ts';
 import { Membership } from '../../database/membership.ts';
 import { checkNeeded } from '../../service/check-needed.ts';
-import {
-	type FeatureInstance,
-	type FeatureParts,
-	feature,
-	type OperationsHandler,
-} from '../../service/feature.ts';
+import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import { loggerOf } from '../../service/running-service.ts';
 import type { Saga } from '../../service/saga.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
@@ -21,7 +17,6 @@ import type { CommandRunner } from '../../work/command.ts';
 import { livingSagasHandler } from '../../work/saga-records.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { jobLimits } from '../jobs/limits.ts';
-import { sagaOperations } from './administration.ts';
 import type { Attempt } from './attempt.ts';
 import { sagasMigrations } from './migration.ts';
 import type { SagaCommand } from './saga-calls.ts';
@@ -49,17 +44,6 @@ export const sagas: Feature = feature({
 });
 
 class SagasFeature implements FeatureInstance {
-	readonly operations: Readonly<Record<string, OperationsHandler>> = sagaOperations(() =>
-		[...this.#sagas].map(([service, { unit, keeper }]) => ({
-			service,
-			database: unit.database,
-			clock: this.#parts.host.clock,
-			wake: () => {
-				keeper.wake();
-				unit.database.notify(sagasMessage);
-			},
-		})),
-	);
 	readonly handlers: Readonly<Record<string, PeerHandler>> = {
 		[livingSagasHandler]: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
 			const fields = fieldsOf(body);
@@ -110,6 +94,27 @@ class SagasFeature implements FeatureInstance {
 			if (operation.kind !== 'command' || handler === undefined) continue;
 			this.#sagas.get(contract.name)?.commands.set(operation.address, { operation, handler });
 		}
+	}
+
+	async admin(): Promise<Administration> {
+		const { administerSagas } = await import('./administration.ts');
+		const { clock } = this.#parts.host;
+		const queues = [...this.#sagas].map(
+			([
+				service,
+				{
+					unit: { database },
+					keeper,
+				},
+			]) => {
+				const wake = (): void => {
+					keeper.wake();
+					database.notify(sagasMessage);
+				};
+				return [service, { database, clock, wake }] as const;
+			},
+		);
+		return administerSagas(new Map(queues));
 	}
 
 	async start(): Promise<void> {

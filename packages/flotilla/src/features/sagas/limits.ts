@@ -14,8 +14,6 @@ export const sagaLimits = {
 	compensationReplayMs: 10_000,
 	/** Characters of the last error of a saga; the rest is truncated. */
 	errorLength: 10_000,
-	/** Sagas of one service that `flotilla sagas` lists. */
-	listed: 1_000,
 	/** Interval at which the sagas of a service are counted. */
 	countIntervalMs: 10_000,
 } as const;

@@ -1,51 +1,28 @@
-import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
-import type { OperationsHandler } from '../../service/feature.ts';
+import { type Administration, administerServices } from '../../admin/administer.ts';
+import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import { type TransactionInDoubt, TransactionsAdmin } from './admin-contract.ts';
 import { coordinatorOf } from './messages.ts';
 import type { Participant } from './participant.ts';
 import type { Outcome } from './protocol.ts';
 
-/**
- * The requests of operators about prepared transactions, as `flotilla transactions` sends them.
- *
- * @param participants By name of the service.
- */
-export function transactionOperations(
-	participants: () => ReadonlyMap<string, Participant>,
-): Readonly<Record<string, OperationsHandler>> {
-	const list = async (): Promise<readonly Row[]> => {
-		const rows: Row[] = [];
-		for (const [service, participant] of participants()) {
-			for (const { id, ageMs } of await participant.list()) {
-				rows.push({ id, service, coordinator: coordinatorOf(id), ageMs });
-			}
-		}
-		return rows;
-	};
-	return {
-		'GET /transactions': list,
-		'POST /transactions/decide': async ({ query }) => {
-			const outcome = query.get('outcome');
-			if (outcome !== 'commit' && outcome !== 'abort') {
-				const message = `The outcome of a transaction is 'commit' or 'abort', unlike '${outcome}'.`;
-				throw new FlotillaError('FLOTILLA_INPUT_INVALID', message);
-			}
-			const found = (await list()).filter(({ id }) => id === query.get('id'));
-			return Promise.all(
-				found.map(async (row) => {
-					const participant = participants().get(row.service) as Participant;
-					return { ...row, ...(await decide(participant, row.id, outcome)) };
-				}),
-			);
+/** Implements `TransactionsAdmin`. @param participants By name of the service. */
+export function administerTransactions(
+	participants: ReadonlyMap<string, Participant>,
+): Administration {
+	return administerServices(TransactionsAdmin, participants, (participant) => ({
+		queries: { list: async (_, page) => page.slice(await inDoubt(participant), ({ id }) => [id]) },
+		commands: {
+			decide: async ({ id, outcome }) => {
+				const found = (await inDoubt(participant)).find((one) => one.id === id);
+				return found && { ...found, ...(await decide(participant, id, outcome)) };
+			},
 		},
-	};
+	}));
 }
 
-interface Row {
-	readonly id: string;
-	/** The service that waits. */
-	readonly service: string;
-	readonly coordinator: string;
-	readonly ageMs: number;
+async function inDoubt(participant: Participant): Promise<readonly TransactionInDoubt[]> {
+	const prepared = await participant.list();
+	return prepared.map(({ id, ageMs }) => ({ id, coordinator: coordinatorOf(id), ageMs }));
 }
 
 /** Ends a transaction as its coordinator says. Only if no instance of that answers, the operator decides. */

@@ -1,11 +1,7 @@
+import type { Administration } from '../../admin/administer.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { checkNeeded } from '../../service/check-needed.ts';
-import {
-	type FeatureInstance,
-	type FeatureParts,
-	feature,
-	type OperationsHandler,
-} from '../../service/feature.ts';
+import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
 import { checkServes } from '../../transport/discovery/check-serves.ts';
@@ -14,7 +10,6 @@ import type { Peer } from '../../transport/incoming-request.ts';
 import { callingCommand, requireDatabase } from '../../work/calling-context.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import { logLateFailure } from '../../work/late-failure.ts';
-import { transactionOperations } from './administration.ts';
 import { Coordinator, outcomeHandler } from './coordinator.ts';
 import { decisionsMigration } from './decisions.ts';
 import { coordinatorOf, decodeOutcome, decodeQuestion } from './messages.ts';
@@ -41,9 +36,6 @@ class TwoPhaseCommit implements FeatureInstance {
 			return memberOf(this.#coordinators, coordinatorOf(transaction)).answer(transaction);
 		}),
 	};
-	readonly operations: Readonly<Record<string, OperationsHandler>> = transactionOperations(
-		() => this.#participants,
-	);
 	readonly #parts: FeatureParts;
 	/** By name of the service. */
 	readonly #coordinators = new Map<string, Coordinator>();
@@ -71,6 +63,11 @@ class TwoPhaseCommit implements FeatureInstance {
 		return {
 			atomic: (work: () => unknown) => logLateFailure(this.#parts.host, atomic(work)),
 		};
+	}
+
+	async admin(): Promise<Administration> {
+		const { administerTransactions } = await import('./administration.ts');
+		return administerTransactions(this.#participants);
 	}
 
 	async start(): Promise<void> {

@@ -54,6 +54,7 @@ export class DatabaseRegistry implements Registry {
 	#living = '';
 	#known = staticRegistry({});
 	readonly #poll: BackgroundTask;
+	#firstRead: Promise<void> | undefined;
 
 	/**
 	 * Resolves when the instances are known.
@@ -99,6 +100,12 @@ export class DatabaseRegistry implements Registry {
 		// Only processes that call others poll: in a large fleet, all of them would load the server.
 		this.#poll.start();
 		return this.#known.instancesOf(service);
+	}
+
+	loaded(): Promise<void> {
+		// The list of the start may be old, because a process that calls no other does not poll.
+		this.#firstRead ??= this.#look();
+		return this.#firstRead;
 	}
 
 	onChange(listener: () => void): () => void {

@@ -14,6 +14,15 @@ export interface InstancesParts extends LinksParts {
 	readonly limits: Limits;
 }
 
+/** An instance as the registry lists it. */
+export interface ListedInstance {
+	/** `10.0.0.4:7400` */
+	readonly address: string;
+	readonly services: readonly string[];
+	/** Returns its connection, which is opened if necessary. */
+	connect(): Promise<ClientConnection>;
+}
+
 /** The services in other processes that this one calls, and the connections to their instances. */
 export class Instances {
 	readonly limits: Limits;
@@ -88,6 +97,26 @@ export class Instances {
 			const opening = link.connection ?? this.#links.connect(link);
 			return mayWait ? opening : link.connection;
 		});
+	}
+
+	/** Lists each instance of these services once, for operators. The services do not count as called by this process. */
+	async listed(services: readonly string[]): Promise<readonly ListedInstance[]> {
+		const { registry } = this.#parts;
+		await Promise.all(services.map((service) => registry.loaded?.(service)));
+		const entries = services.flatMap((service) =>
+			registry
+				.instancesOf(service)
+				.map((endpoint) => ({ service, link: this.#links.to(endpoint) })),
+		);
+		return [...Map.groupBy(entries, ({ link }) => link)].map(([link, own]) => ({
+			address: `${link.endpoint.host}:${link.endpoint.port}`,
+			services: [...new Set(own.map(({ service }) => service))],
+			connect: async () => {
+				const connection = link.connection ?? (await this.#links.connect(link, true));
+				if (connection?.isOpen) return connection;
+				throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'The process is stopping.');
+			},
+		}));
 	}
 
 	/** The state of the way to each instance of each service in use. */

@@ -1,0 +1,89 @@
+/**
+ * The operator API: define the admin operations of a feature, and call those of a running app. Nothing here needs Node.
+ *
+ * @module
+ */
+
+export {
+	type AdminCommand,
+	type AdminHandlers,
+	type Administration,
+	type AdminQuery,
+	administer,
+	administerServices,
+} from './admin/administer.ts';
+export {
+	type AdminClient,
+	type AdminConnection,
+	type AdminOrigin,
+	adminClient,
+	allPages,
+	connectAdmin,
+	describeFailure,
+	pages,
+} from './admin/client.ts';
+export {
+	describeOperations,
+	type InputField,
+	inputFields,
+	parseInput,
+	tableOfItems,
+} from './admin/command-line.ts';
+export {
+	type AdminContract,
+	type AdminDefinition,
+	type AdminOperation,
+	type AdminScope,
+	adminContract,
+} from './admin/contract.ts';
+export { type AdminEndpoint, type LocalPort, localEndpoints } from './admin/http-route.ts';
+export { type OperationDescription, OperationsAdmin } from './admin/operations-contract.ts';
+export type { Listing, Pager, SortKey } from './admin/page.ts';
+export { type LinkStatus, ProcessesAdmin, type ProcessStatus } from './admin/process-contract.ts';
+export type { AdminCallOptions, AdminPage, AdminRequest } from './admin/request.ts';
+export type { AdminFailure } from './admin/route.ts';
+export type { ById, NoInput, SchemaOf } from './admin/schemas.ts';
+
+// The admin contracts of the built-in features.
+
+export {
+	ConnectorsAdmin,
+	type MessageOutcome,
+	type RejectedMessage,
+} from './features/connectors/admin-contract.ts';
+export {
+	type AggregateDetails,
+	type AggregateSelection,
+	AggregatesAdmin,
+} from './features/event-sourcing/admin-contract.ts';
+export {
+	EventsAdmin,
+	type LogFilter,
+	type LoggedEvent,
+	ParkedKeyStatus,
+	ReaderStatus,
+} from './features/events/admin-contract.ts';
+export {
+	type JobDetails,
+	type JobFilter,
+	JobSummary,
+	JobsAdmin,
+} from './features/jobs/admin-contract.ts';
+export { LockStatus, LocksAdmin } from './features/locks/admin-contract.ts';
+export {
+	type ProjectionProgress,
+	ProjectionsAdmin,
+} from './features/projections/admin-contract.ts';
+export { GroupStatus, ReplicationAdmin } from './features/replication/admin-contract.ts';
+export {
+	type SagaDetails,
+	type SagaFilter,
+	type SagaStepDetails,
+	SagaSummary,
+	SagasAdmin,
+} from './features/sagas/admin-contract.ts';
+export {
+	type TransactionDecision,
+	TransactionInDoubt,
+	TransactionsAdmin,
+} from './features/two-phase-commit/admin-contract.ts';

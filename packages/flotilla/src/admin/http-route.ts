@@ -1,0 +1,128 @@
+import { web } from '../client/web.ts';
+import { withCauses } from '../errors/error-text.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import { decodeError } from '../transport/error-body.ts';
+import { type NamedRoute, parseMessage, RunResult, Survey } from './route.ts';
+
+/** The operations port of a process. */
+export interface AdminEndpoint {
+	/** `HOST:PORT`, or a URL with `http://` or `https://`. */
+	readonly url: string;
+	/** The operator token of the app, or the token in the `operations.json` of the process. */
+	readonly token: string;
+	/** Names the process in errors. Default: its URL. */
+	readonly name?: string | undefined;
+	/** Whether the process forwards requests to the rest of its app. Default: true. */
+	readonly forward?: boolean | undefined;
+}
+
+/** A process on this machine, as the `operations.json` in its data directory describes it. */
+export interface LocalPort {
+	/** The path of its data directory. */
+	readonly data: string;
+	readonly app: string;
+	readonly url: string;
+	readonly token: string;
+}
+
+/** Makes endpoints for processes on this machine. Each is asked directly, so only one of each app needs to forward. */
+export function localEndpoints(ports: readonly LocalPort[]): readonly AdminEndpoint[] {
+	return ports.map(({ data, app, url, token }, index) => ({
+		url,
+		token,
+		name: data,
+		forward: ports.findIndex((port) => port.app === app) === index,
+	}));
+}
+
+/** The time that a forwarding process gets to report that another one has timed out. */
+const FORWARDING_MS = 3_000;
+
+/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL or the token is malformed. */
+export function httpRoute(endpoint: AdminEndpoint): NamedRoute {
+	const url = baseUrlOf(endpoint.url);
+	const { token, name = url, forward = true } = endpoint;
+	// `fetch` would quote a malformed token in its error.
+	if (!/^[!-~]*$/.test(token)) {
+		const message =
+			'The operator token must consist of printable ASCII characters, without spaces.';
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
+	const post = (path: string, request: { readonly timeoutMs: number }): Promise<string> =>
+		send(
+			{ url: `${url}/admin/${path}`, name, token },
+			JSON.stringify(request),
+			request.timeoutMs + (forward ? FORWARDING_MS : 0),
+		);
+	return {
+		name,
+		survey: async (request) => {
+			const asked = { ...request, forward: forward && request.forward };
+			return parseMessage(Survey, await post('survey', asked), 'FLOTILLA_OUTPUT_INVALID');
+		},
+		run: async (request) =>
+			parseMessage(RunResult, await post('run', request), 'FLOTILLA_OUTPUT_INVALID'),
+	};
+}
+
+function baseUrlOf(address: string): string {
+	const url = URL.parse(address.includes('://') ? address : `http://${address}`);
+	if (url !== null && /^https?:$/.test(url.protocol) && !url.username && !url.password) {
+		return `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
+	}
+	const message =
+		'The address of an operations port must be HOST:PORT, or an HTTP URL without credentials.';
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+}
+
+async function send(
+	{ url, name, token }: Readonly<Record<'url' | 'name' | 'token', string>>,
+	body: string,
+	timeoutMs: number,
+): Promise<string> {
+	const controller = new AbortController();
+	const cancel = web.setTimer(timeoutMs, () =>
+		controller.abort(`no response within ${timeoutMs} ms`),
+	);
+	let response: Response;
+	let text: string;
+	try {
+		response = await web.fetch(url, {
+			method: 'POST',
+			headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+			body,
+			redirect: 'manual',
+			signal: controller.signal,
+		});
+		text = await response.text();
+	} catch (cause) {
+		const reason = withCauses(cause).at(-1);
+		const { code, message = reason } = reason as Partial<Record<'code' | 'message', string>>;
+		throw new FlotillaError(
+			code === 'ECONNREFUSED' || code === 'ENOTFOUND'
+				? 'FLOTILLA_CONNECTION_FAILED'
+				: 'FLOTILLA_ADMIN_NO_RESPONSE',
+			`The process at ${name} does not respond: ${message || code}.`,
+			{ cause },
+		);
+	} finally {
+		cancel();
+	}
+	if (response.ok) return text;
+	throw errorOfResponse(name, response.status, text);
+}
+
+function errorOfResponse(name: string, status: number, text: string): FlotillaError {
+	if (status === 413) {
+		return new FlotillaError(
+			'FLOTILLA_BODY_TOO_LARGE',
+			`The request is too large for ${name}, or its token is wrong.`,
+		);
+	}
+	try {
+		return decodeError(new TextEncoder().encode(text));
+	} catch {
+		const message = `${name} responded with the status ${status}. Is it the operations port of a process of this version?`;
+		return new FlotillaError('FLOTILLA_HTTP_FAILED', message);
+	}
+}

@@ -1,0 +1,75 @@
+import { z } from 'zod';
+import { type AdminContract, type AdminOperation, adminContract } from '../../admin/contract.ts';
+import { ById, objectOf, PrincipalSchema, type SchemaOf } from '../../admin/schemas.ts';
+import type { Principal } from '../../context/principal.ts';
+
+/** A job in the queue of the service that enqueued it. Times are milliseconds since 1970. */
+export interface JobSummary {
+	readonly id: string;
+	/** `mailer@1/receipt` */
+	readonly command: string;
+	readonly state: 'due' | 'delayed' | 'parked' | 'refused';
+	/** Its ordering key. */
+	readonly key?: string | undefined;
+	readonly dueAtMs: number;
+	/** The number of failed attempts. */
+	readonly attempts: number;
+	/** The last error; empty if there was none. */
+	readonly error: string;
+	readonly sentAtMs: number;
+}
+
+/** A job with the data that may be personal. */
+export interface JobDetails extends JobSummary {
+	readonly input?: unknown;
+	readonly principal?: Principal | undefined;
+}
+
+/** Selects jobs. */
+export interface JobFilter {
+	/** Only the jobs that have failed at least once (true), or only the others (false). */
+	readonly failing?: boolean | undefined;
+}
+
+const summary = {
+	id: z.string(),
+	command: z.string(),
+	state: z.enum(['due', 'delayed', 'parked', 'refused']),
+	key: z.string().optional(),
+	dueAtMs: z.number(),
+	attempts: z.int(),
+	error: z.string(),
+	sentAtMs: z.number(),
+};
+
+/** The schema of a `JobSummary`. */
+export const JobSummary: SchemaOf<JobSummary> = objectOf<JobSummary>(summary);
+
+const JobDetails = objectOf<JobDetails>({
+	...summary,
+	input: z.unknown().optional(),
+	principal: PrincipalSchema.optional(),
+});
+
+/** The admin operations behind `flotilla jobs`. */
+export const JobsAdmin: AdminContract<{
+	scope: 'service';
+	queries: { list: AdminOperation<JobFilter, JobSummary>; show: AdminOperation<ById, JobDetails> };
+	commands: { retry: AdminOperation<ById, JobDetails>; drop: AdminOperation<ById, JobDetails> };
+}> = adminContract('jobs', {
+	scope: 'service',
+	queries: {
+		list: {
+			description: 'List the jobs, oldest first, and then the schedules.',
+			input: objectOf<JobFilter>({
+				failing: z.boolean().optional().describe('Whether the job has failed at least once.'),
+			}),
+			output: JobSummary,
+		},
+		show: { description: 'Show a job with its input.', input: ById, output: JobDetails },
+	},
+	commands: {
+		retry: { description: 'Run a failed or delayed job now.', input: ById, output: JobDetails },
+		drop: { description: 'Delete a job.', input: ById, output: JobDetails },
+	},
+});

@@ -1,0 +1,36 @@
+import { z } from 'zod';
+import { type AdminContract, type AdminOperation, adminContract } from '../../admin/contract.ts';
+import { NoInput, objectOf, type SchemaOf } from '../../admin/schemas.ts';
+
+/** A lock that is held, an election, or a lease of the platform. */
+export interface LockStatus {
+	readonly name: string;
+	/** `lock`, `election`, or `task` for a lease of the platform, which has the token 0 and no waiters. */
+	readonly kind: string;
+	readonly holder: { readonly instance: string; readonly token: number; readonly ttlMs: number };
+	/** In the order of their turns. */
+	readonly waiters: readonly { readonly instance: string }[];
+}
+
+/** The schema of a `LockStatus`. */
+export const LockStatus: SchemaOf<LockStatus> = objectOf<LockStatus>({
+	name: z.string(),
+	kind: z.string(),
+	holder: z.object({ instance: z.string(), token: z.number(), ttlMs: z.number() }),
+	waiters: z.array(z.object({ instance: z.string() })),
+});
+
+/** The admin operations for locks and elections. */
+export const LocksAdmin: AdminContract<{
+	scope: 'service';
+	queries: { list: AdminOperation<NoInput, LockStatus> };
+}> = adminContract('locks', {
+	scope: 'service',
+	queries: {
+		list: {
+			description: 'List the locks, elections and leases, with their holders and waiters.',
+			input: NoInput,
+			output: LockStatus,
+		},
+	},
+});

@@ -1,0 +1,53 @@
+import { z } from 'zod';
+import { type AdminContract, type AdminOperation, adminContract } from '../../admin/contract.ts';
+import { NoInput, objectOf, type SchemaOf } from '../../admin/schemas.ts';
+
+/** The group of replicated databases, as one member sees it. */
+export interface GroupStatus {
+	/** The member that reports. */
+	readonly member: string;
+	readonly protocol: string;
+	readonly term: number;
+	readonly leader: string | null;
+	/** The index of the last decided entry. */
+	readonly decided: number;
+	readonly members: readonly {
+		readonly name: string;
+		readonly address: string;
+		readonly role: string;
+		/** The number of entries that it has yet to apply; `null` if it does not respond. */
+		readonly behind: number | null;
+	}[];
+}
+
+/** The schema of a `GroupStatus`. */
+export const GroupStatus: SchemaOf<GroupStatus> = objectOf<GroupStatus>({
+	member: z.string(),
+	protocol: z.string(),
+	term: z.number(),
+	leader: z.string().nullable(),
+	decided: z.number(),
+	members: z.array(
+		z.object({
+			name: z.string(),
+			address: z.string(),
+			role: z.string(),
+			behind: z.number().nullable(),
+		}),
+	),
+});
+
+/** The admin operations for replicated databases. */
+export const ReplicationAdmin: AdminContract<{
+	scope: 'process';
+	queries: { status: AdminOperation<NoInput, GroupStatus> };
+}> = adminContract('replication', {
+	scope: 'process',
+	queries: {
+		status: {
+			description: 'Show the leader and the lag of all members, as each member sees them.',
+			input: NoInput,
+			output: GroupStatus,
+		},
+	},
+});

@@ -1,0 +1,31 @@
+// Imported at the first request of an operator, so that the operator API costs a process nothing before.
+
+import type { AdminLoader } from '../admin/catalog.ts';
+import { AdminServer } from '../admin/server.ts';
+import type { Database } from '../host/database.ts';
+import type { FeatureParts } from '../service/feature.ts';
+import type { Service } from '../service/service.ts';
+import { administerProcess } from './process-status.ts';
+
+export interface AdminParts
+	extends Pick<FeatureParts, 'app' | 'services' | 'host' | 'telemetry' | 'peers'> {
+	/** By name of the service. */
+	readonly databases: ReadonlyMap<string, Database>;
+	readonly loaders: readonly AdminLoader[];
+	readonly token: string | undefined;
+	readonly startedAtMs: number;
+	readonly isSimulated: boolean;
+}
+
+export function loadAdminServer(parts: AdminParts): Promise<AdminServer> {
+	const { app, services, peers, loaders } = parts;
+	const namesOf = (all: readonly Service[]) => all.map(({ contract }) => contract.name);
+	return AdminServer.load({
+		...parts,
+		app: app.name,
+		instance: peers.instance,
+		services: namesOf(services),
+		expected: namesOf(peers.instances === undefined ? services : app.services),
+		loaders: [() => administerProcess(parts, parts), ...loaders],
+	});
+}

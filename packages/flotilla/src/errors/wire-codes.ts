@@ -12,12 +12,10 @@ const wireCodes: Readonly<Partial<Record<ErrorCode, string>>> = {
 	FLOTILLA_RESULT_ERASED: 'FLOTILLA_ANSWER_ERASED',
 };
 
-const codes = new Map(Object.entries(wireCodes).map(([code, wireCode]) => [wireCode, code]));
-
 export function toWireCode(code: ErrorCode): string {
 	return wireCodes[code] ?? code;
 }
 
 export function fromWireCode(wireCode: string): string {
-	return codes.get(wireCode) ?? wireCode;
+	return Object.entries(wireCodes).find(([, spelling]) => spelling === wireCode)?.[0] ?? wireCode;
 }

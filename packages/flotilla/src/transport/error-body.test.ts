@@ -36,3 +36,9 @@ test('an error of a newer version keeps its code, its message and its effect', (
 		assert.equal(code, 'FLOTILLA_HANDLER_FAILED', name);
 	}
 });
+
+test('a renamed code keeps the spelling that earlier releases send and expect', () => {
+	const encoded = encodeError(new FlotillaError('FLOTILLA_PROJECTION_BEHIND', 'It lags.'));
+	assert.equal(JSON.parse(encoded).code, 'FLOTILLA_VIEW_BEHIND');
+	assert.equal(decodeError(bytesOf(encoded)).code, 'FLOTILLA_PROJECTION_BEHIND');
+});

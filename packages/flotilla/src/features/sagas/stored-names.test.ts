@@ -1,0 +1,13 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { compensationOf, partNameOf, sagaStateOf, stepStateOf } from './stored-names.ts';
+
+test('a compensation keeps the idempotency keys of earlier releases', () => {
+	assert.equal(compensationOf('charge'), 'charge undo');
+	assert.equal(partNameOf(compensationOf('charge')), 'charge compensate');
+});
+
+test('stored states get their public names', () => {
+	assert.equal(sagaStateOf('undoing'), 'compensating');
+	assert.equal(stepStateOf('undone'), 'compensated');
+});

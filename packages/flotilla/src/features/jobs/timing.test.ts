@@ -84,6 +84,7 @@ test('an interval is due at its multiples, whenever somebody asks', () => {
 
 test('a timing that never comes, or in no zone, is refused', () => {
 	assert.throws(() => timesOf({ cron: '0 0 31 2 *', timeZone: 'UTC' }), /never comes/);
+	assert.throws(() => timesOf({ cron: '0 0 * * *', zone: 'UTC' } as never), /timeZone is missing/);
 	assert.throws(
 		() => timesOf({ cron: '0 0 * * *', timeZone: 'Berlin' }),
 		/'Berlin' is not a time zone/,

@@ -24,6 +24,9 @@ export function timesOf(timing: Timing): NextTime {
 		}
 		return (afterMs) => (Math.floor(afterMs / everyMs) + 1) * everyMs;
 	}
+	// Without a time zone, `Intl` would silently use that of the machine.
+	if (timing.timeZone === undefined)
+		throw new TypeError("timeZone is missing: set one, such as 'UTC'");
 	const cron = parseCron(timing.cron);
 	const next = timesOfDay(cron, offsetsOf(timing.timeZone));
 	if (next(Date.UTC(2000, 0)) === undefined)

@@ -46,7 +46,7 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 		site.signal('SIGCONT');
 		await site.publish(messages(10, 12));
 		await assertPassed(site, fleet, 12);
-		assert.deepEqual(site.logged(/was parked/), []);
+		assert.deepEqual(site.logged(/an event failed/), []);
 		assert.equal(site.logged(/no longer stalled.*partners/).length > 0, true);
 	});
 
@@ -194,10 +194,7 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 				isShared ? { databases: postgres({ url: `${url}`, prefix }) } : {},
 			);
 			await assertPassed(site, fleet, 2);
-			assert.equal(
-				site.logged(/an inbound connector rejected/)[0]?.fields.count,
-				poison.length + 1,
-			);
+			assert.equal(site.logged(/a message of a connector failed/).length, poison.length + 1);
 		});
 	}
 
@@ -221,7 +218,7 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 		for (const length of [20_000, 1_048_500, 1]) {
 			await fleet.client(Tracking).scan({ parcel: `${length}`, step: 0, note: 'x'.repeat(length) });
 		}
-		await until(() => site.logged(/was parked.*Raise max_payload/).length === 2);
+		await until(() => site.logged(/an event failed.*Raise max_payload/).length === 2);
 		assert.equal((await site.relayed(1)).length, 1);
 	});
 

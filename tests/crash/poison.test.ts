@@ -1,3 +1,4 @@
+// `simulation/poison.test.ts` covers every kind of work. This shows that the records outlive a real SIGKILL.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,50 +8,29 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
-/** Runs the app until it ends by itself, or stops it when it has printed all of `wanted`. */
-async function runApp(args: readonly string[], wanted: readonly string[] = [], ENDING = '') {
-	const program = fileURLToPath(new URL('./poison-process.ts', import.meta.url));
-	const child = spawn(process.execPath, ['--conditions=flotilla-src', program, ...args], {
-		env: { ...process.env, ENDING },
-	});
-	let output = '';
+const wanted = [/handled job healthy/, /will not be retried.*the job \S+ crashed 2 times in a row/];
+
+/** Runs the app until it is killed, or stops it when all runs together have printed what is wanted. */
+async function runApp(earlier: string, ...args: readonly string[]) {
+	const main = fileURLToPath(new URL('./poison-process.ts', import.meta.url));
+	const child = spawn(process.execPath, ['--conditions=flotilla-src', main, ...args]);
+	let output = earlier;
 	const take = (chunk: Buffer): void => {
 		output += chunk;
-		if (wanted.length > 0 && !child.killed && wanted.every((text) => output.includes(text)))
-			child.kill();
+		if (!child.killed && wanted.every((text) => text.test(output))) child.kill();
 	};
 	for (const stream of [child.stdout, child.stderr]) stream.on('data', take);
-	const [code] = await once(child, 'close');
-	return { code, output };
+	const [code, signal] = await once(child, 'close');
+	return { ending: signal ?? code, output };
 }
 
-for (const kind of ['job', 'event']) {
-	test(`a poisoned ${kind} ends its process twice, and then holds up no other work`, async () => {
-		using folder = mkdtempDisposableSync(join(tmpdir(), 'flotilla-poison-'));
-		const crash = async (...send: readonly string[]): Promise<void> => {
-			const { code, output } = await runApp([folder.path, ...send]);
-			assert.equal(code, 1);
-			assert.match(output, new RegExp(`^The process ended in the handler of the ${kind} `, 'm'));
-		};
-		await crash(kind);
-		await crash();
-		const wanted = ['has ended this process twice', 'a healthy job ran', 'a healthy event came'];
-		const { code, output } = await runApp([folder.path, 'healthy'], wanted);
-		assert.equal(code, 0, output);
-		// The work is not lost: after a restart its handler runs again.
-		await crash();
-	});
-}
-
-test('work that kills its process pauses, holds up no other work, and is not lost', async () => {
-	const survive = async (kind: string): Promise<void> => {
-		using folder = mkdtempDisposableSync(join(tmpdir(), 'flotilla-poison-'));
-		for (const send of [[kind], [], []])
-			assert.equal((await runApp([folder.path, ...send], [], 'kill')).code, null);
-		const wanted = ['a healthy job ran', 'a healthy event came', 'the suspect ran'];
-		const { code, output } = await runApp([folder.path, 'healthy'], wanted, 'none');
-		assert.equal(code, 0, output);
-		assert.match(output, new RegExp(`ended 2 times during the ${kind} .* pauses for 2 s`));
-	};
-	await Promise.all(['job', 'event'].map(survive));
+test('a job that kills its process fails after the configured crashes, and holds up no other', async () => {
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'flotilla-poison-'));
+	let last = await runApp('', directory.path, 'submit');
+	for (let kills = 1; last.ending === 'SIGKILL'; kills++) {
+		// The first attempt of new work is not recorded.
+		assert.ok(kills <= 3, last.output);
+		last = await runApp(last.output, directory.path);
+	}
+	assert.equal(last.ending, 0, last.output);
 });

@@ -185,7 +185,7 @@ export const bank: readonly Mutant[] = [
 		name: 'failed delivery dropped',
 		story: 'An event that cannot be delivered is logged, and the next one has its turn.',
 		file: 'packages/flotilla/src/features/events/reader-queue.ts',
-		changes: [['			this.#failed(queue, error);', '			this.#delivered(queue, event);']],
+		changes: [['			this.#failed(queue, event, error);', '			this.#delivered(queue, event);']],
 		simulations: [transfers],
 	},
 	{
@@ -248,8 +248,8 @@ export const bank: readonly Mutant[] = [
 		changes: [
 			["lease: taskLease('jobs', parts),", ''],
 			[
-				'await this.#parts.call(job);',
-				'await this.#parts.call({ ...job, idempotencyKey: job.idempotencyKey + (isScheduled(job) ? this.#parts.instance : "") });',
+				'await this.#parts.call(job,',
+				'await this.#parts.call({ ...job, idempotencyKey: job.idempotencyKey + (isScheduled(job) ? this.#parts.instance : "") },',
 			],
 		],
 		simulations: [laterReminders],
@@ -327,7 +327,7 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/features/sagas/saga.ts',
 		changes: [
 			[
-				'			return afterFailure(before, ending.error);',
+				'			return afterFailure(before, ending, retries);',
 				"			return { next: 'compensate', refusal: { code: 'declined', data: { left: 0 } } };",
 			],
 		],

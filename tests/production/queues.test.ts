@@ -29,7 +29,7 @@ for (const [name, make] of Object.entries(oddErrors)) {
 			}),
 		);
 		await replay.until(() => runs === 2, 1_000);
-		assert.equal(replay.logged('a job failed and will run again').length, 1);
+		assert.equal(replay.logged('a job failed and will be retried').length, 1);
 	});
 }
 
@@ -42,7 +42,7 @@ test('a schedule goes on after a deployment of the next major version, and after
 		await replay.until(() => runs > 0, 1_000);
 		await replay.stop(fleet);
 	}
-	assert.deepEqual(replay.logged('a job failed and will run again'), []);
+	assert.deepEqual(replay.logged('a job failed and will be retried'), []);
 });
 
 // https://github.com/taskforcesh/bullmq/issues/2744: a restart broke a schedule whose run an operator had brought forward.

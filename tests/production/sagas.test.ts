@@ -47,7 +47,10 @@ for (const [name, make] of Object.entries(oddErrors)) {
 				throw make();
 			}),
 		);
-		await replay.until(() => runs > 5 || replay.logged('a saga is blocked').length > 0, 100);
+		await replay.until(
+			() => runs > 5 || replay.logged('a saga failed and will not be retried').length > 0,
+			100,
+		);
 		assert.equal(runs, 5);
 		assert.deepEqual(replay.logged('a saga could not be recorded'), []);
 	});

@@ -50,6 +50,7 @@ export type { Saga, SagaTimeline } from './service/saga.ts';
 export { type Service, type ServiceOptions, service } from './service/service.ts';
 export type { Needs, Transaction } from './service/transaction.ts';
 export type { Feature } from './service/uses.ts';
+export type { RetryPolicy } from './work/retry-policy.ts';
 
 // Event streams.
 

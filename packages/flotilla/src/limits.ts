@@ -157,6 +157,14 @@ export const limitTable = {
 		description:
 			'Time after which other instances take over the events, jobs, sagas and projections of one that stopped renewing its leases, and the registry drops it.',
 	},
+	workCrashes: {
+		min: 2,
+		default: 4,
+		max: 100,
+		unit: 'count',
+		description:
+			'Consecutive crashes during retries of one job, event, saga step, projection or message, after which it has failed.',
+	},
 	healthCheckTimeoutMs: {
 		min: 100,
 		default: 5_000,
@@ -186,6 +194,22 @@ export const limitTable = {
 		unit: 'count',
 		description:
 			'Concurrent deliveries from one service to one subscriber, each for another ordering key. The process of the emitting service applies it.',
+	},
+	subscriberAttempts: {
+		min: 1,
+		default: Infinity as number,
+		max: Infinity as number,
+		unit: 'count',
+		description:
+			'Attempts of a subscriber at one event, after which it has failed. Outages do not count. `retry` of a subscriber overrides it.',
+	},
+	subscriberBackoffMaxMs: {
+		min: 100,
+		default: 30_000,
+		max: 86_400_000,
+		unit: 'ms',
+		description:
+			'Longest delay between two attempts of a subscriber. `retry` of a subscriber overrides it.',
 	},
 	eventRetentionMs: {
 		min: 0,
@@ -224,6 +248,20 @@ export const limitTable = {
 		unit: 'count',
 		description:
 			'Jobs that one service runs concurrently. One command may use half of them, unless its contract sets another number.',
+	},
+	jobAttempts: {
+		min: 1,
+		default: 20,
+		max: Infinity as number,
+		unit: 'count',
+		description: 'Attempts of a job, after which it has failed. `retry` of a job overrides it.',
+	},
+	jobBackoffMaxMs: {
+		min: 1_000,
+		default: 3_600_000,
+		max: 86_400_000,
+		unit: 'ms',
+		description: 'Longest delay between two attempts of a job. `retry` of a job overrides it.',
 	},
 	pendingJobs: {
 		min: 1,
@@ -269,6 +307,29 @@ export const limitTable = {
 		description:
 			'Sagas of one service that an instance runs concurrently, for each call depth. The others wait in the database.',
 	},
+	sagaStepAttempts: {
+		min: 1,
+		default: 5,
+		max: Infinity as number,
+		unit: 'count',
+		description:
+			'Attempts of a step, after which its saga has failed. Outages do not count. `retry` of a step overrides it.',
+	},
+	sagaCompensationAttempts: {
+		min: 1,
+		default: 66,
+		max: Infinity as number,
+		unit: 'count',
+		description:
+			'Attempts of a compensation, after which its saga has failed: by default about an hour.',
+	},
+	sagaBackoffMaxMs: {
+		min: 1_000,
+		default: 60_000,
+		max: 86_400_000,
+		unit: 'ms',
+		description: 'Longest delay between two attempts of a saga. `retry` of a step overrides it.',
+	},
 	pendingSagas: {
 		min: 1,
 		default: 100_000,
@@ -291,6 +352,22 @@ export const limitTable = {
 		unit: 'ms',
 		description:
 			'How long a `read` waits for a projection to catch up before it fails. Keep it above `leaseMs`, so that reads outlast a takeover.',
+	},
+	projectionAttempts: {
+		min: 1,
+		default: Infinity as number,
+		max: Infinity as number,
+		unit: 'count',
+		description:
+			'Attempts of a projection at one event, after which it has failed. Outages do not count. `retry` of a projection overrides it.',
+	},
+	projectionBackoffMaxMs: {
+		min: 100,
+		default: 30_000,
+		max: 86_400_000,
+		unit: 'ms',
+		description:
+			'Longest delay between two attempts of a projection. `retry` of a projection overrides it.',
 	},
 	eventsPerSnapshot: {
 		min: 1,

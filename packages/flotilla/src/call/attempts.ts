@@ -13,6 +13,7 @@ import { bareMessage } from '../transport/error-body.ts';
 import { type CallEnd, isImpatience } from '../transport/resilience/circuit-breaker.ts';
 import type { CallContext } from './call-context.ts';
 import { callLimits } from './limits.ts';
+import { madeKeys } from './made-keys.ts';
 import { pause } from './pause.ts';
 import { isRetried, mayRetry } from './retry.ts';
 
@@ -86,6 +87,7 @@ export class Attempts {
 		const again =
 			// A participant that may have prepared its changes must not do it again.
 			(call.branch === undefined || error.effect === 'none') &&
+			!isInterruptedJob(call, error) &&
 			mayRetry({
 				code: error.code,
 				tries,
@@ -222,6 +224,12 @@ function endOf(operation: Operation, error: unknown, tookMs: number, limits: Lim
 	return failures.has(error.code) ? 'failed' : 'succeeded';
 }
 
+/** A job has retries of its own, which count crashes. One that has killed an instance must not kill the next one at once. */
+function isInterruptedJob(call: CallContext, { details }: FlotillaError): boolean {
+	if (details.interrupted !== true || call.command === undefined) return false;
+	return call.idempotencyKey.startsWith(madeKeys.job);
+}
+
 /** Whether the error comes from another operation, which this one called. */
 function isNested({ address }: Operation, { details }: FlotillaError): boolean {
 	return details.operation !== undefined && details.operation !== address;
@@ -244,7 +252,13 @@ function finalError(
 	const asked = isRetried(last.code) && !isNested(operation, last) ? describeAsked(failed) : '';
 	if (last.details.operation === operation.address && last.effect === effect && asked === '')
 		return last;
-	const details = { ...last.details, operation: operation.address };
+	// An instance that this call has killed is merely unavailable for its later attempts.
+	const interrupted = failed.some(({ error }) => error.details.interrupted === true);
+	const details = {
+		...last.details,
+		...(interrupted && { interrupted }),
+		operation: operation.address,
+	};
 	return new FlotillaError(last.code, bareMessage(last) + asked, { effect, details, cause: last });
 }
 

@@ -121,5 +121,8 @@ function errorOf(kind: FrameKind, body: Uint8Array, { operation, command }: Call
 function lostError({ address, kind }: Operation): FlotillaError {
 	const message = `The connection broke before the answer of ${address} arrived.`;
 	const effect = kind === 'query' ? 'none' : 'unknown';
-	return new FlotillaError('FLOTILLA_CONNECTION_LOST', message, { effect });
+	return new FlotillaError('FLOTILLA_CONNECTION_LOST', message, {
+		effect,
+		details: { interrupted: true },
+	});
 }

@@ -348,6 +348,13 @@ export const errorTable = {
 		remedy:
 			'Keep the command, with a default or an upcaster (`from`) for each change of its input, until its jobs have ended; or start the earlier version and drop them with `flotilla jobs drop`.',
 	},
+	FLOTILLA_WORK_CRASHED: {
+		when: 'A process ended while it was retrying a job, an event, a saga, a projection or a message of a connector.',
+		effect: 'unknown',
+		status: 500,
+		remedy:
+			'If this repeats, the work probably exhausts the memory or ends the process: fix its handler. `flotilla work` lists it.',
+	},
 	// The process and its surroundings.
 	FLOTILLA_DATA_NEWER: {
 		when: 'The data folder was written by a newer version.',

@@ -1,9 +1,3 @@
-/**
- * Ends the process without waiting for the reader of its log. `process.exit` would wait: it writes
- * the remaining output and joins the threads of the pool, one of which may be blocked on a pipe
- * that nothing reads.
- */
-import { writeFileSync } from 'node:fs';
 import { constants } from 'node:os';
 
 /** An object with unwritten data that the end of the process should wait for. */
@@ -43,38 +37,6 @@ export function endProcess(code: number): void {
 export function endAtOnce(signal: 'SIGTERM' | 'SIGINT'): void {
 	if (unwritten.size === 0) process.exit(128 + constants.signals[signal]);
 	endBySignal(signal);
-}
-
-/** Writes or appends a note that outlives this process, but no power loss. Ignores a failing disk. */
-export function writeNote(path: string, text: string, flag: 'w' | 'a'): void {
-	try {
-		writeFileSync(path, text, { mode: 0o600, flag });
-	} catch {
-		// A note must neither fail work nor hide the reason of an exit.
-	}
-}
-
-/** Returns a last line for standard error, if it has one. */
-type ExitListener = () => string | undefined;
-
-const exitListeners = new Set<ExitListener>();
-
-/**
- * Calls `listener` when the process exits with a failure, in the context of the code that threw or called `exit`.
- *
- * @returns A function that removes the listener.
- */
-export function onFailedExit(listener: ExitListener): () => void {
-	if (!process.listeners('exit').includes(tellExit)) process.on('exit', tellExit);
-	exitListeners.add(listener);
-	return () => exitListeners.delete(listener);
-}
-
-function tellExit(code: number): void {
-	for (const listener of code === 0 ? [] : exitListeners) {
-		const line = listener();
-		if (line !== undefined) process.stderr.write(`${line}\n`);
-	}
 }
 
 function endBySignal(signal: NodeJS.Signals): void {

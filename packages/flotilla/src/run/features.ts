@@ -16,6 +16,7 @@ import {
 import { Lifecycle } from '../service/lifecycle.ts';
 import type { Service } from '../service/service.ts';
 import type { Feature } from '../service/uses.ts';
+import { attemptsMigration } from '../work/attempt-store.ts';
 import { idempotencyMigrations } from '../work/idempotency-store.ts';
 import { RecordSweeper } from '../work/record-sweeper.ts';
 
@@ -28,8 +29,8 @@ const builtIn: readonly (Feature | string)[] = [
 	'byzantine',
 	feature({ name: 'lifecycle', create: (parts) => new Lifecycle(parts) }),
 	feature({
-		name: 'idempotency',
-		migrations: idempotencyMigrations,
+		name: 'work',
+		migrations: [...idempotencyMigrations, attemptsMigration],
 		create: (parts) => new RecordSweeper(parts),
 	}),
 	twoPhaseCommit,

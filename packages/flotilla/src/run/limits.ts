@@ -1,11 +1,5 @@
 /** Fixed bounds of starting and operating a process. */
 export const runLimits = {
-	/** Consecutive crashes whose job or event a data directory records; earlier ones are forgotten. */
-	crashesKept: 200,
-	/** Jobs and events whose start and end a process records after a kill; of later ones only the suspects. */
-	crashWorkWatched: 1_000,
-	/** Longest delay of a job or an event that was running during several crashes: an hour. */
-	crashPauseMaxMs: 3_600_000,
 	/** How long a process that is asked to stop during its start may continue to start. */
 	startAbortMs: 5_000,
 	/** How long the result of a health check serves readiness probes, which anybody can send. */

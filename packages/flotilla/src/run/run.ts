@@ -16,7 +16,6 @@ import type { Fleet } from './fleet.ts';
 import { withToken } from './fleet-token.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
 import { checkRegistry, openRegistry } from './open-registry.ts';
-import { avoidPoison } from './poison.ts';
 import { resolveLimits } from './resolve-limits.ts';
 import { checkOptionNames, type RunOptions } from './run-options.ts';
 import { RunningFleet } from './running-fleet.ts';
@@ -94,18 +93,16 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			await registry?.close();
 			await closeDatabases(databases, { directory, member });
 		};
-		// A simulated process never exits by itself.
-		const poison = options.host ? undefined : await avoidPoison(services, host, directory.path);
 		const fleet = new RunningFleet({
 			broker: options.broker,
 			adminToken: options.adminToken,
 			isSimulated: options.host !== undefined,
-			observers: [...observersOf(options), () => poison?.feature ?? {}],
+			observers: observersOf(options),
 			lockStore: options.lockStore,
 			otherDirectories: storage.otherDirectories,
 			app,
 			middleware,
-			services: poison?.services ?? services,
+			services,
 			settings,
 			transport,
 			registry,

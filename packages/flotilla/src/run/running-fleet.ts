@@ -29,6 +29,7 @@ import { Peers, type TransportOptions } from '../transport/discovery/peers.ts';
 import type { Policy } from '../transport/discovery/policy.ts';
 import { checkingPeer, type PeerHandler } from '../transport/handlers.ts';
 import type { IncomingRequest } from '../transport/incoming-request.ts';
+import { Quarantine } from '../work/quarantine.ts';
 import { UnitOfWork } from '../work/unit-of-work.ts';
 import type { DataFolder } from './data-folder.ts';
 import { createFeatures } from './features.ts';
@@ -81,6 +82,7 @@ export class RunningFleet implements Fleet {
 	readonly #member: GroupMember | undefined;
 	readonly #features: readonly FeatureInstance[];
 	readonly #health: HealthCheck;
+	readonly #quarantine: Quarantine;
 	/** The session of all clients. */
 	readonly #seen = new Seen();
 	readonly #adminToken: string | undefined;
@@ -125,6 +127,7 @@ export class RunningFleet implements Fleet {
 			limits,
 		});
 		this.#serveCalls();
+		this.#quarantine = new Quarantine(host.clock);
 		const units = new Map(services.flatMap((service) => this.#unitOf(service)));
 		const calls = this.#calls;
 		const { broker, lockStore, otherDirectories } = parts;
@@ -282,7 +285,14 @@ export class RunningFleet implements Fleet {
 		const database = this.#databases.get(contract.name);
 		if (database === undefined) return [];
 		const { host, telemetry, limits } = this;
-		const unit = new UnitOfWork({ contract, database, host, telemetry, limits });
+		const unit = new UnitOfWork({
+			contract,
+			database,
+			host,
+			telemetry,
+			limits,
+			quarantine: this.#quarantine,
+		});
 		const missing = missingTransactionMembers(service);
 		if (missing !== undefined) unit.join(missing);
 		return [[contract.name, unit]];
@@ -290,6 +300,7 @@ export class RunningFleet implements Fleet {
 
 	async #close(): Promise<void> {
 		const left = this.#registry?.leave();
+		this.#quarantine.close();
 		for (const feature of this.#features) await feature.drain?.();
 		await this.#peers.drain();
 		await this.#calls.close(this.limits.drainMs);

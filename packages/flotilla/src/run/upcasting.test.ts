@@ -159,7 +159,7 @@ test('the events and jobs of a newer emitter wait until their reader is updated'
 	await tills.sell({ id: 'a', amount: 500 });
 	await tills.post({ id: 'a', amount: 500, delayMs: 0 });
 	await assert.rejects(books.first(), ({ cause }: Error) => tooNew.test(String(cause)));
-	for (const start of ['a projection is stuck', '"delivery"', 'a job failed'])
+	for (const start of ['a projection failed', '"delivery"', 'a job failed'])
 		await fleet.saw(RegExp(`${start}.*${tooNew.source}`));
 	const read = () => fleet.lines.filter((line) => !line.startsWith('{')).sort();
 	assert.deepEqual(read(), []);

@@ -13,6 +13,7 @@ import type {
 import type { InputOf, OutputOf, Schema } from '../contract/schema.ts';
 import type { Reader } from '../database/session.ts';
 import type { Cryptography } from '../host/cryptography.ts';
+import type { RetryPolicy } from '../work/retry-policy.ts';
 import type { EventSource } from './event-stream.ts';
 import type { Saga, SagaTimeline } from './saga.ts';
 import type { Needs, Transaction } from './transaction.ts';
@@ -190,7 +191,12 @@ type Timings<Operations> = {
 };
 
 /** The times at which a command runs. */
-export type Timing =
+export type Timing = Times & {
+	/** As for a job. The next run takes the place of a failed one. */
+	readonly retry?: RetryPolicy;
+};
+
+type Times =
 	| {
 			/**
 			 * Minute, hour, day of the month, month and day of the week, with ranges, lists, steps and names:
@@ -227,18 +233,24 @@ type HandlerResult<D> = D extends { readonly output: StreamOf<infer Item> }
 		? Promise<InputOf<S>> | InputOf<S>
 		: Promise<void> | void;
 
+/** The handler of an event, alone or with a retry policy. */
+type Subscriber<Handler> =
+	| Handler
+	| {
+			readonly handler: Handler;
+			/** By default unlimited attempts, with delays from 0.1 to 30 s. Later events of the same key wait. */
+			readonly retry?: RetryPolicy;
+	  };
+
 type Subscribers<Emitter, C, N extends Needs, U> =
 	Emitter extends Contract<string, infer D>
 		? {
 				readonly [Name in keyof NonNullable<D['events']>]?: NonNullable<
 					D['events']
 				>[Name] extends infer E extends EventDefinition
-					? (
-							data: OutputOf<E['data']>,
-							delivery: E['reach'] extends 'every instance'
-								? Omit<Delivery<C, N, U>, 't'>
-								: Delivery<C, N, U>,
-						) => Promise<unknown> | unknown
+					? E['reach'] extends 'every instance'
+						? (data: OutputOf<E['data']>, delivery: Omit<Delivery<C, N, U>, 't'>) => unknown
+						: Subscriber<(data: OutputOf<E['data']>, delivery: Delivery<C, N, U>) => unknown>
 					: never;
 			}
 		: never;

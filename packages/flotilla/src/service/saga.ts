@@ -1,4 +1,5 @@
 import type { OutputOf, Schema } from '../contract/schema.ts';
+import type { RetryPolicy } from '../work/retry-policy.ts';
 import type { Needs, Transaction } from './transaction.ts';
 
 /**
@@ -14,28 +15,34 @@ export interface Saga<C, N extends Needs, U = never> {
 	 * happen again after a crash, unless the other side knows a key such as `call.commandId`.
 	 *
 	 * Only a declared error rejects the step. After any other one it runs again: without a limit if the platform
-	 * reports an outage, otherwise until five failures, such as those of `fetch`, block the saga. It has no timeout. A
+	 * reports an outage, otherwise, as after errors of `fetch`, until its attempts are used up and the saga has failed. It has no timeout. A
 	 * declared error after another call has taken effect is a bug: make one call with an effect in each step.
 	 *
 	 * @param run Its result is stored as JSON, at most 256 KiB.
 	 * @param options.compensate Compensates the step if the saga fails later. Runs again until it succeeds.
+	 * @param options.retry By default 5 attempts, with delays from 1 s to 1 minute. It does not apply to the compensation.
 	 */
 	step<T>(
 		name: string,
 		run: () => Promise<T> | T,
-		options?: { readonly compensate?: (result: T) => Promise<unknown> | unknown },
+		options?: {
+			readonly compensate?: (result: T) => Promise<unknown> | unknown;
+			readonly retry?: RetryPolicy;
+		},
 	): Promise<T>;
 
 	/**
 	 * Runs `work` in a transaction of this service that also records the step, so that it takes effect once.
 	 *
 	 * @param options.compensate Compensates the step in another such transaction.
+	 * @param options.retry By default 5 attempts, with delays from 1 s to 1 minute. It does not apply to the compensation.
 	 */
 	tx<T>(
 		name: string,
 		work: (t: Transaction<C, N, U>) => Promise<T> | T,
 		options?: {
 			readonly compensate?: (result: T, t: Transaction<C, N, U>) => Promise<unknown> | unknown;
+			readonly retry?: RetryPolicy;
 		},
 	): Promise<T>;
 

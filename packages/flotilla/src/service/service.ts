@@ -3,6 +3,7 @@ import type { Contract } from '../contract/contract.ts';
 import type { OutputOf, Schema } from '../contract/schema.ts';
 import type { Migration } from '../database/migration.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { RetryPolicy } from '../work/retry-policy.ts';
 import { checkUpcasters } from './check-upcasters.ts';
 import type { Environment, Implementation, Timing } from './environment.ts';
 import type { OlderVersion } from './older-version.ts';
@@ -52,7 +53,7 @@ export interface AnyProjection extends FeatureValue {
 export interface AnyImplementation {
 	readonly queries?: Readonly<Record<string, AnyHandler>>;
 	readonly commands?: Readonly<Record<string, AnyHandler>>;
-	readonly on?: Readonly<Record<string, Readonly<Record<string, AnySubscriber>> | undefined>>;
+	readonly on?: Readonly<Record<string, Readonly<Record<string, AnySubscription>> | undefined>>;
 	readonly schedules?: Readonly<Record<string, Timing | undefined>>;
 	/** Takes the events of an outbound connector as they are stored. */
 	readonly publish?: (event: never) => Promise<void>;
@@ -62,6 +63,9 @@ export interface AnyImplementation {
 
 export type AnyHandler = (input: never, call: never) => unknown;
 export type AnySubscriber = (data: never, delivery: never) => unknown;
+export type AnySubscription =
+	| AnySubscriber
+	| { readonly handler: AnySubscriber; readonly retry?: RetryPolicy };
 
 /** The dependencies of a service, its database and its settings. */
 export interface ServiceOptions<

@@ -2,6 +2,7 @@ import type { CallArguments } from '../contract/client.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { InputOf, Schema } from '../contract/schema.ts';
 import type { Writer } from '../database/session.ts';
+import type { RetryPolicy } from '../work/retry-policy.ts';
 import type { AddedBy } from './uses.ts';
 
 /** The contracts of the services that a service calls or subscribes to, by names of its choice. */
@@ -76,4 +77,6 @@ export interface EnqueueOptions {
 	 * the issuer `flotilla`, the name of the service as the subject, and no scopes. By default a job has the principal of its sender.
 	 */
 	readonly tenant?: string;
+	/** By default 20 attempts, with delays from 1 s to 1 hour. A declared error is never retried. */
+	readonly retry?: RetryPolicy;
 }

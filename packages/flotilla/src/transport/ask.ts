@@ -26,8 +26,10 @@ export function ask(
 	return new Promise((resolve, reject) => {
 		const lost = (): void => {
 			timer.cancel();
-			const message = `The instance ${connection.peer} of ${of} did not answer in time.`;
-			reject(new FlotillaError('FLOTILLA_CONNECTION_LOST', message));
+			const message = `The connection to the instance ${connection.peer} of ${of} broke before it responded.`;
+			reject(
+				new FlotillaError('FLOTILLA_CONNECTION_LOST', message, { details: { interrupted: true } }),
+			);
 		};
 		const number = connection.request(name, body, {
 			frame: (kind, answer) => {
@@ -42,7 +44,8 @@ export function ask(
 		// After the request, because that may throw and leave nothing to cancel.
 		const timer = clock.setTimer(timeoutMs, () => {
 			connection.cancel(number, 'FLOTILLA_DEADLINE_EXCEEDED');
-			lost();
+			const message = `The instance ${connection.peer} of ${of} did not respond in time.`;
+			reject(new FlotillaError('FLOTILLA_CONNECTION_LOST', message));
 		});
 	});
 }

@@ -1,4 +1,4 @@
-/** Fixed bounds of idempotency records. */
+/** Fixed bounds of idempotency records and attempts. */
 export const workLimits = {
 	/** How much longer an expired record is kept while the saga that may need it is running: a day. */
 	recordExtensionMs: 86_400_000,
@@ -6,6 +6,8 @@ export const workLimits = {
 	sweepBatchSize: 500,
 	/** Interval between two sweeps of expired idempotency records. */
 	sweepIntervalMs: 600_000,
+	/** How long the crashes of work are remembered without a further attempt: 30 days. */
+	crashRetentionMs: 2_592_000_000,
 	/** Interval at which a command polls an embedded database for the result of its saga. */
 	resultPollIntervalMs: 10_000,
 } as const;

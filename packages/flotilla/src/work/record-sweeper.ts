@@ -3,6 +3,7 @@ import { BackgroundTask } from '../host/background-task.ts';
 import type { Host } from '../host/host.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { Peers } from '../transport/discovery/peers.ts';
+import { sweepAttempts } from './attempt-store.ts';
 import { sweepRecords } from './idempotency-store.ts';
 import { workLimits } from './limits.ts';
 import { sweepSagaRecords } from './saga-records.ts';
@@ -16,7 +17,7 @@ export interface RecordSweeperParts {
 	readonly peers: Pick<Peers, 'request'>;
 }
 
-/** Deletes the expired idempotency records of all services. */
+/** Owns the idempotency records and the attempts of all services, and deletes expired ones. */
 export class RecordSweeper {
 	readonly #parts: RecordSweeperParts;
 	readonly #task: BackgroundTask;
@@ -37,6 +38,7 @@ export class RecordSweeper {
 	async close(): Promise<void> {
 		// A sweep may wait for another process, which must not delay the shutdown.
 		this.#task.stop();
+		await Promise.all([...this.#parts.units.values()].map(({ attempts }) => attempts.close()));
 	}
 
 	async #sweep(): Promise<void> {
@@ -49,7 +51,10 @@ export class RecordSweeper {
 			try {
 				let swept: number;
 				do {
-					swept = await database.transaction((session) => sweepRecords(session, nowMs));
+					swept = await database.transaction((session) => {
+						sweepAttempts(session, nowMs - workLimits.crashRetentionMs);
+						return sweepRecords(session, nowMs);
+					});
 				} while (swept === workLimits.sweepBatchSize && this.#task.isActive);
 				do {
 					swept = await sweepSagaRecords(database, nowMs, peers);

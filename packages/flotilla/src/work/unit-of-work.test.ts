@@ -15,6 +15,7 @@ import { defaultLimits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
 import { idempotencyMigrations } from './idempotency-store.ts';
+import { Quarantine } from './quarantine.ts';
 import { UnitOfWork } from './unit-of-work.ts';
 
 const Notes = z.object({ text: z.string() });
@@ -29,6 +30,7 @@ async function openUnit(opened: AsyncDisposableStack, rerunShare = 0) {
 	await migrate(database, { platform: idempotencyMigrations, service }, host);
 	const telemetry = new Telemetry(host);
 	const unit = new UnitOfWork({
+		quarantine: new Quarantine(host.clock),
 		contract: contract('notes', { version: 1 }),
 		database,
 		host,

@@ -13,6 +13,7 @@ import type { Database, Isolation, SqlSession } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
+import { AttemptLog } from './attempt-log.ts';
 import {
 	claimFromGuests,
 	findRecord,
@@ -21,6 +22,7 @@ import {
 	insertRecord,
 	type RecordKey,
 } from './idempotency-store.ts';
+import type { Quarantine } from './quarantine.ts';
 import { ReplicaReads } from './replica-reads.ts';
 import type { TransactionPart, TransactionRun } from './transaction-part.ts';
 
@@ -30,6 +32,7 @@ export interface UnitOfWorkParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
+	readonly quarantine: Quarantine;
 }
 
 /** The key of a transaction that must take effect once, and the record of its result. */
@@ -84,12 +87,15 @@ export class UnitOfWork {
 	readonly replicaReads: ReplicaReads | undefined;
 	/** The time by which idempotency records expire. */
 	readonly expiry: ExpiryClock;
+	/** Records the retries of the background work of this service. */
+	readonly attempts: AttemptLog;
 
 	constructor(parts: UnitOfWorkParts) {
 		this.#parts = parts;
 		const { database, telemetry } = parts;
 		this.replicaReads = database.replica && new ReplicaReads(database, database.replica, telemetry);
 		this.expiry = new ExpiryClock(parts.host.clock);
+		this.attempts = new AttemptLog({ ...parts, maxCrashes: parts.limits.workCrashes });
 		this.#writes = this.#activity('transaction', 'info');
 		this.#reads = this.#activity('read', 'debug');
 	}

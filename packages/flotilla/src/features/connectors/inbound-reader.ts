@@ -1,7 +1,9 @@
 import { taskLease } from '../../database/lease.ts';
-import { databaseLimits } from '../../database/limits.ts';
+import { errorText } from '../../errors/error-text.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
-import type { BrokerClient } from '../../host/broker.ts';
+import type { BrokerClient, BrokerMessage } from '../../host/broker.ts';
+import { crashedPart } from '../../work/crashed-batch.ts';
+import { type RetryPolicy, retryDelayMs } from '../../work/retry-policy.ts';
 import { Inbox, type InboxParts } from './inbox.ts';
 import { connectorLimits } from './limits.ts';
 import { Outage } from './outage.ts';
@@ -12,6 +14,14 @@ export interface InboundReaderParts extends InboxParts {
 	readonly instance: string;
 }
 
+/** The reader never gives up its topic. */
+const policy: Required<RetryPolicy> = {
+	maxAttempts: Infinity,
+	initialDelayMs: 1_500,
+	maxDelayMs: 1_500,
+	jitter: 2 / 3,
+};
+
 /**
  * Follows the topic of an inbound connector, and starts again at the stored cursor after any failure. Only the instance that
  * holds a lease reads. A former holder does no harm: the inbox takes only messages that follow its cursor.
@@ -21,6 +31,8 @@ export class InboundReader {
 	readonly #parts: InboundReaderParts;
 	readonly #outage: Outage;
 	readonly #task: BackgroundTask;
+	/** Whether the next batch has crashed a process. */
+	#hasCrashed = false;
 
 	constructor(parts: InboundReaderParts) {
 		const { unit, host, instance } = parts;
@@ -32,12 +44,13 @@ export class InboundReader {
 			clock: host.clock,
 			// The stored name of the lease must not change.
 			lease: taskLease('feed', { database, host, instance, limits: parts.unit.limits }),
-			run: () =>
-				this.#follow().finally(() => {
-					this.#task.wakeIn(databaseLimits.pollIntervalMs * (0.5 + host.random.next()));
-				}),
+			run: async () => {
+				await this.#follow();
+				this.#task.wakeIn(this.#delayAfter(undefined) ?? 0);
+			},
 			onError: (error) => {
 				if (this.#task.isActive) this.#outage.failed(error);
+				this.#task.wakeIn(this.#delayAfter(error) ?? 0);
 			},
 			onInactive: () => this.#outage.ended(),
 		});
@@ -57,11 +70,50 @@ export class InboundReader {
 		const count = connectorLimits.batchSize;
 		let after = await this.inbox.cursor();
 		if (!this.#task.isActive) return;
+		// An earlier attempt can only have ended in the first batch.
+		let mayHaveRun = true;
 		for await (const messages of client().follow(inbound.topic, { after, count })) {
 			if (!this.#task.isActive) return;
-			if (messages.length > 0 && !(await this.inbox.take(after, messages))) return;
-			after = messages.at(-1)?.cursor ?? after;
+			if (messages.length > 0) {
+				const taking = mayHaveRun ? this.#retry(after, messages) : this.inbox.take(after, messages);
+				if (!(await taking)) return;
+				mayHaveRun = false;
+				after = messages.at(-1)?.cursor;
+			}
 			this.#outage.ended();
 		}
+	}
+
+	/** Like `Inbox.take`, through the attempt log. It rejects a message that keeps crashing the process. */
+	async #retry(after: string | undefined, messages: readonly BrokerMessage[]): Promise<boolean> {
+		const { unit, inbound } = this.#parts;
+		const first = messages[0] as BrokerMessage;
+		if (messages.length > 1 && this.#hasCrashed) return this.#oneByOne(after, messages);
+		try {
+			const work = `the message ${first.cursor} of ${inbound.topic}`;
+			return await unit.attempts.run(work, () => this.inbox.take(after, messages));
+		} catch (error) {
+			const crashed = crashedPart(error, messages.length);
+			if (crashed === undefined) throw error;
+			this.#hasCrashed = true;
+			if (crashed === 'some item') return this.#oneByOne(after, messages);
+			if (this.#delayAfter(error) !== undefined) throw error;
+			const isRejected = await this.inbox.reject(after, first, errorText(error));
+			return isRejected && this.#oneByOne(first.cursor, messages.slice(1));
+		}
+	}
+
+	async #oneByOne(after: string | undefined, messages: readonly BrokerMessage[]): Promise<boolean> {
+		let cursor = after;
+		for (const message of messages) {
+			if (!(await this.#retry(cursor, [message]))) return false;
+			cursor = message.cursor;
+		}
+		this.#hasCrashed = false;
+		return true;
+	}
+
+	#delayAfter(error: unknown): number | undefined {
+		return retryDelayMs(policy, { attempts: 1, error }, () => this.#parts.host.random.next());
 	}
 }

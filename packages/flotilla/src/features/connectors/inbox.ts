@@ -7,6 +7,7 @@ import type { BrokerMessage } from '../../host/broker.ts';
 import type { SqlRow } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { reportFailure } from '../../work/failed-work.ts';
 import { workLimits } from '../../work/limits.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Emission } from '../events/emission.ts';
@@ -57,6 +58,11 @@ export class Inbox {
 			throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', verdict.error);
 		}
 		return this.#advance(after, judged);
+	}
+
+	/** Moves the cursor past a message without decoding it, and keeps the message for an operator. */
+	reject(after: string | undefined, message: BrokerMessage, error: string): Promise<boolean> {
+		return this.#advance(after, [{ message, verdict: { kind: 'rejected', error } }]);
 	}
 
 	async #advance(after: string | undefined, judged: readonly Judged[]): Promise<boolean> {
@@ -139,7 +145,7 @@ export class Inbox {
 			if (!(await claim(t))) return;
 			for (const one of judged) outcomes.push(await enterOne(t, one));
 		});
-		this.#report(outcomes);
+		this.#report(judged, outcomes);
 		return outcomes;
 	}
 
@@ -156,15 +162,24 @@ export class Inbox {
 		throw new FlotillaError('FLOTILLA_OVERLOADED', message);
 	}
 
-	#report(outcomes: readonly Outcome[]): void {
-		const { unit, telemetry } = this.#parts;
+	#report(judged: readonly Judged[], outcomes: readonly Outcome[]): void {
+		const { unit, telemetry, inbound } = this.#parts;
 		const service = unit.database.name;
 		for (const [outcome, { length }] of Map.groupBy(outcomes, (one) => one)) {
 			const help = 'Messages that an inbound connector has read from its broker.';
 			telemetry.metrics.counter('flotilla.connector.messages', help, { service, outcome }).value +=
 				length;
-			if (outcome === 'rejected')
-				telemetry.log('warn', 'an inbound connector rejected messages', { service, count: length });
+		}
+		for (const { message, verdict } of outcomes.length === 0 ? [] : judged) {
+			if (verdict.kind !== 'rejected') continue;
+			// The error stays out of the log: it may quote personal data.
+			reportFailure(telemetry, service, {
+				kind: 'connector',
+				id: message.cursor,
+				name: inbound.topic,
+				state: 'failed',
+				attempts: 1,
+			});
 		}
 	}
 

@@ -1,7 +1,9 @@
 // The cursor of a reader passes the events to which it does not subscribe. When it subscribes later, those since its
 // start point become missed events. Their keys are parked, and a parked key delivers its missed events first.
+
 import { list, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
+import { newestPosition } from './log.ts';
 import { lockReader } from './readers.ts';
 import { findStart, removeStartPoints } from './start-points.ts';
 
@@ -33,7 +35,9 @@ export async function alignCursor(
 	session: SqlSession,
 	reader: string,
 	nowMs: number,
-): Promise<(Cursor & { readonly backfills: readonly Backfill[] }) | undefined> {
+): Promise<
+	(Cursor & { readonly head: number; readonly backfills: readonly Backfill[] }) | undefined
+> {
 	const row = await lockReader(session, reader);
 	if (row === undefined) return undefined;
 	const { position, cursorEvents } = row;
@@ -43,9 +47,10 @@ export async function alignCursor(
 		const cursor = { position, events: cursorEvents };
 		backfills.push(await backfill(session, { reader, event, cursor }, nowMs));
 	}
-	await session.query(sql`
-		update flotilla_readers set cursor_events = ${JSON.stringify(events)} where reader = ${reader}`);
-	return { position, events, backfills };
+	const { rows } = await session.query(sql`
+		update flotilla_readers set cursor_events = ${JSON.stringify(events)} where reader = ${reader}
+		returning ${newestPosition} as head`);
+	return { position, events, backfills, head: Number(rows[0]?.head) };
 }
 
 async function backfill(

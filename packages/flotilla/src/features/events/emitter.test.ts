@@ -13,6 +13,8 @@ import { migrate } from '../../database/migrate.ts';
 import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
+import { attemptsMigration } from '../../work/attempt-store.ts';
+import { Quarantine } from '../../work/quarantine.ts';
 import { UnitOfWork } from '../../work/unit-of-work.ts';
 import { Emitter } from './emitter.ts';
 import { appendEvents } from './log.ts';
@@ -33,12 +35,17 @@ test('an event that commits between the two phases of another one is not lost', 
 	const host = { ...nodeHost(), logs: { write: () => {}, flush: async () => {} } };
 	const database = await host.databases.open('orders', { directory });
 	opened.defer(() => database.close());
-	await migrate(database, { platform: messagingMigrations, service: [] }, host);
+	await migrate(
+		database,
+		{ platform: [...messagingMigrations, attemptsMigration], service: [] },
+		host,
+	);
 	await database.transaction((session) =>
 		renewReader(session, { subscriber: 'mail', events: [address] }, host.clock.wallMs()),
 	);
 	const telemetry = new Telemetry(host);
 	const unit = new UnitOfWork({
+		quarantine: new Quarantine(host.clock),
 		contract: Orders,
 		database,
 		host,
@@ -49,6 +56,7 @@ test('an event that commits between the two phases of another one is not lost', 
 	const seen: string[] = [];
 	const deliver = async ({ orderingKey }: { orderingKey: string }) => void seen.push(orderingKey);
 	const dispatcher = new LogDispatcher({
+		attempts: unit.attempts,
 		database,
 		host,
 		telemetry,

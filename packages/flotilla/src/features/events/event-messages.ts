@@ -9,6 +9,7 @@ import {
 	whole,
 } from '../../transport/fields.ts';
 import { malformed } from '../../transport/frame.ts';
+import { problemOfRetryPolicy, type RetryPolicy } from '../../work/retry-policy.ts';
 
 /** An event for a subscriber in another process. */
 export interface EventMessage {
@@ -38,7 +39,11 @@ export interface SubscribeMessage {
 	readonly events: readonly string[];
 	/** The addresses of all events in the subscriber's contract of the emitter. */
 	readonly known?: readonly string[] | undefined;
+	readonly retry?: RetryPolicies | undefined;
 }
+
+/** The policies of the subscribers that have one, by address of the event. */
+export type RetryPolicies = Readonly<Record<string, RetryPolicy>>;
 
 /** Encodes an event. Copies data and context as they are, because they are JSON already. */
 export function encodeEvent(message: EventMessage): string {
@@ -77,5 +82,12 @@ export function decodeSubscribe(body: Uint8Array): SubscribeMessage {
 		emitter: text(fields, 'emitter'),
 		events: texts(fields, 'events'),
 		...(fields.known !== undefined && { known: texts(fields, 'known') }),
+		...(fields.retry !== undefined && { retry: policiesOf(fields.retry) }),
 	};
+}
+
+function policiesOf(value: unknown): RetryPolicies {
+	if (isObject(value) && !Object.values(value).some(problemOfRetryPolicy))
+		return value as RetryPolicies;
+	throw malformed("'retry' is not an object of retry policies");
 }

@@ -33,7 +33,7 @@ import type { Subscriber } from './reader-queue.ts';
 import { renewReader } from './readers.ts';
 import { checkSchemaVersions } from './schema-versions.ts';
 import { findUnreadable } from './stored-data.ts';
-import { subscriptionsOf } from './subscriber.ts';
+import { type Subscription, subscriptionsOf } from './subscriber.ts';
 
 /** The messaging feature: `t.emit`, subscribers, live queries. */
 export const events: Feature = feature({
@@ -65,7 +65,7 @@ class Messaging implements FeatureInstance {
 	readonly #parts: FeatureParts;
 	readonly #emitters = new Map<string, Emitter>();
 	/** Subscribers by name of the subscribing service, then by address of the event. */
-	readonly #subscriptions = new Map<string, ReadonlyMap<string, Subscriber>>();
+	readonly #subscriptions = new Map<string, ReadonlyMap<string, Subscription>>();
 	readonly #announcements: Announcements;
 
 	constructor(parts: FeatureParts) {
@@ -203,14 +203,22 @@ class Messaging implements FeatureInstance {
 	/** The subscriptions of local services to each emitter that they need; may contain no events. */
 	#subscriptionsTo(isWanted: (emitter: string) => boolean): readonly SubscribeMessage[] {
 		return this.#parts.services.flatMap(({ contract: { name, version }, needs, migrations }) => {
-			const subscribed = [...(this.#subscriptions.get(name)?.keys() ?? [])];
+			const subscribed = [...(this.#subscriptions.get(name) ?? [])];
 			if (migrations === undefined && subscribed.length === 0) return [];
 			return Object.values(needs)
 				.filter(({ events }) => events.size > 0)
 				.map((need) => {
 					const emitter = `${need.name}@${need.version}`;
-					const events = subscribed.filter((event) => event.startsWith(`${emitter}/`));
-					return { subscriber: name, version, emitter, events, known: durableEvents(need) };
+					const own = subscribed.filter(([event]) => event.startsWith(`${emitter}/`));
+					const policies = own.flatMap(([event, { retry }]) => (retry ? [[event, retry]] : []));
+					return {
+						subscriber: name,
+						version,
+						emitter,
+						events: own.map(([event]) => event),
+						known: durableEvents(need),
+						retry: policies.length === 0 ? undefined : Object.fromEntries(policies),
+					};
 				})
 				.filter(({ emitter }) => isWanted(emitter));
 		});
@@ -259,6 +267,7 @@ class Messaging implements FeatureInstance {
 			.filter((one) => one.outbound)
 			.map(({ contract }) => contract.name);
 		return new LogDispatcher({
+			attempts: (this.#parts.units.get(service) as UnitOfWork).attempts,
 			database: this.#databaseOf(service),
 			host,
 			telemetry,

@@ -12,8 +12,8 @@ export const eventLimits = {
 	queuedBroadcastLength: 4_194_304,
 	/** Broadcasts that the subscribers of a service handle concurrently in one process; further ones are lost. */
 	broadcastsInFlight: 10_000,
-	/** Longest delay between two attempts to deliver an event. */
-	deliveryRetryMaxMs: 30_000,
+	/** Interval at which parked keys are polled, in case an operator has retried one through another instance. */
+	parkedPollIntervalMs: 30_000,
 	/** Consecutive failures of an event after which its ordering key is parked. */
 	attemptsBeforeParking: 5,
 	/** Interval at which the cursor of a reader is saved. After a crash, later events are delivered again. */

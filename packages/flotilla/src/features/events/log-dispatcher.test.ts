@@ -12,6 +12,9 @@ import type { FaultPoints } from '../../host/faults.ts';
 import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
+import { AttemptLog } from '../../work/attempt-log.ts';
+import { attemptsMigration } from '../../work/attempt-store.ts';
+import { Quarantine } from '../../work/quarantine.ts';
 import { eventLimits } from './limits.ts';
 import { appendEvents, type StoredEvent } from './log.ts';
 import { LogDispatcher } from './log-dispatcher.ts';
@@ -246,7 +249,11 @@ async function openWorld({ isHasty = false, wrongMs = (): number => 0 } = {}) {
 	const host = nodeHost();
 	const clock = isHasty ? hastyClock(host.clock, wrongMs) : host.clock;
 	const database = await host.databases.open('sender', { directory });
-	await migrate(database, { platform: messagingMigrations, service: [] }, host);
+	await migrate(
+		database,
+		{ platform: [...messagingMigrations, attemptsMigration], service: [] },
+		host,
+	);
 	return new World(directory, clock, database);
 }
 
@@ -270,7 +277,14 @@ class World {
 	async start(deliver: (event: StoredEvent) => Promise<void>, faults?: FaultPoints): Promise<void> {
 		await this.subscribe();
 		const random = { next: () => 0.37, uint32: () => 1 };
+		const clock = this.#clock;
 		this.#dispatcher = new LogDispatcher({
+			attempts: new AttemptLog({
+				database: this.#database,
+				host: { clock, random },
+				quarantine: new Quarantine(clock),
+				maxCrashes: defaultLimits.workCrashes,
+			}),
 			database: this.#faulty(),
 			subscriberOf: (service) => ({ service, deliver }),
 			instance: 'test',
@@ -361,6 +375,6 @@ function hastyClock(clock: Clock, wrongMs: () => number): Clock {
 		detach: (work) => clock.detach(work),
 		defer: (callback) => clock.defer(callback),
 		setTimer: (delayMs, callback): Timer =>
-			clock.setTimer(delayMs > eventLimits.deliveryRetryMaxMs ? delayMs : 0, callback),
+			clock.setTimer(delayMs > defaultLimits.subscriberBackoffMaxMs ? delayMs : 0, callback),
 	};
 }

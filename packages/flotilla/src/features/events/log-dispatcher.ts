@@ -6,7 +6,9 @@ import type { Database } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
+import type { AttemptLog } from '../../work/attempt-log.ts';
 import { alignCursor, type Backfill } from './backfill.ts';
+import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
 import { hasUnnumbered, numberEvents, type StoredEvent } from './log.ts';
 import { ReaderQueue, type Subscriber } from './reader-queue.ts';
@@ -16,6 +18,7 @@ import { Retention } from './retention.ts';
 export interface LogDispatcherParts {
 	/** The database of the emitting service. */
 	readonly database: Database;
+	readonly attempts: AttemptLog;
 	/** Connects to a subscribing service. */
 	readonly subscriberOf: (service: string) => Subscriber;
 	/** The name of this instance. */
@@ -42,6 +45,7 @@ export class LogDispatcher {
 	readonly #numbering: BackgroundTask;
 	/** Whether events are known to wait for their positions. */
 	#hasUnnumbered = false;
+	#policies: ReadonlyMap<string, RetryPolicies> = new Map();
 
 	constructor(parts: LogDispatcherParts) {
 		const { database, host, telemetry } = parts;
@@ -151,6 +155,7 @@ export class LogDispatcher {
 	async #findReaders(): Promise<void> {
 		const readers = await this.#parts.database.snapshot(listReaders, 'read-committed');
 		if (!this.#delivers) return;
+		this.#policies = new Map(readers.map(({ reader, retry }) => [reader, retry]));
 		for (const { reader, events = [] } of readers) {
 			const current = this.#queues.get(reader)?.events ?? [];
 			if (current.join() === events.join() || this.#replacing.has(reader)) continue;
@@ -160,7 +165,7 @@ export class LogDispatcher {
 
 	/** Opens the queue for the current subscriptions of a reader. Its deliveries in progress delay no other reader. */
 	async #replaceQueue(reader: string): Promise<void> {
-		const { database, subscriberOf, host, telemetry, limits } = this.#parts;
+		const { database, attempts, subscriberOf, host, telemetry, limits } = this.#parts;
 		const { clock, random, faults } = host;
 		let pauseMs = 0;
 		try {
@@ -172,13 +177,16 @@ export class LogDispatcher {
 			);
 			for (const backfill of cursor?.backfills ?? []) this.#report(reader, backfill);
 			if (!this.#delivers || cursor === undefined || cursor.events.length === 0) return;
-			const { events, position } = cursor;
+			const { events, position, head } = cursor;
 			const subscriber = subscriberOf(reader);
 			const parts = {
 				database,
 				subscriber,
 				events,
 				position,
+				head,
+				attempts,
+				policies: () => this.#policies.get(reader) ?? {},
 				clock,
 				random,
 				telemetry,

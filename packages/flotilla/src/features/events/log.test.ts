@@ -83,7 +83,7 @@ test('a reader that an app declares keeps its place, and renewals gather what it
 	const readers = () => database.snapshot(listReaders);
 	await database.transaction((session) => declareReaders(session, ['mail'], 1));
 	await append(database, ['a']);
-	const declared = { reader: 'mail', events: undefined, position: 0, renewedAtMs: 1 };
+	const declared = { reader: 'mail', events: undefined, position: 0, renewedAtMs: 1, retry: {} };
 	assert.deepEqual(await readers(), [declared]);
 	await renew(['old'], 2);
 	await renew(['new'], 3);
@@ -133,5 +133,11 @@ test('events that wait in an outbox of an earlier version move into the log', as
 	await migrate(database, { platform: messagingMigrations, service: [] }, nodeHost());
 	assert.deepEqual((await idsAfter(database, 0)).ids, ['a', 'b', 'c']);
 	const [reader] = await database.snapshot(listReaders);
-	assert.deepEqual(reader, { reader: 'mail', events: undefined, position: 0, renewedAtMs: 7 });
+	assert.deepEqual(reader, {
+		reader: 'mail',
+		events: undefined,
+		position: 0,
+		renewedAtMs: 7,
+		retry: {},
+	});
 });

@@ -177,6 +177,12 @@ create table flotilla_missed (
 `,
 };
 
+/** The option `retry` of each subscriber that has one, as JSON by address of the event. */
+const retryPolicies: Migration = {
+	name: 'flotilla-0027-subscriber-retry-policies',
+	sql: 'alter table flotilla_readers add column retry text;',
+};
+
 /** The tables of messaging in the database of each service that emits events. */
 export const messagingMigrations: readonly Migration[] = [
 	outboxMigration,
@@ -185,4 +191,5 @@ export const messagingMigrations: readonly Migration[] = [
 	backfill,
 	streams,
 	schemaVersions,
+	retryPolicies,
 ];

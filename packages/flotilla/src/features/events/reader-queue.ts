@@ -1,10 +1,7 @@
 import { databaseLimits } from '../../database/limits.ts';
 import { singleStatement } from '../../database/single-statement.ts';
-import { errorTable } from '../../errors/error-table.ts';
 import { errorText } from '../../errors/error-text.ts';
-import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
-import { backoffMs } from '../../host/backoff.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { FaultPoints } from '../../host/faults.ts';
@@ -12,9 +9,26 @@ import type { RandomSource } from '../../host/random.ts';
 import type { Limits } from '../../limits.ts';
 import type { Gauge } from '../../telemetry/series.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
+import type { AttemptLog } from '../../work/attempt-log.ts';
+import { reportFailure } from '../../work/failed-work.ts';
+import {
+	type DeliveryRetries,
+	deliveryDelayMs,
+	isOutage,
+	longestDelayMs,
+} from './delivery-retries.ts';
+import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
 import { countWaiting, readEvents, type StoredEvent } from './log.ts';
-import { listParked, parkKey, readParked, releaseKey, removeMissed } from './parked.ts';
+import {
+	failedEventId,
+	listParked,
+	neverMs,
+	parkKey,
+	readParked,
+	releaseKey,
+	removeMissed,
+} from './parked.ts';
 import { Progress } from './progress.ts';
 import { moveReader } from './readers.ts';
 
@@ -33,6 +47,11 @@ export interface ReaderQueueParts {
 	readonly events: readonly string[];
 	/** The reader has seen the log up to this position, except for parked keys. */
 	readonly position: number;
+	/** The end of the log when this queue opened. A predecessor may have started to deliver the events up to it. */
+	readonly head: number;
+	readonly attempts: AttemptLog;
+	/** Returns the current retry policies of the subscriber. */
+	readonly policies: () => RetryPolicies;
 	readonly clock: Clock;
 	readonly random: RandomSource;
 	readonly telemetry: Telemetry;
@@ -54,26 +73,33 @@ interface KeyQueue {
 	next: number;
 	/** The number of consecutive failures of the first event. */
 	attempts: number;
+	/** Whether the first event was delivered without success, even if an outage made that not count. */
+	isRetry: boolean;
 	error: string;
+	/** The delay after the last failure; `undefined` if the event has failed. */
+	delayMs: number | undefined;
 	timer: Timer | undefined;
 }
 
 function newQueue(key: string, isParked: boolean, next: number): KeyQueue {
-	return { key, isParked, next, waiting: [], left: [], attempts: 0, error: '', timer: undefined };
-}
-
-const retryFirstMs = 50;
-
-/** Whether an error says nothing about the event: any other one would fail, too. */
-function isAway(error: unknown): boolean {
-	if (!isFlotillaError(error) || error.code === 'FLOTILLA_NOT_LISTENING') return false;
-	return errorTable[error.code].status === 503;
+	return {
+		key,
+		isParked,
+		next,
+		waiting: [],
+		left: [],
+		attempts: 0,
+		isRetry: false,
+		error: '',
+		delayMs: 0,
+		timer: undefined,
+	};
 }
 
 /**
  * Delivers the log of one service to one subscriber: at least once, in order for each key, many keys at
  * once. A failed event is retried soon. After a few failures its key is parked: its events wait in
- * the database, the cursor moves on, and the key is retried with growing pauses. A key with more events
+ * the database, the cursor moves on, and the key is retried as its policy says. A key with more events
  * than fit into memory is parked too.
  *
  * A single loop reads the log and changes the parked keys, so that no event overtakes a key that
@@ -261,7 +287,7 @@ export class ReaderQueue {
 		const { database, subscriber, faults } = this.#parts;
 		this.#underWay++;
 		try {
-			await subscriber.deliver(event);
+			await this.#attempt(queue, event);
 			if (faults?.strikes('point.delivery-repeated') === true) await subscriber.deliver(event);
 			if (event.position < queue.next) {
 				await singleStatement(database, 'transaction', (session) =>
@@ -270,17 +296,26 @@ export class ReaderQueue {
 			}
 			this.#delivered(queue, event);
 		} catch (error) {
-			this.#failed(queue, error);
+			this.#failed(queue, event, error);
 		}
 		this.#underWay--;
 		this.#run();
 		if (this.#underWay === 0) this.#idle?.();
 	}
 
+	#attempt({ isRetry }: KeyQueue, event: StoredEvent): Promise<void> {
+		const { subscriber, attempts, head } = this.#parts;
+		if (!isRetry && event.position > head) return subscriber.deliver(event);
+		const work = `the subscriber '${subscriber.service}' on the event ${event.id}`;
+		return attempts.run(work, () => subscriber.deliver(event));
+	}
+
 	#delivered(queue: KeyQueue, event: StoredEvent): void {
 		const wasFull = this.#held >= eventLimits.readAhead;
 		queue.waiting.shift();
 		queue.attempts = 0;
+		queue.isRetry = false;
+		queue.delayMs = 0;
 		queue.next = Math.max(queue.next, event.position + 1);
 		this.#held--;
 		if (!queue.isParked) this.#progress.seen(event.position);
@@ -291,19 +326,28 @@ export class ReaderQueue {
 	}
 
 	/**
-	 * Retries the event with exponential backoff and full jitter, and parks its key after some failures. While
-	 * the subscriber or its database is away, the event has not failed: it is retried every second at most.
+	 * Retries the event from memory, and parks its key after some failures or for a long delay. While the
+	 * subscriber or its database is unavailable, no attempt counts: the event is retried within a second.
 	 */
-	#failed(queue: KeyQueue, error: unknown): void {
-		if (isAway(error)) {
-			this.#retryAfter(databaseLimits.pollIntervalMs * this.#parts.random.next(), queue);
+	#failed(queue: KeyQueue, { event }: StoredEvent, error: unknown): void {
+		const random = (): number => this.#parts.random.next();
+		queue.isRetry = true;
+		if (isOutage(error)) {
+			this.#retryAfter(databaseLimits.pollIntervalMs * random(), queue);
 			return;
 		}
-		queue.attempts++;
+		const attempts = ++queue.attempts;
+		const delayMs = deliveryDelayMs(this.#retries, { event, attempts, error }, random);
 		queue.error = errorText(error);
-		if (queue.isParked || queue.attempts >= eventLimits.attemptsBeforeParking)
-			this.#settleSoon(queue);
-		else this.#retryAfter(this.#pauseMs(queue.attempts), queue);
+		queue.delayMs = delayMs;
+		const isSoon = delayMs !== undefined && delayMs < eventLimits.cursorSaveIntervalMs;
+		if (isSoon && !queue.isParked && attempts < eventLimits.attemptsBeforeParking) {
+			this.#retryAfter(delayMs, queue);
+		} else this.#settleSoon(queue);
+	}
+
+	get #retries(): DeliveryRetries {
+		return { policies: this.#parts.policies(), limits: this.#parts.limits };
 	}
 
 	#retryAfter(pauseMs: number, queue: KeyQueue): void {
@@ -315,11 +359,6 @@ export class ReaderQueue {
 		queue.timer.keepAlive(false);
 	}
 
-	#pauseMs(attempts: number): number {
-		const ceilingMs = backoffMs(attempts + 1, retryFirstMs, eventLimits.deliveryRetryMaxMs);
-		return Math.ceil(ceilingMs * this.#parts.random.next());
-	}
-
 	#settleSoon(queue: KeyQueue): void {
 		this.#unsettled.push(queue);
 		this.#task.wake();
@@ -329,11 +368,11 @@ export class ReaderQueue {
 	async #settle(queue: KeyQueue): Promise<void> {
 		const { database, subscriber, clock } = this.#parts;
 		const reader = subscriber.service;
-		const { key, isParked, attempts, error } = queue;
+		const { key, isParked, attempts, error, delayMs } = queue;
 		this.#mayHaveParked = true;
 		if (attempts === 0 && isParked && (await this.#refill(queue))) return;
 		const isDone = attempts === 0 && isParked;
-		const nextAtMs = clock.wallMs() + (attempts === 0 ? 0 : this.#pauseMs(attempts));
+		const nextAtMs = delayMs === undefined ? neverMs : clock.wallMs() + delayMs;
 		const position = Math.max(queue.waiting[0]?.position ?? queue.left[0] ?? 0, queue.next);
 		await database.transaction(
 			(session) =>
@@ -346,12 +385,22 @@ export class ReaderQueue {
 		this.#held -= queue.waiting.length;
 		if (isDone) return;
 		this.#parkedDueMs = Math.min(this.#parkedDueMs, nextAtMs);
+		if (attempts > 0 && (!isParked || attempts === 1 || delayMs === undefined)) this.#report(queue);
 		if (isParked) return;
 		for (const event of queue.waiting) this.#progress.seen(event.position);
 		for (const left of queue.left) this.#progress.seen(left);
-		if (attempts === 0) return;
-		const event = queue.waiting[0]?.event;
-		this.#log('an ordering key was parked', { ordering_key: key, event, position, error });
+	}
+
+	#report({ key, waiting, attempts, error, delayMs }: KeyQueue): void {
+		const { database, subscriber, telemetry } = this.#parts;
+		reportFailure(telemetry, database.name, {
+			kind: 'event',
+			id: failedEventId(subscriber.service, key),
+			name: (waiting[0] as StoredEvent).event,
+			state: delayMs === undefined ? 'failed' : 'retrying',
+			attempts,
+			error,
+		});
 	}
 
 	/** Reads the next events of a parked key. Returns whether there were any up to the cursor. */
@@ -381,9 +430,11 @@ export class ReaderQueue {
 	async #takeParked(): Promise<void> {
 		const { database, subscriber, clock } = this.#parts;
 		const nowMs = clock.wallMs();
-		// No pause is longer, so a later time comes from a clock that was ahead.
-		const isDue = (atMs: number) => atMs <= nowMs || atMs > nowMs + eventLimits.deliveryRetryMaxMs;
-		if (!isDue(this.#parkedDueMs)) return;
+		const pollAtMs = nowMs + eventLimits.parkedPollIntervalMs;
+		// A time beyond the longest delay comes from a clock that was ahead.
+		if (this.#parkedDueMs > nowMs && this.#parkedDueMs <= pollAtMs) return;
+		const latestMs = nowMs + longestDelayMs(this.#retries);
+		const isDue = (atMs: number) => atMs <= nowMs || (atMs > latestMs && atMs !== neverMs);
 		const taken = [...this.#queues.values()].filter(({ isParked }) => isParked).length;
 		// Reserve half of the deliveries for healthy keys.
 		const most = Math.ceil(this.#parts.limits.subscriberConcurrency / 2);
@@ -395,10 +446,12 @@ export class ReaderQueue {
 		this.#mayHaveParked = parked.length > 0;
 		const others = parked.filter(({ key }) => !this.#queues.has(key));
 		const due = others.filter(({ nextAtMs }) => isDue(nextAtMs)).slice(0, most - taken);
-		this.#parkedDueMs =
-			others.find((one) => !due.includes(one))?.nextAtMs ?? nowMs + eventLimits.deliveryRetryMaxMs;
+		this.#parkedDueMs = Math.min(
+			others.find((one) => !due.includes(one))?.nextAtMs ?? Infinity,
+			pollAtMs,
+		);
 		for (const { key, position, attempts } of due) {
-			const queue = { ...newQueue(key, true, position), attempts };
+			const queue = { ...newQueue(key, true, position), attempts, isRetry: attempts > 0 };
 			this.#queues.set(key, queue);
 			if (await this.#refill(queue)) continue;
 			queue.attempts = 0;

@@ -1,5 +1,6 @@
 import { type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
+import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
 import { newestPosition } from './log.ts';
 import { retryParked, setParkedAside } from './parked.ts';
@@ -15,6 +16,8 @@ export interface Reader {
 	readonly position: number;
 	/** The time of its last renewal, on the wall clock. */
 	readonly renewedAtMs: number;
+	/** Those of its last renewal. */
+	readonly retry: RetryPolicies;
 }
 
 /** The subscriptions of a service, as announced by one of its processes. */
@@ -24,6 +27,7 @@ export interface Subscription {
 	readonly events: readonly string[];
 	/** All events in its contract of the emitter. It has decided against those that `events` lacks. */
 	readonly known?: readonly string[] | undefined;
+	readonly retry?: RetryPolicies | undefined;
 }
 
 /** The time of the last renewal, by address of the event. */
@@ -101,7 +105,7 @@ export async function saveSubscriptions(
  */
 export async function renewReader(
 	session: SqlSession,
-	{ subscriber: reader, events, known = [] }: Subscription,
+	{ subscriber: reader, events, known = [], retry }: Subscription,
 	nowMs: number,
 ): Promise<readonly string[]> {
 	await addReader(session, { reader, position: firstCursor(nowMs) }, nowMs);
@@ -133,7 +137,8 @@ export async function renewReader(
 	const renewals = Object.fromEntries([...kept, ...events.map((event) => [event, nowMs] as const)]);
 	await saveSubscriptions(session, reader, { renewals, known: [...row.known, ...learned] });
 	await session.query(sql`
-		update flotilla_readers set renewed_at_ms = ${nowMs} where reader = ${reader}`);
+		update flotilla_readers set renewed_at_ms = ${nowMs}, retry = ${retry && JSON.stringify(retry)}
+		where reader = ${reader}`);
 	return expired;
 }
 
@@ -146,7 +151,7 @@ export async function holdLog(session: SqlSession, reader: string, nowMs: number
 
 export async function listReaders(session: SqlSession): Promise<readonly Reader[]> {
 	const { rows } = await session.query(
-		sql`select reader, events, position, renewed_at_ms from flotilla_readers order by reader`,
+		sql`select reader, events, position, renewed_at_ms, retry from flotilla_readers order by reader`,
 	);
 	return rows.map(toReader);
 }
@@ -207,11 +212,12 @@ export async function dropReader(session: SqlSession, reader: string): Promise<v
 	await session.query(sql`delete from flotilla_readers where reader = ${reader}`);
 }
 
-function toReader({ reader, events, position, renewed_at_ms }: SqlRow): Reader {
+function toReader({ reader, events, position, renewed_at_ms, retry }: SqlRow): Reader {
 	return {
 		reader: String(reader),
 		events: events === null ? undefined : Object.keys(JSON.parse(String(events))).sort(),
 		position: Number(position),
 		renewedAtMs: Number(renewed_at_ms),
+		retry: JSON.parse(String(retry ?? '{}')),
 	};
 }

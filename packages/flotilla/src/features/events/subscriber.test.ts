@@ -11,6 +11,7 @@ import { nodeHost } from '../../node/node-host.ts';
 import { service } from '../../service/service.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
 import { idempotencyMigrations } from '../../work/idempotency-store.ts';
+import { Quarantine } from '../../work/quarantine.ts';
 import { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { StoredEvent } from './log.ts';
 import { subscriptionsOf } from './subscriber.ts';
@@ -53,6 +54,7 @@ async function openReader(
 	await migrate(database, { platform: idempotencyMigrations, service: [] }, host);
 	const telemetry = new Telemetry({ clock, logs });
 	const unit = new UnitOfWork({
+		quarantine: new Quarantine(host.clock),
 		contract: Reader,
 		database,
 		host,

@@ -8,9 +8,15 @@ import type { EventType } from '../../contract/compile-events.ts';
 import { stringOf } from '../../errors/error-text.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
-import type { AnyImplementation, AnySubscriber, Service } from '../../service/service.ts';
+import type {
+	AnyImplementation,
+	AnySubscriber,
+	AnySubscription,
+	Service,
+} from '../../service/service.ts';
 import type { Activity, Telemetry } from '../../telemetry/telemetry.ts';
 import type { IdempotencyRecord } from '../../work/idempotency-store.ts';
+import { problemOfRetryPolicy, type RetryPolicy, storablePolicy } from '../../work/retry-policy.ts';
 import { recordExpiry, type UnitOfWork } from '../../work/unit-of-work.ts';
 import { countLost } from './broadcaster.ts';
 import { respectingErasure } from './erasing-subscriber.ts';
@@ -29,26 +35,33 @@ export interface SubscriptionParts {
 	readonly logger: Logger;
 }
 
+/** The subscription of a service to one event. */
+export interface Subscription extends Subscriber {
+	readonly retry?: RetryPolicy | undefined;
+}
+
 const seen: IdempotencyRecord = { inputDigest: '', outcome: 'seen', value: undefined };
 
 interface Subscribed {
 	readonly type: EventType;
 	readonly handler: AnySubscriber;
 	readonly activity: Activity;
+	readonly retry: RetryPolicy | undefined;
 }
 
 /**
  * The subscriptions of a service, by address of the event. One subscriber handles them all, so that
  * different events of one key keep their order.
  */
-export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, Subscriber> {
+export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, Subscription> {
 	const { service, implementation, telemetry } = parts;
 	if (service.outbound !== undefined) return forwarded(parts, service.outbound.events);
 	const subscribed = new Map<string, Subscribed>();
 	for (const [need, handlers] of Object.entries(implementation.on ?? {})) {
 		const emitter = service.needs[need];
-		for (const [name, handler] of Object.entries(handlers ?? {})) {
+		for (const [name, given] of Object.entries(handlers ?? {})) {
 			const type = emitter?.events.get(name) as EventType;
+			const { handler, retry } = checked(service, type, given);
 			const activity = telemetry.activity({
 				name: `${service.contract.name} on ${type.address}`,
 				kind: 'consumer',
@@ -62,7 +75,12 @@ export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, S
 				},
 				message: 'delivery',
 			});
-			subscribed.set(type.address, { type, handler: respectingErasure(type, handler), activity });
+			subscribed.set(type.address, {
+				type,
+				handler: respectingErasure(type, handler),
+				activity,
+				retry,
+			});
 		}
 	}
 	const needsRecords = [...subscribed.values()].some(({ type }) => type.reach === 'durable');
@@ -73,7 +91,32 @@ export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, S
 		);
 	}
 	const subscriber = subscriberOf(parts, subscribed);
-	return new Map([...subscribed.keys()].map((address) => [address, subscriber]));
+	return new Map(
+		[...subscribed].map(([address, { retry }]) => [address, { ...subscriber, retry }]),
+	);
+}
+
+/** @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID` */
+function checked(
+	{ contract }: Service,
+	type: EventType,
+	given: AnySubscription,
+): Pick<Subscribed, 'handler' | 'retry'> {
+	const invalid = (problem: string): FlotillaError => {
+		const message = `The subscriber of '${contract.name}' to ${type.address} is invalid: ${problem}.`;
+		return new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
+	};
+	if (typeof given === 'function') return { handler: given, retry: undefined };
+	const { handler, retry, ...others } = given ?? {};
+	if (typeof handler !== 'function' || Object.keys(others).length > 0) {
+		throw invalid('it must be a function, or { handler, retry }');
+	}
+	if (retry === undefined) return { handler, retry };
+	if (type.reach !== 'durable')
+		throw invalid("events that reach 'every instance' are never retried");
+	const problem = problemOfRetryPolicy(retry);
+	if (problem !== undefined) throw invalid(problem);
+	return { handler, retry: storablePolicy(retry) };
 }
 
 /**

@@ -1,6 +1,7 @@
 import { isTenant, tenantLengthMax } from '../../context/principal.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { EnqueueOptions } from '../../service/transaction.ts';
+import { problemOfRetryPolicy } from '../../work/retry-policy.ts';
 import { jobLimits } from './limits.ts';
 
 type Check = (value: unknown, nowMs: number) => boolean;
@@ -8,7 +9,7 @@ type Check = (value: unknown, nowMs: number) => boolean;
 const isDue = (waitMs: unknown): boolean => Number(waitMs) <= jobLimits.delayMaxMs;
 
 /** The valid values of each option, in words and as a check: the compiler does not see callers in plain JavaScript. */
-const rules: Readonly<Record<keyof EnqueueOptions, readonly [string, Check]>> = {
+const rules: Readonly<Record<Exclude<keyof EnqueueOptions, 'retry'>, readonly [string, Check]>> = {
 	delayMs: [
 		'a number of milliseconds from 0 to 10 years',
 		(value) => typeof value === 'number' && value >= 0 && isDue(value),
@@ -31,12 +32,15 @@ const rules: Readonly<Record<keyof EnqueueOptions, readonly [string, Check]>> = 
 export function problemOfOptions(options: EnqueueOptions, nowMs: number): string | undefined {
 	if (typeof options !== 'object' || options === null) return 'its options are not an object';
 	for (const [name, value] of Object.entries(options)) {
+		if (name === 'retry') continue;
 		if (!Object.hasOwn(rules, name)) return `it has no option \`${name}\``;
-		const [wanted, isValid] = rules[name as keyof EnqueueOptions];
+		const [wanted, isValid] = rules[name as keyof typeof rules];
 		if (value === undefined || isValid(value, nowMs)) continue;
 		const shown = typeof value === 'string' ? `'${value.slice(0, 40)}'` : String(value);
 		return `\`${name}\` is ${shown}, but must be ${wanted}`;
 	}
-	if (options.delayMs === undefined || options.at === undefined) return undefined;
+	if (options.delayMs === undefined || options.at === undefined) {
+		return problemOfRetryPolicy(options.retry);
+	}
 	return 'it has both `delayMs` and `at`';
 }

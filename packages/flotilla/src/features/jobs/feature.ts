@@ -9,6 +9,7 @@ import type { Database } from '../../host/database.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
+import type { AttemptLog } from '../../work/attempt-log.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { Enqueuer, jobsMessage } from './enqueuer.ts';
 import type { Job, Outcome } from './job.ts';
@@ -126,7 +127,8 @@ class Jobs implements FeatureInstance {
 				) ?? { concurrency: 1, perSecond: undefined };
 				return { concurrency, perSecond };
 			},
-			call: (job) => this.#call(contract.name, job),
+			call: (job, mayHaveRun) =>
+				this.#call(contract.name, job, mayHaveRun ? unit.attempts : undefined),
 		});
 		const wake = (): void => dispatcher.wake();
 		if (canEnqueue) unit.join(new Enqueuer({ service, database, count, host, wake, limits }));
@@ -134,7 +136,7 @@ class Jobs implements FeatureInstance {
 	}
 
 	/** Calls the command of a job, for the principal of its sender. */
-	async #call(sender: string, job: Job): Promise<Outcome> {
+	async #call(sender: string, job: Job, attempts: AttemptLog | undefined): Promise<Outcome> {
 		const { trace, principal } = readOrigin(job.context);
 		const { idempotencyKey, priority, schemaVersion } = job;
 		const options = {
@@ -149,13 +151,14 @@ class Jobs implements FeatureInstance {
 			const input = job.input === '' ? undefined : JSON.parse(job.input);
 			const call = () => this.#parts.calls.invoke(command, input, options);
 			// A job belongs to no call, not even to the one whose commit has woken the dispatcher.
-			await this.#parts.host.clock.detach(call);
+			const attempt = () => this.#parts.host.clock.detach(call);
+			await (attempts?.run(`the job ${job.id}`, attempt) ?? attempt());
 			return 'answered';
 		} catch (error) {
 			const isRefusal = isDeclaredError(error) && error.operation === job.operation;
 			if (!isRefusal) this.#parts.host.onHandlerError?.(`the job ${job.operation}`, error);
 			const reason = isRefusal ? `${error.code} ${JSON.stringify(error.data)}` : error;
-			return { error: errorText(reason), isRefusal };
+			return { error: errorText(reason), cause: error, isRefusal };
 		}
 	}
 

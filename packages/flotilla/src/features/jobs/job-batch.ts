@@ -108,6 +108,7 @@ function jobOf(
 		schemaVersion: schemaVersionOf(command),
 		context: originOf({ trace: context.trace, principal }),
 		priority,
+		retry: options.retry && { ...options.retry },
 		due: dueOf(options),
 		sentAtMs: nowMs,
 	};

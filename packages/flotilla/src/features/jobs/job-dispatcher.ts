@@ -8,10 +8,11 @@ import type { Database } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { reportFailure } from '../../work/failed-work.ts';
 import { type Decision, decide, type Job, type Outcome } from './job.ts';
 import type { JobCount } from './job-count.ts';
 import { type JobLimits, JobQueue } from './job-queue.ts';
-import { readDueJobs, recordDecision, retryFailed } from './job-store.ts';
+import { newestEntry, readDueJobs, recordDecision, retryFailed } from './job-store.ts';
 import { admitDelayed, putBehind } from './key-order.ts';
 import { jobLimits } from './limits.ts';
 import { declareSchedules, isScheduled, recordRun, type Schedule } from './schedule.ts';
@@ -25,8 +26,8 @@ export interface JobDispatcherParts {
 	readonly paceOf: (operation: string) => JobLimits;
 	/** The schedules of the service, by the ids of their jobs. */
 	readonly schedules: ReadonlyMap<string, Schedule>;
-	/** Calls the command of a job. Never rejects. */
-	readonly call: (job: Job) => Promise<Outcome>;
+	/** Calls the command of a job. Never rejects. @param mayHaveRun Whether this may not be its first attempt. */
+	readonly call: (job: Job, mayHaveRun: boolean) => Promise<Outcome>;
 	readonly host: Pick<Host, 'clock' | 'random'>;
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
@@ -50,6 +51,8 @@ export class JobDispatcher {
 	#readAtMs = Infinity;
 	/** The difference between that clock and the monotonic one at the last reading. */
 	#offsetMs: number | undefined;
+	/** The newest job and the time when this instance took over. A predecessor may have started the jobs that were due. */
+	#takeover = { entry: 0, atMs: 0 };
 	#isClosed = false;
 
 	constructor(parts: JobDispatcherParts) {
@@ -160,6 +163,7 @@ export class JobDispatcher {
 		await database.transaction(async (session) => {
 			await retryFailed(session, sharedNow(database, this.#clock));
 			await declareSchedules(session, schedules.values(), nowMs);
+			this.#takeover = { entry: await newestEntry(session), atMs: nowMs };
 		}, 'read-committed');
 	}
 
@@ -174,12 +178,18 @@ export class JobDispatcher {
 	}
 
 	async #finish(job: Job): Promise<void> {
-		const outcome = await this.#parts.call(job);
-		const decided = decide(job, outcome);
+		const { schedules, host, limits } = this.#parts;
+		const wasDue = job.entry <= this.#takeover.entry && job.dueMs <= this.#takeover.atMs;
+		const outcome = await this.#parts.call(job, wasDue || job.attempts > 0);
+		const { retry = job.retry } = schedules.get(job.id) ?? {};
+		const decided = decide({ ...job, retry }, outcome, {
+			limits,
+			random: () => host.random.next(),
+		});
 		// A schedule that this version no longer has, nor any other one for hours.
-		const isGone = isScheduled(job) && !this.#parts.schedules.has(job.id);
+		const isGone = isScheduled(job) && !schedules.has(job.id);
 		const decision: Decision = isGone && decided.state === 'parked' ? { state: 'ended' } : decided;
-		this.#tell(job, decision);
+		this.#report(job, decision);
 		await this.#record(job, decision);
 		this.#queue.ended(job);
 		if (!this.#task.isActive) return;
@@ -212,12 +222,20 @@ export class JobDispatcher {
 		}
 	}
 
-	#tell(job: Job, decision: Decision): void {
+	#report(job: Job, decision: Decision): void {
 		if (decision.state === 'ended') return;
+		const { database, telemetry } = this.#parts;
 		const { state, attempts, error } = decision;
-		const message = state === 'waiting' ? 'a job failed and will run again' : `a job was ${state}`;
-		// The data after the code of a refusal may be personal. It stays with the job.
-		this.#log(message, job, { attempts, error: state === 'refused' ? error.split(' ')[0] : error });
+		reportFailure(telemetry, database.name, {
+			kind: 'job',
+			id: job.id,
+			name: job.operation,
+			// A schedule always has a next run.
+			state: state === 'waiting' || isScheduled(job) ? 'retrying' : 'failed',
+			attempts,
+			// The data after the code of a declared error may be personal. It stays with the job.
+			error: state === 'refused' ? (error.split(' ')[0] as string) : error,
+		});
 	}
 
 	#log(message: string, { id, operation }: Job, fields: Readonly<Record<string, unknown>>): void {

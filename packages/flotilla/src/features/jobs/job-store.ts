@@ -2,6 +2,7 @@ import { madeKeys } from '../../call/made-keys.ts';
 import { issue } from '../../database/issue.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
+import { longestRetryDelayMs, storablePolicy } from '../../work/retry-policy.ts';
 import type { Decision, Job, NewJob } from './job.ts';
 import { admitNext, firstState, leaderOfJob } from './key-order.ts';
 import { jobLimits } from './limits.ts';
@@ -19,7 +20,7 @@ export function insertJobs(session: SqlSession, jobs: readonly NewJob[], now: Sq
 			session,
 			sql`
 			insert into flotilla_jobs (id, service, operation, ordering_key, input, context,
-				idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms, schema_version)
+				idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms, schema_version, retry)
 			values ${rows.reduce((left, row) => sql`${left}, ${row}`)}`,
 		);
 	}
@@ -30,7 +31,7 @@ function rowOf(job: NewJob, now: Sql): Sql {
 	const priority = priorities.indexOf(job.priority);
 	return sql`(${id}, ${service}, ${operation}, ${orderingKey}, ${input}, ${context},
 		${`${madeKeys.job}${id}`}, ${priority}, ${firstState(job)}, ${dueMsOf(due, now)}, 0, '', ${sentAtMs},
-		${job.schemaVersion})`;
+		${job.schemaVersion}, ${job.retry && JSON.stringify(storablePolicy(job.retry))})`;
 }
 
 /** 0 for a job that is due at once: then it is due even if a clock is set back. */
@@ -40,7 +41,7 @@ function dueMsOf(due: NewJob['due'], now: Sql): Sql {
 }
 
 const columns = sql`entry, id, service, operation, ordering_key, input, context, idempotency_key,
-	priority, due_ms, attempts, sent_at_ms, schema_version`;
+	priority, due_ms, attempts, sent_at_ms, schema_version, retry`;
 
 /** The due jobs, and the time until another one is due. */
 export interface DueJobs {
@@ -105,13 +106,20 @@ function allOf(parts: readonly Sql[]): Sql {
 
 /**
  * Makes the jobs that have failed due now, and those with a key that were due before a clock was set back:
- * they hold up others.
+ * they hold up others. A delay that the job's own policy has chosen stays.
  */
 export async function retryFailed(session: SqlSession, now: Sql): Promise<void> {
 	await session.query(sql`
 		update flotilla_jobs set due_ms = ${now}
 		where state in ('waiting', 'behind') and due_ms > ${now}
-			and (attempts > 0 or ordering_key is not null)`);
+			and (attempts > 0 or ordering_key is not null)
+			and (attempts = 0 or retry is null or due_ms > ${now} + ${longestRetryDelayMs})`);
+}
+
+/** The entry of the newest job; 0 if there is none. */
+export async function newestEntry(session: SqlSession): Promise<number> {
+	const { rows } = await session.query(sql`select max(entry) as entry from flotilla_jobs`);
+	return Number(rows[0]?.entry ?? 0);
 }
 
 /** Records what becomes of a job, unless another instance or an operator has changed it meanwhile. */
@@ -184,6 +192,7 @@ function toJob(row: SqlRow): Job {
 		context: String(row.context),
 		idempotencyKey: String(row.idempotency_key),
 		priority: priorities[Number(row.priority)] ?? 'background',
+		retry: row.retry === null ? undefined : JSON.parse(String(row.retry)),
 		dueMs: Number(row.due_ms),
 		attempts: Number(row.attempts),
 		sentAtMs: Number(row.sent_at_ms),

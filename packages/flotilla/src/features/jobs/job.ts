@@ -1,6 +1,6 @@
 import type { Priority } from '../../context/context.ts';
-import { backoffMs } from '../../host/backoff.ts';
-import { jobLimits } from './limits.ts';
+import type { Limits } from '../../limits.ts';
+import { type RetryPolicy, retryDelayMs, withDefaults } from '../../work/retry-policy.ts';
 
 /** A command that is called later, as its sender committed it. */
 export interface NewJob {
@@ -18,6 +18,7 @@ export interface NewJob {
 	/** The trace and principal of the sender, as JSON. */
 	readonly context: string;
 	readonly priority: Priority;
+	readonly retry?: RetryPolicy | undefined;
 	/** When it is due: at once, after some milliseconds, or at a time. */
 	readonly due: 'now' | { readonly afterMs: number } | { readonly atMs: number };
 	readonly sentAtMs: number;
@@ -40,6 +41,8 @@ export type Outcome =
 	| 'answered'
 	| {
 			readonly error: string;
+			/** The thrown value. */
+			readonly cause?: unknown;
 			/** Whether the command refused with an error that its contract declares. */
 			readonly isRefusal: boolean;
 	  };
@@ -56,18 +59,23 @@ export type Decision =
 			readonly error: string;
 	  };
 
-const retryFirstMs = 1_000;
-
-/**
- * Decides about a job after a call. A declared error is an answer, which another call would only repeat.
- * Everything else may pass: the next call follows after 1 s, and twice as long each time.
- */
-export function decide(job: Pick<Job, 'attempts'>, outcome: Outcome): Decision {
+/** Decides about a job after a call. A declared error is a response, which another call would only repeat. */
+export function decide(
+	job: Pick<Job, 'attempts' | 'retry'>,
+	outcome: Outcome,
+	{ limits, random }: { readonly limits: Limits; readonly random: () => number },
+): Decision {
 	if (outcome === 'answered') return { state: 'ended' };
-	const { error, isRefusal } = outcome;
+	const { error, cause, isRefusal } = outcome;
 	const attempts = job.attempts + 1;
 	if (isRefusal) return { state: 'refused', pauseMs: 0, attempts, error };
-	if (attempts >= jobLimits.jobAttempts) return { state: 'parked', pauseMs: 0, attempts, error };
-	const pauseMs = backoffMs(attempts, retryFirstMs, jobLimits.jobRetryMaxMs);
+	const policy = withDefaults(job.retry, {
+		maxAttempts: limits.jobAttempts,
+		initialDelayMs: 1_000,
+		maxDelayMs: limits.jobBackoffMaxMs,
+		jitter: 0,
+	});
+	const pauseMs = retryDelayMs(policy, { attempts, error: cause }, random);
+	if (pauseMs === undefined) return { state: 'parked', pauseMs: 0, attempts, error };
 	return { state: 'waiting', pauseMs, attempts, error };
 }

@@ -6,10 +6,6 @@ export const jobLimits = {
 	readBatchSize: 64,
 	/** Jobs with an ordering key that one statement puts in order. */
 	orderingBatchSize: 1_000,
-	/** Failed attempts after which a job is parked. */
-	jobAttempts: 20,
-	/** Longest delay between two attempts of a job. */
-	jobRetryMaxMs: 3_600_000,
 	/** Interval at which the jobs of a service are counted. */
 	countIntervalMs: 10_000,
 } as const;

@@ -29,7 +29,13 @@ const schemaVersions: Migration = {
 	sql: 'alter table flotilla_jobs add column schema_version bigint not null default 1;',
 };
 
-export const jobsMigrations: readonly Migration[] = [table, states, schemaVersions];
+/** The option `retry` of a job, as JSON. */
+const retryPolicies: Migration = {
+	name: 'flotilla-0026-job-retry-policies',
+	sql: 'alter table flotilla_jobs add column retry text;',
+};
+
+export const jobsMigrations: readonly Migration[] = [table, states, schemaVersions, retryPolicies];
 
 function jobsTable(entry: string): string {
 	return `

@@ -1,6 +1,7 @@
 import { madeKeys } from '../../call/made-keys.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
+import type { RetryPolicy } from '../../work/retry-policy.ts';
 import type { Decision, Job } from './job.ts';
 import type { NextTime } from './timing.ts';
 
@@ -16,6 +17,7 @@ export interface Schedule {
 	/** The address of the command. */
 	readonly operation: string;
 	readonly next: NextTime;
+	readonly retry: RetryPolicy | undefined;
 }
 
 /** A run of a schedule: the next one, or another try of the last one. */

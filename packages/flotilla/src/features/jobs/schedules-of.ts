@@ -1,5 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
+import { problemOfRetryPolicy } from '../../work/retry-policy.ts';
 import { type Schedule, scheduleId } from './schedule.ts';
 import { timesOf } from './timing.ts';
 
@@ -21,10 +22,12 @@ export function schedulesOf(
 		if (migrations === undefined) {
 			throw invalid(contract.name, name, 'it has no database to record the runs');
 		}
+		const problem = problemOfRetryPolicy(timing.retry);
+		if (problem !== undefined) throw invalid(contract.name, name, problem);
 		try {
 			const next = timesOf(timing);
 			const { service, address: operation } = command;
-			return [{ id: scheduleId(name), service, operation, next }];
+			return [{ id: scheduleId(name), service, operation, next, retry: timing.retry }];
 		} catch (error) {
 			throw invalid(contract.name, name, (error as Error).message);
 		}

@@ -4,6 +4,7 @@ import type { Sql } from '../../database/sql.ts';
 import type { DataOf, EventsOf } from '../../service/event-stream.ts';
 import type { AnyProjection, Service } from '../../service/service.ts';
 import type { Needs } from '../../service/transaction.ts';
+import type { RetryPolicy } from '../../work/retry-policy.ts';
 
 /** A table of a projection, in the SQL that migrations have for both dialects. */
 export interface ProjectionTable {
@@ -45,6 +46,8 @@ export interface ProjectionDefinition<Table extends string, From extends Needs> 
 			) => unknown;
 		};
 	};
+	/** By default unlimited attempts, with delays from 0.05 to 30 s. Later events wait. */
+	readonly retry?: RetryPolicy;
 }
 
 /** Keeps a projection up to date with events. A service lists it in `projections`. */
@@ -55,6 +58,7 @@ export interface Projection<Table extends string = string> extends AnyProjection
 	readonly layout: Readonly<Record<string, ProjectionTable>>;
 	/** By address of the event. */
 	readonly handlers: ReadonlyMap<string, ProjectionHandler>;
+	readonly retry: RetryPolicy | undefined;
 }
 
 /** A handler without its types, which the compiler checked at the definition. */

@@ -1,12 +1,17 @@
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { Feature } from '../../service/uses.ts';
+import { projectionsMigration } from './migration.ts';
 import { ServiceProjections } from './service-projections.ts';
 
 /**
  * Runs the projections of a service, and makes `read(…, { after })` wait for them. Each projection brings this feature
  * along. List it in `uses` only after removing a service's last projection: it then drops the tables that remain.
  */
-export const projections: Feature = feature({ name: 'projections', create });
+export const projections: Feature = feature({
+	name: 'projections',
+	migrations: [projectionsMigration],
+	create,
+});
 
 function create(parts: FeatureParts): FeatureInstance {
 	const byService = new Map(

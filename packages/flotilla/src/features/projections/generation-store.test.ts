@@ -3,10 +3,12 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { migrate } from '../../database/migrate.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { Notes } from '../event-streaming/testing-notes.ts';
 import { GenerationStore } from './generation-store.ts';
 import type { Generation } from './generations.ts';
+import { projectionsMigration } from './migration.ts';
 import { projection } from './projection.ts';
 
 const lines = projection('lines', {
@@ -22,6 +24,7 @@ test('a writer that knows an old state neither moves a generation nor makes the 
 	const { databases, clock } = nodeHost();
 	const database = await databases.open('notes', { directory });
 	opened.defer(() => database.close());
+	await migrate(database, { platform: [projectionsMigration], service: [] }, nodeHost());
 	const store = new GenerationStore(database, clock);
 	const newest = async () => (await store.list()).at(-1) ?? assert.fail();
 	const advance = (generation: Generation, notes: number) =>

@@ -5,25 +5,17 @@ import { type Sql, sql } from '../../database/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database, ScriptSession, SqlRow, SqlSession } from '../../host/database.ts';
 import type { Projection, ProjectionHandler } from './definition.ts';
-import { type Cursors, type Generation, hasReached, maintained, unneeded } from './generations.ts';
+import {
+	type Cursors,
+	type Failure,
+	type Generation,
+	hasReached,
+	maintained,
+	unneeded,
+} from './generations.ts';
 import { refuseProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
 import { type GenerationId, storedName } from './table-names.ts';
-
-/** Projections are disposable, so their catalogue needs no migration: it appears with the first of them. */
-const catalogue = `create table if not exists flotilla_views (
-	name text not null,
-	version bigint not null,
-	number bigint not null,
-	state text not null,
-	definition text not null,
-	cursors text not null default '{}',
-	positions_read bigint not null default 0,
-	error text,
-	created_at_ms bigint not null,
-	used_at_ms bigint not null,
-	primary key (name, number)
-)`;
 
 /** The generations of the projections in the database of one service. */
 export class GenerationStore {
@@ -42,16 +34,15 @@ export class GenerationStore {
 	 * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: a projection has changed, but not its version.
 	 */
 	async open(projections: readonly Projection[]): Promise<readonly Projection[]> {
-		// Usually nothing is missing, and nothing should be locked. The first start finds no catalogue.
-		const known = await this.list().catch(() => undefined);
-		if (known === undefined || withoutTables(projections, known).length > 0) {
+		// Usually nothing is missing, and nothing should be locked.
+		const known = await this.list();
+		if (withoutTables(projections, known).length > 0) {
 			await this.database.exclusive(async (session) => {
-				await session.script(catalogue);
 				const missing = withoutTables(projections, await this.list(session));
 				for (const projection of missing) await this.#create(session, projection);
 			});
 		}
-		return projections.filter((one) => predatesUpcasters(one, maintained(known ?? [], one)));
+		return projections.filter((one) => predatesUpcasters(one, maintained(known, one)));
 	}
 
 	/** Begins another generation beside the live one. It replaces one that is still building. */
@@ -72,7 +63,8 @@ export class GenerationStore {
 			return singleStatement(this.database, 'snapshot', (own) => this.list(own));
 		}
 		const { rows } = await session.query(sql`
-			select name, version, number, state, definition, cursors, positions_read, error, created_at_ms
+			select name, version, number, state, definition, cursors, positions_read, error, attempts, has_failed,
+				created_at_ms
 			from flotilla_views order by name, number`);
 		return rows.map(toGeneration);
 	}
@@ -120,10 +112,12 @@ export class GenerationStore {
 		}, 'read-committed');
 	}
 
-	/** Records why a generation is stuck, for operators who ask another instance. */
-	async report(generation: GenerationId, error: string | undefined): Promise<void> {
+	/** Records the failure of a generation, or its end. */
+	async report(generation: GenerationId, { error, attempts, hasFailed }: Failure): Promise<void> {
 		await singleStatement(this.database, 'transaction', (session) =>
-			session.query(sql`update flotilla_views set error = ${error} where ${rowOf(generation)}`),
+			session.query(sql`
+				update flotilla_views set error = ${error}, attempts = ${attempts}, has_failed = ${hasFailed ? 1 : 0}
+				where ${rowOf(generation)}`),
 		);
 	}
 
@@ -252,6 +246,8 @@ function toGeneration(row: SqlRow): Generation {
 		cursors: JSON.parse(String(row.cursors)) as Cursors,
 		positionsRead: Number(row.positions_read),
 		error: row.error === null ? undefined : String(row.error),
+		attempts: Number(row.attempts),
+		hasFailed: Number(row.has_failed) === 1,
 		createdAtMs: Number(row.created_at_ms),
 	};
 }

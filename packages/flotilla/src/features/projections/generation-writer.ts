@@ -1,37 +1,24 @@
 import { backgroundContext } from '../../context/background.ts';
 import { runInContext } from '../../context/current.ts';
 import { TraceContext } from '../../context/trace-context.ts';
-import { databaseLimits } from '../../database/limits.ts';
 import { writer } from '../../database/reading.ts';
 import { errorText } from '../../errors/error-text.ts';
-import { backoffMs } from '../../host/backoff.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { isTransient } from '../event-streaming/followed-log.ts';
+import { reportFailure } from '../../work/failed-work.ts';
+import { withDefaults } from '../../work/retry-policy.ts';
 import type { Page, PageEvent } from '../event-streaming/log-pages.ts';
 import { redacted } from '../events/erasing-subscriber.ts';
-import { eventLimits } from '../events/limits.ts';
 import { splitPersonal } from '../events/personal-fields.ts';
 import { readData, upcastEvent } from '../events/stored-data.ts';
 import { latest } from '../events/token.ts';
 import type { Projecting, ProjectionHandler } from './definition.ts';
-import { type Generation, rewoundError } from './generations.ts';
+import { type Failure, failedProjectionId, type Generation, rewoundError } from './generations.ts';
+import { LogPace } from './log-pace.ts';
 import { pipelined } from './pipelined.ts';
 import type { ProjectionRuntime, Source } from './runtime.ts';
 import { storedName, tablePieces } from './table-names.ts';
 
-/** How a generation gets on with one log. */
-interface LogProgress {
-	/** The events of the next batch. A failure halves it, which singles out a poison event; a success doubles it. */
-	count: number;
-	failures: number;
-	/** The time of the next attempt, on the monotonic clock. */
-	dueMs: number;
-	/** The time of emission of the event at the cursor. */
-	atMs: number | undefined;
-	error: string | undefined;
-}
-
-const retryFirstMs = 50;
+const noFailure: Failure = { error: undefined, attempts: 0, hasFailed: false };
 
 /** Applies events to the tables of one generation, a batch at a time. */
 export class GenerationWriter {
@@ -39,7 +26,11 @@ export class GenerationWriter {
 	generation: Generation;
 	readonly #runtime: ProjectionRuntime;
 	readonly #tables: Projecting['tables'];
-	readonly #paces = new Map<Source, LogProgress>();
+	readonly #paces = new Map<Source, LogPace>();
+	/** The time of emission of the event at each cursor. */
+	readonly #cursorTimes = new Map<Source, number | undefined>();
+	/** The logs whose next event fails. */
+	readonly #failures = new Map<Source, Failure>();
 
 	constructor(runtime: ProjectionRuntime, generation: Generation) {
 		this.#runtime = runtime;
@@ -48,18 +39,29 @@ export class GenerationWriter {
 		this.#tables = tablePieces(names, (table) => storedName(generation, table));
 	}
 
+	/** Takes the stored state, in which an operator may have asked for a retry. */
+	reloaded(generation: Generation): void {
+		if (generation.attempts < this.generation.attempts) {
+			for (const pace of this.#paces.values()) pace.retryNow();
+			this.#failures.clear();
+		}
+		this.generation = generation;
+	}
+
 	/** How far the generation is behind the last known head of a log. */
 	lag(source: Source): { readonly positions: number; readonly seconds: number } {
 		const positions = Math.max(0, (source.log.head ?? 0) - this.#cursorOf(source));
 		const nowMs = this.#runtime.host.clock.wallMs();
-		const { atMs = nowMs } = this.#paceOf(source);
+		const atMs = this.#cursorTimes.get(source) ?? nowMs;
 		return { positions, seconds: positions === 0 ? 0 : Math.max(0, nowMs - atMs) / 1_000 };
 	}
 
 	/** The time until the next batch of a log is due; `Infinity` when there is none. */
 	dueInMs(source: Source): number {
-		if (this.lag(source).positions === 0) return Number.POSITIVE_INFINITY;
-		return this.#paceOf(source).dueMs - this.#runtime.host.clock.monotonicMs();
+		const { dueMs } = this.#paceOf(source);
+		if (this.generation.hasFailed || this.lag(source).positions === 0)
+			return Number.POSITIVE_INFINITY;
+		return dueMs - this.#runtime.host.clock.monotonicMs();
 	}
 
 	/** Applies the next batch of a log. @returns Whether it did; otherwise `generation` may be out of date. */
@@ -70,15 +72,17 @@ export class GenerationWriter {
 		try {
 			const after = this.#cursorOf(source);
 			page = await source.log.page({ after, events: source.events, count: pace.count });
-			pace.atMs = page.events[0]?.emittedAtMs;
-			isApplied = await this.#commit(source, page);
-			const count = Math.min(pace.count * 2, eventLimits.readBatchSize);
-			const atMs = page.until === page.head ? undefined : page.events.at(-1)?.emittedAtMs;
-			this.#paces.set(source, { count, atMs, failures: 0, dueMs: 0, error: undefined });
+			this.#cursorTimes.set(source, page.events[0]?.emittedAtMs);
+			isApplied = await this.#attempt(source, page);
+			const last = page.until === page.head ? undefined : page.events.at(-1);
+			this.#cursorTimes.set(source, last?.emittedAtMs);
+			this.#failures.delete(source);
+			pace.succeeded(page);
 		} catch (error) {
-			this.#failed(pace, page?.events ?? [], error);
+			this.#failed(source, page, error);
 		}
-		await this.#report(this.#paces.values().find(({ error }) => error !== undefined)?.error);
+		const failures = [...this.#failures.values()];
+		await this.#report(failures.find(({ hasFailed }) => hasFailed) ?? failures[0] ?? noFailure);
 		return isApplied;
 	}
 
@@ -91,8 +95,17 @@ export class GenerationWriter {
 		const cursor = this.#cursorOf(source);
 		if ((log.head ?? cursor) >= cursor || (await log.position({ place: latest })) >= cursor)
 			return false;
-		await this.#report(`the log of ${name} ${rewoundError}`);
+		await this.#report({ ...noFailure, error: `the log of ${name} ${rewoundError}` });
 		return true;
+	}
+
+	#attempt(source: Source, page: Page): Promise<boolean> {
+		const [first] = page.events;
+		const commit = (): Promise<boolean> => this.#commit(source, page);
+		if (first === undefined || !this.#paceOf(source).mayHaveRun(this.#cursorOf(source)))
+			return commit();
+		const work = `the projection ${failedProjectionId(this.generation)} on the event ${first.id}`;
+		return this.#runtime.attempts.run(work, commit);
 	}
 
 	async #commit(source: Source, page: Page): Promise<boolean> {
@@ -139,19 +152,29 @@ export class GenerationWriter {
 			runInContext(context, applyAll, writer(session, this.#runtime.limits), undefined);
 	}
 
-	#failed(pace: LogProgress, events: readonly PageEvent[], error: unknown): void {
-		const [event] = events;
-		if (event !== undefined) pace.count = Math.ceil(events.length / 2);
-		if (events.length > 1) return;
-		const handler = `the projection ${this.generation.projection}${event ? ` on ${event.event}` : ''}`;
-		this.#runtime.host.onHandlerError?.(handler, error);
-		const pauseMaxMs = isTransient(error)
-			? databaseLimits.pollIntervalMs
-			: eventLimits.deliveryRetryMaxMs;
-		const pauseMs = backoffMs(++pace.failures, retryFirstMs, pauseMaxMs);
-		pace.dueMs = this.#runtime.host.clock.monotonicMs() + pauseMs;
-		if (isTransient(error)) return;
-		pace.error = event === undefined ? errorText(error) : this.#describe(event, error);
+	#failed(source: Source, page: Page | undefined, error: unknown): void {
+		const { host, projection, limits } = this.#runtime;
+		const pace = this.#paceOf(source);
+		const policy = withDefaults(projection.retry, {
+			maxAttempts: limits.projectionAttempts,
+			initialDelayMs: 50,
+			maxDelayMs: limits.projectionBackoffMaxMs,
+			jitter: 0,
+		});
+		const random = (): number => host.random.next();
+		const setback = pace.failed(page, error, { policy, nowMs: host.clock.monotonicMs(), random });
+		if (setback === 'narrowing') return;
+		const event = page?.events[0];
+		host.onHandlerError?.(
+			`the projection ${projection.name}${event ? ` on ${event.event}` : ''}`,
+			error,
+		);
+		if (setback === 'outage') return;
+		this.#failures.set(source, {
+			error: event === undefined ? errorText(error) : this.#describe(event, error),
+			attempts: pace.attempts,
+			hasFailed: setback === 'failed',
+		});
 	}
 
 	/** Names a poison event and its error, without its personal fields. */
@@ -165,28 +188,35 @@ export class GenerationWriter {
 		return `${stored.event} at position ${stored.position}: ${errorText(shown)}`;
 	}
 
-	async #report(error: string | undefined): Promise<void> {
-		const { store, logger } = this.#runtime;
-		if (error === this.generation.error || this.generation.error?.endsWith(rewoundError)) return;
-		if (error !== undefined)
-			logger.error('a projection is stuck', { projection: this.generation.projection, error });
-		await store.report(this.generation, error);
-		this.generation = { ...this.generation, error };
+	async #report(failure: Failure): Promise<void> {
+		const { store, telemetry } = this.#runtime;
+		const { generation } = this;
+		const { error, attempts, hasFailed } = failure;
+		// That error stays until a rebuild.
+		const isRewound = generation.error?.endsWith(rewoundError) === true;
+		const stored = isRewound ? { ...failure, error: generation.error } : failure;
+		if (stored.error === generation.error && attempts === generation.attempts) return;
+		await store.report(generation, stored);
+		this.generation = { ...generation, ...stored };
+		if (error === undefined || (error === generation.error && !hasFailed)) return;
+		reportFailure(telemetry, store.database.name, {
+			kind: 'projection',
+			id: failedProjectionId(generation),
+			name: generation.projection,
+			state: hasFailed || error.endsWith(rewoundError) ? 'failed' : 'retrying',
+			attempts,
+			error,
+		});
 	}
 
 	#cursorOf({ name }: Source): number {
 		return this.generation.cursors[name] ?? 0;
 	}
 
-	#paceOf(source: Source): LogProgress {
-		const pace = this.#paces.get(source) ?? {
-			count: eventLimits.readBatchSize,
-			failures: 0,
-			dueMs: 0,
-			atMs: undefined,
-			error: undefined,
-		};
+	#paceOf(source: Source): LogPace {
+		const pace = this.#paces.get(source) ?? new LogPace(this.generation.attempts);
 		this.#paces.set(source, pace);
+		pace.sawHead(source.log.head);
 		return pace;
 	}
 }

@@ -8,7 +8,7 @@ export type Cursors = Readonly<Record<string, number>>;
  * One set of the tables of a projection. It is `building` until it has caught up, `live` while queries read it, and
  * `retired` until it is dropped. A version has at most one that builds, and one that is live.
  */
-export interface Generation extends GenerationId {
+export interface Generation extends GenerationId, Failure {
 	readonly state: 'building' | 'live' | 'retired';
 	/** The tables have exactly the events up to these positions. */
 	readonly cursors: Cursors;
@@ -17,12 +17,25 @@ export interface Generation extends GenerationId {
 	/** How many positions it has read. */
 	readonly positionsRead: number;
 	readonly createdAtMs: number;
-	/** Why it is stuck. */
+}
+
+/** The failure of a generation at its next event. */
+export interface Failure {
+	/** `undefined` if there is no failure. */
 	readonly error: string | undefined;
+	/** Consecutive failed attempts. An operator's retry sets them to 0. */
+	readonly attempts: number;
+	/** Whether it waits for an operator. */
+	readonly hasFailed: boolean;
 }
 
 /** Ends the error of a generation whose log has gone back. Only a rebuild removes that error. */
 export const rewoundError = 'ends before the cursor: rebuild the projection';
+
+/** Identifies a generation for operators. */
+export function failedProjectionId({ projection, number }: GenerationId): string {
+	return `${projection}/${number}`;
+}
 
 type Version = Pick<Projection, 'name' | 'version'>;
 

@@ -1,5 +1,6 @@
 import { portabilityProblem } from '../../database/portable-sql.ts';
 import type { Needs } from '../../service/transaction.ts';
+import { problemOfRetryPolicy } from '../../work/retry-policy.ts';
 import { checkHandlesErasure } from '../events/erasure-rules.ts';
 import type { Projection, ProjectionDefinition, ProjectionHandler } from './definition.ts';
 import { projections } from './feature.ts';
@@ -24,11 +25,13 @@ export function projection<Table extends string, const From extends Needs>(
 	name: string,
 	definition: ProjectionDefinition<Table, From>,
 ): Projection<Table> {
-	const { version, tables: layout } = definition;
+	const { version, tables: layout, retry } = definition;
 	if (!isName(name, 24)) refuseProjection(name, `its name must be 1 to 24 ${nameRule}`);
 	if (!Number.isInteger(version) || version < 1 || version > 9_999) {
 		refuseProjection(name, 'its version must be a whole number from 1 to 9999');
 	}
+	const problem = problemOfRetryPolicy(retry);
+	if (problem !== undefined) refuseProjection(name, problem);
 	checkTables(name, layout);
 	const tables = tablePieces(Object.keys(layout), (table) => placeholder(name, table));
 	const handlers = handlersOf(name, definition);
@@ -40,6 +43,7 @@ export function projection<Table extends string, const From extends Needs>(
 		layout,
 		handlers,
 		tables,
+		retry,
 	};
 }
 

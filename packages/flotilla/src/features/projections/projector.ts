@@ -135,9 +135,8 @@ export class Projector {
 		this.#loadedAtMs = host.clock.monotonicMs();
 		this.#writers = maintained(await store.list(), projection).map((generation) => {
 			const known = this.#writers.find((one) => one.generation.number === generation.number);
-			return Object.assign(known ?? new GenerationWriter(this.#runtime, generation), {
-				generation,
-			});
+			known?.reloaded(generation);
+			return known ?? new GenerationWriter(this.#runtime, generation);
 		});
 		if (this.#writers.length > 0) return;
 		// This process was away for so long that another version has dropped its tables.

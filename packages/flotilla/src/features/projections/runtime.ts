@@ -2,6 +2,7 @@ import type { Logger } from '../../call/logger.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
+import type { AttemptLog } from '../../work/attempt-log.ts';
 import type { FollowedLog } from '../event-streaming/followed-log.ts';
 import type { Projection } from './definition.ts';
 import type { GenerationStore } from './generation-store.ts';
@@ -20,6 +21,7 @@ export interface ProjectionRuntime {
 	readonly projection: Projection;
 	readonly sources: readonly Source[];
 	readonly store: GenerationStore;
+	readonly attempts: AttemptLog;
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly logger: Logger;

@@ -48,6 +48,7 @@ export class ServiceProjections {
 		};
 		const shared = {
 			store,
+			attempts: unit.attempts,
 			host,
 			telemetry,
 			moved,

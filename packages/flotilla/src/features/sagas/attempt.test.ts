@@ -100,11 +100,9 @@ test('a failure of a step weighs more than a refusal: its outcome is unknown', a
 test('compensating finds the steps again, begins none, and says which one is missing', async () => {
 	const ran: string[] = [];
 	const step = (s: Attempt, name: string): Promise<unknown> =>
-		s.step(
-			name,
-			() => void ran.push(name),
-			() => void ran.push(`compensate ${name}`),
-		);
+		s.step(name, () => void ran.push(name), {
+			compensate: () => void ran.push(`compensate ${name}`),
+		});
 	const { entries } = await attempt([], (s) => Promise.all([step(s, 'a'), step(s, 'b')]));
 	ran.length = 0;
 	const compensated = await attempt(

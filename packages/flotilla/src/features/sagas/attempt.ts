@@ -4,6 +4,7 @@ import { databaseLimits } from '../../database/limits.ts';
 import { storableText } from '../../errors/error-text.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import type { Limits } from '../../limits.ts';
+import type { RetryPolicy } from '../../work/retry-policy.ts';
 import type { Changes, Entry, Journal } from './journal.ts';
 import { sagaLimits } from './limits.ts';
 import { type Ending, forgotten } from './saga.ts';
@@ -37,6 +38,12 @@ export interface AttemptParts {
 	readonly limits: Limits;
 }
 
+/** The options of `s.step` and `s.tx`. */
+export interface StepOptions {
+	readonly compensate?: ((result: unknown, t?: unknown) => unknown) | undefined;
+	readonly retry?: RetryPolicy | undefined;
+}
+
 interface Wait {
 	/** The name of the signal; `undefined` for a sleep. */
 	readonly signal: string | undefined;
@@ -64,6 +71,7 @@ export class Attempt {
 	readonly #asked = new Map<string, PromiseWithResolvers<unknown>>();
 	readonly #waits = new Map<string, Wait>();
 	readonly #compensations = new Map<string, (result: unknown) => Promise<unknown>>();
+	readonly #policies = new Map<string, RetryPolicy | undefined>();
 	readonly #names = new Map<string, number>();
 	readonly #takenSignals = new Set<number>();
 	#ending: Ending | undefined;
@@ -105,10 +113,11 @@ export class Attempt {
 	step(
 		name: string,
 		run: () => unknown,
-		compensate?: (result: unknown) => unknown,
+		{ compensate, retry }: StepOptions = {},
 	): Promise<unknown> {
 		const { within } = this.#parts;
 		const step = this.#stepOf(name);
+		this.#policies.set(step, retry);
 		const isCompensable = compensate !== undefined;
 		if (isCompensable) {
 			this.#onCompensate(step, async (result) => {
@@ -131,9 +140,10 @@ export class Attempt {
 	transaction(
 		name: string,
 		work: (t: unknown) => unknown,
-		compensate?: (result: unknown, t: unknown) => unknown,
+		{ compensate, retry }: StepOptions = {},
 	): Promise<unknown> {
 		const step = this.#stepOf(name);
+		this.#policies.set(step, retry);
 		const isCompensable = compensate !== undefined;
 		if (isCompensable) {
 			this.#onCompensate(step, (result) =>
@@ -213,7 +223,7 @@ export class Attempt {
 		try {
 			await perform().catch((error: unknown) => this.#fail(step, error));
 		} catch (error) {
-			this.#end(failed(error));
+			this.#end({ type: 'failed', error, retry: this.#policies.get(step) });
 		}
 		this.#underWay--;
 		this.#look();

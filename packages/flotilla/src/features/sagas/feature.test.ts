@@ -23,7 +23,6 @@ import { type FeatureFactory, type FeatureParts, feature } from '../../service/f
 import type { Saga, SagaTimeline } from '../../service/saga.ts';
 import { service } from '../../service/service.ts';
 import { administerSagas } from './administration.ts';
-import { sagaLimits } from './limits.ts';
 
 const Trip = z.object({ id: z.string() });
 const Seats = contract('seats', {
@@ -309,7 +308,7 @@ test('a step that a deploy renames while its saga sleeps is a new one, and the o
 	name = 'new';
 	timeline = async () => undefined;
 	await world.restart();
-	await world.during(reaches(/^blocked: hold old done, hold new done, sleep done$/), 10_000);
+	await world.during(reaches(/^blocked: hold old done, hold new done, sleep done$/), 1_000);
 	assert.deepEqual(world.seats, ['hold 0', 'hold 1']);
 });
 
@@ -585,7 +584,7 @@ test('an error that does not match its contract blocks the saga instead of runni
 	});
 	const answer = world.trips().book({ id: 'ada' }, { timeoutMs: 600_000 });
 	await assert.rejects(world.during(answer, 100), { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
-	assert.equal(attempts, sagaLimits.sagaBugs);
+	assert.equal(attempts, defaultLimits.sagaStepAttempts);
 });
 
 test('a version without the command leaves its sagas to one that has it', async () => {

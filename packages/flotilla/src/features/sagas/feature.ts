@@ -2,6 +2,7 @@ import type { Administration } from '../../admin/administer.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import type { Schema } from '../../contract/schema.ts';
 import { Membership } from '../../database/membership.ts';
+import { nearest } from '../../errors/nearest.ts';
 import { checkNeeded } from '../../service/check-needed.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import { loggerOf } from '../../service/running-service.ts';
@@ -14,10 +15,11 @@ import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
 import type { Peer } from '../../transport/incoming-request.ts';
 import { callingCommand, requireDatabase } from '../../work/calling-context.ts';
 import type { CommandRunner } from '../../work/command.ts';
+import { problemOfRetryPolicy } from '../../work/retry-policy.ts';
 import { livingSagasHandler } from '../../work/saga-records.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { jobLimits } from '../jobs/limits.ts';
-import type { Attempt } from './attempt.ts';
+import type { Attempt, StepOptions } from './attempt.ts';
 import { sagasMigrations } from './migration.ts';
 import type { SagaCommand } from './saga-calls.ts';
 import { SagaCount } from './saga-count.ts';
@@ -156,6 +158,7 @@ class SagasFeature implements FeatureInstance {
 			commands,
 			released: wake,
 			spans: telemetry.spans,
+			telemetry,
 		});
 		const parts = {
 			database,
@@ -190,18 +193,27 @@ function handleOf(attempt: Attempt): Saga<unknown, Needs> {
 		throw new TypeError(`The signal '${name}' no longer matches: ${result.issues[0]?.message}`);
 	};
 	return {
-		step: (
-			name: string,
-			run: () => unknown,
-			options?: { compensate?: (result: never) => unknown },
-		) => attempt.step(name, run, options?.compensate as never),
-		tx: (name: string, work: (t: never) => unknown, options?: { compensate?: never }) =>
-			attempt.transaction(name, work as never, options?.compensate),
+		step: (name: string, run: () => unknown, options?: StepOptions) =>
+			attempt.step(name, run, checkedOptions(name, options)),
+		tx: (name: string, work: (t: unknown) => unknown, options?: StepOptions) =>
+			attempt.transaction(name, work, checkedOptions(name, options)),
 		wait: waited,
 		sleep: async (ms: number) => {
 			await attempt.sleep(checkedMs(ms));
 		},
 	} as never;
+}
+
+/** A misspelled `compensate` would leave the step in effect. */
+function checkedOptions(step: string, options: StepOptions = {}): StepOptions {
+	const known = ['compensate', 'retry'];
+	const unknown = Object.keys(options).find((name) => !known.includes(name));
+	const problem =
+		unknown === undefined
+			? problemOfRetryPolicy(options.retry)
+			: `it has no option \`${unknown}\`; the nearest is \`${nearest(unknown, known)}\``;
+	if (problem === undefined) return options;
+	throw new TypeError(`The step '${step}' did not run: ${problem}.`);
 }
 
 /** Rounds up, because the database holds whole milliseconds. */

@@ -67,6 +67,12 @@ export class Journal {
 			.toReversed();
 	}
 
+	/** Grows with each outcome and each compensation. */
+	get progress(): number {
+		const { known } = this;
+		return known.length + known.filter(({ state }) => state === 'undone').length;
+	}
+
 	/** Whether a step has got an outcome since the journal was read. */
 	get hasProgressed(): boolean {
 		return this.#hasProgressed;

@@ -1,5 +1,4 @@
 import { describe } from '../../call/failure.ts';
-import type { Logger } from '../../call/logger.ts';
 import { runInContext } from '../../context/current.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import type { Sql } from '../../database/sql.ts';
@@ -7,6 +6,8 @@ import { storableText, stringOf } from '../../errors/error-text.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { reportFailure } from '../../work/failed-work.ts';
 import { type RecordKey, replaceRecord } from '../../work/idempotency-store.ts';
 import { recordExpiry } from '../../work/unit-of-work.ts';
 import type { Changes, Journal } from './journal.ts';
@@ -20,7 +21,7 @@ import type { WaitInputs } from './waits.ts';
 export interface SagaRecorderParts {
 	readonly database: Database;
 	readonly clock: Clock;
-	readonly log: Logger;
+	readonly telemetry: Telemetry;
 	/** Called when the answer of a command is recorded. */
 	readonly answered: (key: RecordKey) => void;
 	readonly limits: Limits;
@@ -85,14 +86,18 @@ export class SagaRecorder {
 				const { attempts, bugs } = decision;
 				const isBlocked = decision.next === 'block';
 				const error = storableText(describe(decision.error).slice(0, sagaLimits.errorLength));
-				const message = isBlocked ? 'a saga is blocked' : 'a saga failed and will go on';
+				const { telemetry, database } = this.#parts;
+				const report = (): void =>
+					reportFailure(telemetry, database.name, {
+						kind: 'saga',
+						id: saga.id,
+						name: saga.operation,
+						state: isBlocked ? 'failed' : 'retrying',
+						attempts,
+						error: stringOf(decision.error),
+					});
 				// The log line belongs to the trace of the saga.
-				runInContext(
-					calls.call,
-					() => this.#log(message, saga, decision.error),
-					undefined,
-					undefined,
-				);
+				runInContext(calls.call, report, undefined, undefined);
 				const isCompensating = saga.refusal !== undefined;
 				return this.write(saga, journal.unwritten, {
 					state: isBlocked ? 'blocked' : isCompensating ? 'undoing' : 'running',
@@ -126,9 +131,5 @@ export class SagaRecorder {
 			await replaceRecord(session, recordKey, record, expiresAtMs);
 		}, 'read-committed');
 		this.#parts.answered(recordKey);
-	}
-
-	#log(message: string, { id, operation }: OwnedSaga, error: unknown): void {
-		this.#parts.log.warn(message, { saga: id, operation, error: stringOf(error) });
 	}
 }

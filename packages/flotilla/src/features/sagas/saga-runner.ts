@@ -9,6 +9,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { SpanRing } from '../../telemetry/spans.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { Attempt } from './attempt.ts';
@@ -33,6 +34,7 @@ export interface SagaRunnerParts {
 	readonly host: Host;
 	readonly log: Logger;
 	readonly spans: SpanRing;
+	readonly telemetry: Telemetry;
 }
 
 /** Runs the sagas that this instance owns, each until it ends, fails or waits. */
@@ -51,11 +53,11 @@ export class SagaRunner {
 
 	constructor(parts: SagaRunnerParts) {
 		this.#parts = parts;
-		const { unit, host, log } = parts;
+		const { unit, host, telemetry } = parts;
 		this.#recorder = new SagaRecorder({
 			database: unit.database,
 			clock: host.clock,
-			log,
+			telemetry,
 			limits: unit.limits,
 			answered: (key) => this.#commands?.laterAnswers.recorded(key),
 		});
@@ -123,7 +125,7 @@ export class SagaRunner {
 		} finally {
 			this.#beginning.delete(id);
 		}
-		this.run({ ...saga, refusal: undefined, attempts: 0, bugs: 0 }, []);
+		this.run({ ...saga, refusal: undefined, attempts: 0, bugs: 0, isRetry: false }, []);
 		throw new FlotillaError('FLOTILLA_CANCELLED', 'The saga answers the command.');
 	}
 
@@ -173,18 +175,20 @@ export class SagaRunner {
 	/** Returns whether the saga has ended. */
 	async #drive(saga: OwnedSaga, journal: Journal, command: SagaCommand): Promise<boolean> {
 		const calls = new SagaCalls(saga, command, this.#parts);
-		const ending = await this.#attempt(saga, journal, calls);
+		const attempt = (): Promise<Ending> => this.#attempt(saga, journal, calls);
+		const ending = await (saga.isRetry ? this.#recorded(saga, journal, attempt) : attempt());
 		if (this.#isClosed) return false;
-		const { host } = this.#parts;
+		const { host, unit } = this.#parts;
+		const retries = { limits: unit.limits, random: () => host.random.next() };
 		if (ending.type === 'failed') host.onHandlerError?.(saga.operation, ending.error);
-		const decision = decide(saga, journal, ending);
+		const decision = decide(saga, journal, ending, retries);
 		try {
 			await this.#recorder.record(saga, journal, decision, calls);
 		} catch (error) {
 			if (!['answer', 'refuse', 'compensate'].includes(decision.next)) throw error;
 			// The answer may not match the contract.
 			host.onHandlerError?.(saga.operation, error);
-			const failure = decide(saga, journal, { type: 'failed', error });
+			const failure = decide(saga, journal, { type: 'failed', error }, retries);
 			await this.#recorder.record(saga, journal, failure, calls);
 			return false;
 		}
@@ -192,6 +196,25 @@ export class SagaRunner {
 			return decision.next === 'answer' || decision.next === 'refuse';
 		const { refusal } = decision;
 		return this.#drive({ ...saga, refusal, attempts: 0, bugs: 0 }, journal, command);
+	}
+
+	/** Records an attempt before it runs. Crashes count only while the saga makes no progress. */
+	async #recorded(
+		{ id }: OwnedSaga,
+		journal: Journal,
+		attempt: () => Promise<Ending>,
+	): Promise<Ending> {
+		let ending: Ending | undefined;
+		try {
+			const work = `the saga ${id} at position ${journal.progress + 1} of its journal`;
+			return await this.#parts.unit.attempts.run(work, async () => {
+				ending = await attempt();
+				if (ending.type === 'failed') throw ending.error;
+				return ending;
+			});
+		} catch (error) {
+			return { ...ending, type: 'failed', error };
+		}
 	}
 
 	#attempt(saga: OwnedSaga, journal: Journal, calls: SagaCalls): Promise<Ending> {

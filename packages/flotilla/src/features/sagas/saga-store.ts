@@ -31,6 +31,8 @@ export interface BegunSaga {
 export interface OwnedSaga extends BegunSaga, Progress {
 	readonly owner: string;
 	readonly epoch: number;
+	/** Whether an earlier attempt failed or never ended. */
+	readonly isRetry: boolean;
 }
 
 /** The states of a saga. One that is `blocked` waits for an operator. */
@@ -82,6 +84,8 @@ export interface IdleSaga {
 	readonly id: string;
 	readonly epoch: number;
 	readonly depth: number;
+	/** Whether it still has an owner, whose attempt never ended. */
+	readonly isOrphan: boolean;
 }
 
 /** Takes sagas that nobody owns any more, and reads them. Leaves out those for which somebody else was faster. */
@@ -95,7 +99,8 @@ export async function takeSagas(
 		update flotilla_sagas set owner = ${owner}, epoch = epoch + 1, wake_at_ms = 0
 		where state in ('running', 'undoing') and (${each.reduce((left, right) => sql`${left} or ${right}`)})
 		returning *`);
-	const sagas = rows.map(toSaga);
+	const orphans = new Set(idle.filter(({ isOrphan }) => isOrphan).map(({ id }) => id));
+	const sagas = rows.map((row) => toSaga(row, orphans.has(String(row.id))));
 	const ids = list(['', ...sagas.map(({ id }) => id)]);
 	const steps = await session.query(sql`select * from flotilla_saga_steps where saga in (${ids})`);
 	const bySaga = Map.groupBy(steps.rows, ({ saga }) => saga);
@@ -175,7 +180,7 @@ export async function findIdleSagas(
 ): Promise<IdleSagas> {
 	const { now, others, commands, fullDepths, limit } = by;
 	const { rows } = await session.query(sql`
-		select id, epoch, depth from flotilla_sagas
+		select id, epoch, depth, owner from flotilla_sagas
 		where state in ('running', 'undoing') and wake_at_ms <= ${now}
 			and operation in (${list(['', ...commands])}) and depth not in (${list([-1, ...fullDepths])})
 			and owner not in (${list([' ', ...others])})
@@ -186,8 +191,8 @@ export async function findIdleSagas(
 	const nowMs = Number(next.rows[0]?.now);
 	const nextMs = next.rows[0]?.next ?? Infinity;
 	return {
-		found: rows.map(({ id, epoch, depth }) => {
-			return { id: String(id), epoch: Number(epoch), depth: Number(depth) };
+		found: rows.map(({ id, epoch, depth, owner }) => {
+			return { id: String(id), epoch: Number(epoch), depth: Number(depth), isOrphan: owner !== '' };
 		}),
 		nowMs,
 		nextMs: Number(nextMs) - nowMs,
@@ -255,7 +260,7 @@ export async function deleteEndedSagas(
 	await session.query(sql`delete from flotilla_sagas where id in (${ids})`);
 }
 
-function toSaga(row: SqlRow): OwnedSaga {
+function toSaga(row: SqlRow, isOrphan: boolean): OwnedSaga {
 	const outcome = String(row.outcome);
 	return {
 		id: String(row.id),
@@ -270,6 +275,7 @@ function toSaga(row: SqlRow): OwnedSaga {
 		refusal: row.state === 'undoing' ? (JSON.parse(outcome) as Refusal) : undefined,
 		attempts: Number(row.attempts),
 		bugs: Number(row.bugs),
+		isRetry: isOrphan || Number(row.attempts) > 0,
 	};
 }
 

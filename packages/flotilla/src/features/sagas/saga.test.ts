@@ -4,8 +4,10 @@ import { DeclaredError } from '../../contract/declared-error.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { defaultLimits } from '../../limits.ts';
 import { type Entry, Journal } from './journal.ts';
-import { sagaLimits } from './limits.ts';
-import { type Decision, decide, type Ending, type Progress } from './saga.ts';
+import { type Decision, decide as decideWith, type Ending, type Progress } from './saga.ts';
+
+const decide = (progress: Progress, journal: Journal, ending: Ending): Decision =>
+	decideWith(progress, journal, ending, { limits: defaultLimits, random: Math.random });
 
 const fresh: Progress = { operation: 'trips@1/book', refusal: undefined, attempts: 0, bugs: 0 };
 const declined = new DeclaredError('trips@1/book', 'declined', 7);
@@ -41,7 +43,7 @@ test('a declared error compensates only outcomes that are known, and the others 
 
 test('a bug blocks a saga after five failures, and a service that is away never does', () => {
 	const bug = decideOften(fresh, { type: 'failed', error: new TypeError('x is undefined') });
-	assert.deepEqual([bug.last.next, bug.tries], ['block', sagaLimits.sagaBugs]);
+	assert.deepEqual([bug.last.next, bug.tries], ['block', defaultLimits.sagaStepAttempts]);
 	const { tries } = decideOften(fresh, { type: 'failed', error: away });
 	assert.equal(tries, 1_000);
 });

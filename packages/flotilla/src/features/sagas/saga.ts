@@ -1,9 +1,9 @@
 import { type DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
 import { errorTable, isErrorCode } from '../../errors/error-table.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
-import { backoffMs } from '../../host/backoff.ts';
+import type { Limits } from '../../limits.ts';
+import { type RetryPolicy, retryDelayMs, withDefaults } from '../../work/retry-policy.ts';
 import type { Journal } from './journal.ts';
-import { sagaLimits } from './limits.ts';
 
 /** Why a saga is compensated, which is also the answer of its command. */
 export type Refusal =
@@ -38,7 +38,19 @@ export type Ending =
 	| ({ readonly type: 'waits' } & Pause)
 	| { readonly type: 'compensated' }
 	/** The outcome of a step is unknown, or the code has a bug. */
-	| { readonly type: 'failed'; readonly error: unknown };
+	| ({ readonly type: 'failed' } & StepFailure);
+
+interface StepFailure {
+	readonly error: unknown;
+	/** The policy of the step that has failed. */
+	readonly retry?: RetryPolicy | undefined;
+}
+
+/** The defaults of retries, and their source of jitter. */
+export interface RetryParts {
+	readonly limits: Limits;
+	readonly random: () => number;
+}
 
 /** The next state of a run. */
 export type Decision =
@@ -58,8 +70,6 @@ interface Failure {
 	readonly error: unknown;
 }
 
-const retryFirstMs = 1_000;
-
 /**
  * Decides how a run goes on after an attempt.
  *
@@ -70,6 +80,7 @@ export function decide(
 	progress: Progress,
 	journal: Pick<Journal, 'unknown' | 'compensable' | 'hasProgressed'>,
 	ending: Ending,
+	retries: RetryParts,
 ): Decision {
 	const before = journal.hasProgressed ? { ...progress, attempts: 0, bugs: 0 } : progress;
 	switch (ending.type) {
@@ -77,7 +88,8 @@ export function decide(
 			return { next: 'answer', answer: ending.answer };
 		case 'refused': {
 			const [unknown] = journal.unknown;
-			if (unknown !== undefined) return afterFailure(before, forgotten(unknown.step));
+			if (unknown !== undefined)
+				return afterFailure(before, { error: forgotten(unknown.step) }, retries);
 			const refusal = refusalOf(ending.error, progress.operation);
 			return { next: journal.compensable.length > 0 ? 'compensate' : 'refuse', refusal };
 		}
@@ -86,7 +98,7 @@ export function decide(
 		case 'waits':
 			return { next: 'wait', untilMs: ending.untilMs, signalled: ending.signalled };
 		case 'failed':
-			return afterFailure(before, ending.error);
+			return afterFailure(before, ending, retries);
 	}
 }
 
@@ -104,15 +116,23 @@ function refusalOf(error: DeclaredError, operation: string): Refusal {
 	return { reason: `${error.operation} answered ${code}, which its saga did not catch.` };
 }
 
-function afterFailure(progress: Progress, error: unknown): Decision {
+function afterFailure(
+	progress: Progress,
+	{ error, retry }: StepFailure,
+	{ limits, random }: RetryParts,
+): Decision {
 	const attempts = progress.attempts + 1;
 	const bugs = progress.bugs + (isAway(error) ? 0 : 1);
 	const isCompensating = progress.refusal !== undefined;
-	const isBlocked = isCompensating
-		? attempts >= sagaLimits.sagaUndoAttempts
-		: bugs >= sagaLimits.sagaBugs;
-	if (isBlocked) return { next: 'block', attempts, bugs, error };
-	const pauseMs = backoffMs(attempts, retryFirstMs, sagaLimits.sagaRetryMaxMs);
+	const policy = withDefaults(isCompensating ? undefined : retry, {
+		maxAttempts: isCompensating ? limits.sagaCompensationAttempts : limits.sagaStepAttempts,
+		initialDelayMs: 1_000,
+		maxDelayMs: limits.sagaBackoffMaxMs,
+		jitter: 0,
+	});
+	const counted = isCompensating ? attempts : bugs;
+	const pauseMs = retryDelayMs(policy, { attempts, counted, error }, random);
+	if (pauseMs === undefined) return { next: 'block', attempts, bugs, error };
 	return { next: 'retry', pauseMs, attempts, bugs, error };
 }
 

@@ -1,0 +1,117 @@
+import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { ManualClock } from '../call/testing-manual-clock.ts';
+import { migrate } from '../database/migrate.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { Database } from '../host/database.ts';
+import { nodeHost } from '../node/node-host.ts';
+import { AttemptLog } from './attempt-log.ts';
+import { attemptsMigration } from './attempt-store.ts';
+import { Quarantine } from './quarantine.ts';
+
+/** A database on which processes start one after another. A process that is not closed has crashed. */
+async function open(opened: AsyncDisposableStack) {
+	const host = nodeHost();
+	const { path: directory } = opened.use(await mkdtempDisposable(join(tmpdir(), 'attempts-')));
+	const real = await host.databases.open('worker', { directory });
+	opened.defer(() => real.close());
+	await migrate(real, { platform: [attemptsMigration], service: [] }, host);
+	const counts = { transactions: 0 };
+	const transaction: Database['transaction'] = (work, isolation) => {
+		counts.transactions++;
+		return real.transaction(work, isolation);
+	};
+	const start = () => {
+		const clock = new ManualClock();
+		const log = new AttemptLog({
+			database: { transaction },
+			host: { clock, random: host.random },
+			quarantine: new Quarantine(clock),
+			maxCrashes: 3,
+		});
+		return { log, clock };
+	};
+	return { start, counts };
+}
+
+/** Starts an attempt that never ends, and resolves when it runs. */
+function hang(log: AttemptLog, work: string): Promise<void> {
+	return new Promise((running, reject) => {
+		log.run(work, () => new Promise(() => running())).catch(reject);
+	});
+}
+
+const crashed = (crashes: number, isFinal = false) => ({
+	code: 'FLOTILLA_WORK_CRASHED',
+	details: { crashes, isFinal },
+});
+
+test('attempts that start together share a transaction, and so do their ends', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start, counts } = await open(opened);
+	const { log } = start();
+	await Promise.all(
+		Array.from({ length: 500 }, (_, index) => log.run(`job ${index}`, async () => {})),
+	);
+	await log.close();
+	assert.equal(counts.transactions, 2);
+});
+
+test('a crash counts against the work in flight, and not against work that had ended', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start } = await open(opened);
+	const first = start().log;
+	await first.run('ended', async () => {});
+	await hang(first, 'in flight');
+	const second = start().log;
+	await hang(second, 'ended');
+	await assert.rejects(hang(second, 'in flight'), crashed(1));
+});
+
+test('a shutdown is not a crash', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start } = await open(opened);
+	const first = start().log;
+	await hang(first, 'slow');
+	await first.close();
+	await hang(start().log, 'slow');
+});
+
+test('suspects run one at a time, but a slow one does not block the others forever', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { start } = await open(opened);
+	const first = start().log;
+	await Promise.all([hang(first, 'a'), hang(first, 'b')]);
+	const { log, clock } = start();
+	for (const work of ['a', 'b']) await assert.rejects(hang(log, work), crashed(1));
+	await hang(log, 'a');
+	let isRunning = false;
+	const next = hang(log, 'b').then(() => {
+		isRunning = true;
+	});
+	await log.run('healthy', async () => {});
+	await log.run('healthy', async () => {});
+	assert.equal(isRunning, false);
+	clock.advance(1_000);
+	await next;
+});
+
+test('lost connections count as crashes; an outage keeps the count, and any other error resets it', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { log } = (await open(opened)).start();
+	const fail = (error: Error) => log.run('remote', () => Promise.reject(error));
+	const lost = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'Lost.', {
+		details: { interrupted: true },
+	});
+	await assert.rejects(fail(lost), crashed(1));
+	await assert.rejects(fail(new Error('a bug')), /a bug/);
+	await assert.rejects(fail(lost), crashed(1));
+	await assert.rejects(fail(new FlotillaError('FLOTILLA_UNAVAILABLE', 'Down.')), /Down/);
+	await assert.rejects(fail(lost), crashed(2));
+	await assert.rejects(fail(lost), crashed(3, true));
+	// An operator's retry gets one more chance.
+	await assert.rejects(fail(lost), crashed(3, true));
+});

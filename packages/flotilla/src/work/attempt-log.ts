@@ -1,0 +1,179 @@
+import { uuidV7 } from '../context/identifiers.ts';
+import { errorTable } from '../errors/error-table.ts';
+import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import { BackgroundTask } from '../host/background-task.ts';
+import type { Database } from '../host/database.ts';
+import type { Host } from '../host/host.ts';
+import { type AttemptRow, noAttempt, readAttempts, writeAttempts } from './attempt-store.ts';
+import type { Quarantine } from './quarantine.ts';
+import { crashDelayMs } from './retry-policy.ts';
+
+export interface AttemptLogParts {
+	readonly database: Pick<Database, 'transaction'>;
+	readonly host: Pick<Host, 'clock' | 'random'>;
+	readonly quarantine: Quarantine;
+	/** The number of crashes after which work has failed. */
+	readonly maxCrashes: number;
+}
+
+/** What the log has recorded for an attempt that asked to start. */
+interface Admission {
+	/** `suspect`: the work was in flight during a crash, and must wait for its turn in the quarantine. */
+	readonly verdict: 'started' | 'suspect' | 'crashed';
+	readonly crashes: number;
+}
+
+interface Request extends PromiseWithResolvers<Admission> {
+	readonly work: string;
+	readonly hasTurn: boolean;
+}
+
+/** How long the end of an attempt waits for another write to share its transaction. */
+const endDelayMs = 100;
+
+/**
+ * Contains work that kills its process, by recording each attempt in the database before it runs. An attempt whose
+ * record is still there at the next one has crashed. That counts as a failed attempt, and repeated crashes fail the work.
+ *
+ * Callers skip the log for the first attempt of new work, which would otherwise cost every event and job a commit. Its own
+ * row is the record: work that is already there when a process takes over may have run, and goes through the log.
+ */
+export class AttemptLog {
+	readonly #parts: AttemptLogParts;
+	readonly #writer: BackgroundTask;
+	#worker: string | undefined;
+	#requests: Request[] = [];
+	/** Rows to write, at the latest together with the next start: a crash must not count against work that had ended. */
+	#unwritten = new Map<string, AttemptRow>();
+	/** The crashes so far of each attempt in flight. */
+	readonly #inFlight = new Map<string, number>();
+
+	constructor(parts: AttemptLogParts) {
+		this.#parts = parts;
+		this.#writer = new BackgroundTask({ clock: parts.host.clock, run: () => this.#write() });
+		this.#writer.start(Infinity);
+	}
+
+	/**
+	 * Records an attempt, and then runs it.
+	 *
+	 * @param work Identifies the work within the service and names it in errors: `the job 0193…`.
+	 * @throws {FlotillaError} `FLOTILLA_WORK_CRASHED` if the previous attempt never ended, or if the process that ran this
+	 *   one went away; an error of the database; or the error of the attempt.
+	 */
+	async run<T>(work: string, attempt: () => Promise<T>): Promise<T> {
+		const admission = await this.#admit(work, false);
+		if (admission.verdict !== 'suspect') return this.#run(work, admission, attempt);
+		return this.#parts.quarantine.run(crashDelayMs(admission.crashes), async () =>
+			this.#run(work, await this.#admit(work, true), attempt),
+		);
+	}
+
+	/** Records that the attempts still in flight end with a shutdown, not with a crash. */
+	async close(): Promise<void> {
+		for (const [work, crashes] of this.#inFlight) this.#end(work, { worker: '', crashes });
+		await this.#writer.runNow();
+		await this.#writer.close();
+		for (const { reject } of this.#requests.splice(0)) reject(stopping());
+	}
+
+	async #run<T>(
+		work: string,
+		{ verdict, crashes }: Admission,
+		attempt: () => Promise<T>,
+	): Promise<T> {
+		if (verdict === 'crashed') throw this.#crashError(work, crashes);
+		this.#inFlight.set(work, crashes);
+		try {
+			const result = await attempt();
+			this.#end(work, noAttempt);
+			return result;
+		} catch (error) {
+			if (isFlotillaError(error) && error.details.interrupted === true) {
+				this.#end(work, this.#rowAfter(crashes + 1));
+				throw this.#crashError(work, crashes + 1, error);
+			}
+			// The process that the last attempt has killed may still be restarting.
+			const isOutage = isFlotillaError(error) && errorTable[error.code]?.status === 503;
+			this.#end(work, isOutage ? { worker: '', crashes } : noAttempt);
+			throw error;
+		}
+	}
+
+	#admit(work: string, hasTurn: boolean): Promise<Admission> {
+		if (!this.#writer.isActive) return Promise.reject(stopping());
+		const request = { work, hasTurn, ...Promise.withResolvers<Admission>() };
+		// The attempts that start together share a transaction.
+		if (this.#requests.push(request) === 1) this.#parts.host.clock.defer(() => this.#writer.wake());
+		return request.promise;
+	}
+
+	#end(work: string, row: AttemptRow): void {
+		this.#inFlight.delete(work);
+		this.#unwritten.set(work, row);
+		this.#writer.wakeIn(endDelayMs);
+	}
+
+	async #write(): Promise<void> {
+		const { database, host } = this.#parts;
+		const requests = this.#requests.splice(0);
+		const unwritten = this.#unwritten;
+		if (requests.length + unwritten.size === 0) return;
+		this.#unwritten = new Map();
+		try {
+			const admissions = await database.transaction(async (session) => {
+				const stored = await readAttempts(
+					session,
+					requests.map(({ work }) => work),
+				);
+				const rows = new Map(unwritten);
+				const decided = requests.map(({ work, hasTurn }) => {
+					const { row, admission } = this.#decide(rows.get(work) ?? stored.get(work), hasTurn);
+					rows.set(work, row);
+					return admission;
+				});
+				writeAttempts(session, rows, host.clock.wallMs());
+				return decided;
+			}, 'read-committed');
+			for (const [index, admission] of admissions.entries()) requests[index]?.resolve(admission);
+		} catch (error) {
+			// Only the next start needs these rows, and it writes them.
+			this.#unwritten = new Map([...unwritten, ...this.#unwritten]);
+			for (const { reject } of requests) reject(error);
+		}
+	}
+
+	#decide(
+		{ worker, crashes }: AttemptRow = noAttempt,
+		hasTurn: boolean,
+	): { readonly row: AttemptRow; readonly admission: Admission } {
+		const { clock, random } = this.#parts.host;
+		this.#worker ??= uuidV7(clock, random);
+		// A row of this process comes from a commit whose response was lost.
+		if (worker !== '' && worker !== this.#worker) {
+			const admission = { verdict: 'crashed', crashes: crashes + 1 } as const;
+			return { row: this.#rowAfter(crashes + 1), admission };
+		}
+		if (crashes > 0 && !hasTurn) {
+			return { row: { worker: '', crashes }, admission: { verdict: 'suspect', crashes } };
+		}
+		return { row: { worker: this.#worker, crashes }, admission: { verdict: 'started', crashes } };
+	}
+
+	/** Failed work keeps all but its last crash: an operator's retry then risks only one more. */
+	#rowAfter(crashes: number): AttemptRow {
+		return { worker: '', crashes: Math.min(crashes, this.#parts.maxCrashes - 1) };
+	}
+
+	#crashError(work: string, crashes: number, cause?: unknown): FlotillaError {
+		const times = crashes === 1 ? '' : ` ${crashes} times in a row`;
+		const ended = cause === undefined ? 'crashed' : 'crashed or lost its connection';
+		const message = `The process that was running ${work} ${ended}${times}.`;
+		const details = { crashes, isFinal: crashes >= this.#parts.maxCrashes };
+		return new FlotillaError('FLOTILLA_WORK_CRASHED', message, { details, cause });
+	}
+}
+
+function stopping(): FlotillaError {
+	return new FlotillaError('FLOTILLA_UNAVAILABLE', 'This process is stopping.');
+}

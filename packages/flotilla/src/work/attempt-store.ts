@@ -1,0 +1,85 @@
+import { issue } from '../database/issue.ts';
+import type { Migration } from '../database/migration.ts';
+import { list, sql } from '../database/sql.ts';
+import type { SqlSession } from '../host/database.ts';
+
+/** The work of a service that is being retried right now, or that was in flight during a crash. */
+export const attemptsMigration: Migration = {
+	name: 'flotilla-0025-attempts',
+	sql: `
+create table flotilla_attempts (
+	work text primary key,
+	worker text not null,
+	crashes bigint not null,
+	changed_at_ms bigint not null
+);
+`,
+};
+
+/** The row of one piece of work. */
+export interface AttemptRow {
+	/** The process whose attempt has started and not ended; empty if there is none. */
+	readonly worker: string;
+	/** The number of consecutive attempts that never ended. */
+	readonly crashes: number;
+}
+
+/** Work without a row. */
+export const noAttempt: AttemptRow = { worker: '', crashes: 0 };
+
+/** Rows per statement. */
+const batchSize = 200;
+
+export async function readAttempts(
+	session: SqlSession,
+	works: readonly string[],
+): Promise<Map<string, AttemptRow>> {
+	const found = new Map<string, AttemptRow>();
+	for (const batch of inBatches(works)) {
+		const { rows } = await session.query(sql`
+			select work, worker, crashes from flotilla_attempts where work in (${list(batch)})`);
+		for (const { work, worker, crashes } of rows) {
+			found.set(String(work), { worker: String(worker), crashes: Number(crashes) });
+		}
+	}
+	return found;
+}
+
+/** Writes rows, and deletes those that equal `noAttempt`. */
+export function writeAttempts(
+	session: SqlSession,
+	rows: ReadonlyMap<string, AttemptRow>,
+	nowMs: number,
+): void {
+	const { ended = [], kept = [] } = Object.groupBy(rows, ([, { worker, crashes }]) =>
+		worker === '' && crashes === 0 ? 'ended' : 'kept',
+	);
+	for (const batch of inBatches(ended)) {
+		const works = list(batch.map(([work]) => work));
+		issue(session, sql`delete from flotilla_attempts where work in (${works})`);
+	}
+	for (const batch of inBatches(kept)) {
+		const values = batch.map(
+			([work, row]) => sql`(${work}, ${row.worker}, ${row.crashes}, ${nowMs})`,
+		);
+		issue(
+			session,
+			sql`
+			insert into flotilla_attempts (work, worker, crashes, changed_at_ms)
+			values ${values.reduce((left, row) => sql`${left}, ${row}`)}
+			on conflict (work) do update set
+				worker = excluded.worker, crashes = excluded.crashes, changed_at_ms = excluded.changed_at_ms`,
+		);
+	}
+}
+
+/** Deletes the rows of work that ended or was discarded without a further attempt. */
+export function sweepAttempts(session: SqlSession, beforeMs: number): void {
+	issue(session, sql`delete from flotilla_attempts where changed_at_ms < ${beforeMs}`);
+}
+
+function* inBatches<T>(items: readonly T[]): Generator<readonly T[]> {
+	for (let first = 0; first < items.length; first += batchSize) {
+		yield items.slice(first, first + batchSize);
+	}
+}

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import {
+	problemOfRetryPolicy,
+	type RetryPolicy,
+	retryDelayMs,
+	storablePolicy,
+	withDefaults,
+} from './retry-policy.ts';
+
+const defaults = { maxAttempts: 5, initialDelayMs: 100, maxDelayMs: 500, jitter: 0 };
+
+function delays(policy: RetryPolicy, error: unknown = new Error('no')): (number | undefined)[] {
+	return [1, 2, 3, 4, 5].map((attempts) =>
+		retryDelayMs(withDefaults(policy, defaults), { attempts, error }, () => 0.5),
+	);
+}
+
+test('delays double up to their maximum, until the attempts are used up', () => {
+	assert.deepEqual(delays({}), [100, 200, 400, 500, undefined]);
+	assert.deepEqual(delays({ maxAttempts: Infinity, jitter: 1 }), [50, 100, 200, 250, 250]);
+	assert.equal(delays({ maxAttempts: 1 })[0], undefined);
+});
+
+test('the default maximum does not shorten a given initial delay', () => {
+	assert.equal(delays({ initialDelayMs: 60_000 })[0], 60_000);
+});
+
+test('crashes lengthen the delay, and the last one fails the work under any policy', () => {
+	const crash = (crashes: number, isFinal: boolean) =>
+		new FlotillaError('FLOTILLA_WORK_CRASHED', 'Crashed.', { details: { crashes, isFinal } });
+	assert.equal(delays({}, crash(3, false))[0], 16_000);
+	assert.equal(delays({ maxAttempts: Infinity }, crash(4, true))[0], undefined);
+});
+
+test('unlimited attempts survive JSON', () => {
+	const stored = JSON.parse(JSON.stringify(storablePolicy({ maxAttempts: Infinity })));
+	assert.equal(problemOfRetryPolicy(stored), undefined);
+	assert.equal(delays(stored)[4], 500);
+});
+
+test('an invalid policy is explained', () => {
+	const problems: readonly [unknown, RegExp][] = [
+		[3, /must be an object/],
+		[null, /must be an object/],
+		[{ maxAttemps: 3 }, /no option `maxAttemps`; the nearest is `maxAttempts`/],
+		[{ maxAttempts: 0 }, /is 0, but must be a whole number from 1/],
+		[{ maxAttempts: '3' }, /of type string/],
+		[{ initialDelayMs: Number.NaN }, /1 ms to 24 hours/],
+		[{ maxDelayMs: 2 ** 31 }, /1 ms to 24 hours/],
+		[{ jitter: 2 }, /0 to 1/],
+		[{ initialDelayMs: 10, maxDelayMs: 5 }, /longer than/],
+	];
+	for (const [policy, problem] of problems)
+		assert.match(String(problemOfRetryPolicy(policy)), problem);
+});

@@ -10,6 +10,7 @@ import { z } from 'zod';
 
 const Description = z.object({
 	app: z.string().default(''),
+	services: z.array(z.string()).default([]),
 	url: z.string(),
 	token: z.string(),
 	processId: z.int(),

@@ -18,6 +18,7 @@ import { UsageError } from '../usage-error.ts';
 export interface OperationsPort {
 	readonly data: string;
 	readonly app: string;
+	readonly services: readonly string[];
 	readonly url: string;
 	readonly token: string;
 }
@@ -97,9 +98,18 @@ export function findOperationsPorts(data: string | undefined): readonly Operatio
 function readPort(data: string): OperationsPort | undefined {
 	try {
 		const text = readOwn(data, 'operations.json');
-		const { app, url, token, processId } = JSON.parse(text) as Readonly<Record<string, unknown>>;
+		const { app, services, url, token, processId } = JSON.parse(text) as Readonly<
+			Record<string, unknown>
+		>;
 		if (typeof url !== 'string' || typeof token !== 'string') return undefined;
-		return isOwnProcess(Number(processId)) ? { data, app: String(app), url, token } : undefined;
+		if (!isOwnProcess(Number(processId))) return undefined;
+		return {
+			data,
+			app: String(app),
+			services: Array.isArray(services) ? services : [],
+			url,
+			token,
+		};
 	} catch {
 		return undefined;
 	}

@@ -40,6 +40,9 @@ export interface Administration {
 	handler(operation: string, service: string | undefined): AnyHandler;
 }
 
+/** The admin contracts of a feature: usually one. */
+export type Administrations = Administration | readonly Administration[];
+
 /**
  * Implements an admin contract with the scope `process` or `app`.
  *

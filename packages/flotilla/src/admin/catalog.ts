@@ -3,12 +3,12 @@ import type { WireSchema } from '../contract/schema.ts';
 import { errorText } from '../errors/error-text.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
-import { type Administration, administer } from './administer.ts';
+import { type Administration, type Administrations, administer } from './administer.ts';
 import { adminLimits } from './limits.ts';
 import { type OperationDescription, OperationsAdmin } from './operations-contract.ts';
 
 /** The `admin` member of a feature. */
-export type AdminLoader = () => Administration | Promise<Administration>;
+export type AdminLoader = () => Administrations | Promise<Administrations>;
 
 /** An admin operation of this process. */
 export interface ServedOperation extends Pick<Operation, 'kind' | 'name'> {
@@ -28,7 +28,7 @@ export class Catalog {
 		const catalog = new Catalog();
 		for (const load of [() => catalog.#describing(), ...loaders]) {
 			try {
-				catalog.#add(await load());
+				for (const one of [await load()].flat()) catalog.#add(one);
 			} catch (cause) {
 				const error = errorText(cause);
 				telemetry.log('error', 'the admin operations of a feature failed to load', { error });

@@ -12,6 +12,8 @@ export interface AdminEndpoint {
 	readonly token: string;
 	/** Names the process in errors. Default: its URL. */
 	readonly name?: string | undefined;
+	/** The services that run there, if they are known: they tell which results are incomplete while it does not respond. */
+	readonly services?: readonly string[] | undefined;
 	/** Whether the process forwards requests to the rest of its app. Default: true. */
 	readonly forward?: boolean | undefined;
 }
@@ -21,13 +23,15 @@ export interface LocalPort {
 	/** The path of its data directory. */
 	readonly data: string;
 	readonly app: string;
+	readonly services: readonly string[];
 	readonly url: string;
 	readonly token: string;
 }
 
 /** Makes endpoints for processes on this machine. Each is asked directly, so only one of each app needs to forward. */
 export function localEndpoints(ports: readonly LocalPort[]): readonly AdminEndpoint[] {
-	return ports.map(({ data, app, url, token }, index) => ({
+	return ports.map(({ data, app, services, url, token }, index) => ({
+		services,
 		url,
 		token,
 		name: data,
@@ -41,7 +45,7 @@ const FORWARDING_MS = 3_000;
 /** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL or the token is malformed. */
 export function httpRoute(endpoint: AdminEndpoint): NamedRoute {
 	const url = baseUrlOf(endpoint.url);
-	const { token, name = url, forward = true } = endpoint;
+	const { token, services = [], name = url, forward = true } = endpoint;
 	// `fetch` would quote a malformed token in its error.
 	if (!/^[!-~]*$/.test(token)) {
 		const message =
@@ -56,6 +60,7 @@ export function httpRoute(endpoint: AdminEndpoint): NamedRoute {
 		);
 	return {
 		name,
+		services,
 		survey: async (request) => {
 			const asked = { ...request, forward: forward && request.forward };
 			return parseMessage(Survey, await post('survey', asked), 'FLOTILLA_OUTPUT_INVALID');

@@ -17,6 +17,8 @@ import {
 export interface AdminServerParts extends LocalProcess, PeerParts {
 	/** The `admin` members of the features. */
 	readonly loaders: readonly AdminLoader[];
+	/** Finds the other processes of the app on this machine. */
+	readonly neighbours: () => Promise<readonly NamedRoute[]>;
 }
 
 /** The operator API of one process. `run()` imports it at the first request. Its callers have authenticated the operator. */
@@ -58,14 +60,16 @@ export class AdminServer {
 	}
 
 	async #routes(hasOthers: boolean): Promise<Route> {
-		const { instance, services, expected, host } = this.#parts;
+		const { instance, services, expected, host, neighbours } = this.#parts;
 		const local: NamedRoute = {
 			name: instance,
 			services,
 			survey: (request) => this.#local.survey(request),
 			run: (request) => this.#local.run(request),
 		};
-		const others = hasOthers ? await peerRoutes(this.#parts, expected) : [];
+		const others = hasOthers
+			? (await Promise.all([peerRoutes(this.#parts, expected), neighbours()])).flat()
+			: [];
 		return combine([local, ...others].map((route) => withTimeouts(route, host.clock)));
 	}
 }

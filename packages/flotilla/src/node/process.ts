@@ -49,6 +49,15 @@ export function processUsage(): { readonly cpuMs: number; readonly residentBytes
 	return { cpuMs: Math.round((user + system) / 1_000), residentBytes: process.memoryUsage.rss() };
 }
 
+/** Whether a process with this id runs, and this user may signal it. */
+export function isRunning(processId: number): boolean {
+	try {
+		return process.kill(processId, 0);
+	} catch {
+		return false;
+	}
+}
+
 /** Returns the current process. */
 export function thisProcess(): ProcessControl {
 	return {

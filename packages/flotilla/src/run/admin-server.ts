@@ -5,6 +5,7 @@ import { AdminServer } from '../admin/server.ts';
 import type { Database } from '../host/database.ts';
 import type { FeatureParts } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
+import { neighbourRoutes } from './neighbour-routes.ts';
 import { administerProcess } from './process-status.ts';
 
 export interface AdminParts
@@ -13,12 +14,15 @@ export interface AdminParts
 	readonly databases: ReadonlyMap<string, Database>;
 	readonly loaders: readonly AdminLoader[];
 	readonly token: string | undefined;
+	readonly directory: { readonly path: string };
+	readonly appDir: string | undefined;
 	readonly startedAtMs: number;
 	readonly isSimulated: boolean;
 }
 
 export function loadAdminServer(parts: AdminParts): Promise<AdminServer> {
-	const { app, services, peers, loaders } = parts;
+	const { app, services, host, peers, loaders, directory, appDir, isSimulated } = parts;
+	const place = { dataDir: directory.path, appDir };
 	const namesOf = (all: readonly Service[]) => all.map(({ contract }) => contract.name);
 	return AdminServer.load({
 		...parts,
@@ -26,6 +30,7 @@ export function loadAdminServer(parts: AdminParts): Promise<AdminServer> {
 		instance: peers.instance,
 		services: namesOf(services),
 		expected: namesOf(peers.instances === undefined ? services : app.services),
+		neighbours: async () => (isSimulated ? [] : neighbourRoutes(host.disk, app.name, place)),
 		loaders: [() => administerProcess(parts, parts), ...loaders],
 	});
 }

@@ -16,7 +16,7 @@ import type { Health } from './fleet.ts';
 import { runLimits } from './limits.ts';
 
 /** In the data folder of a running process: where its operations port is, for its owner only. */
-const descriptionFile = 'operations.json';
+export const descriptionFile = 'operations.json';
 
 export interface OperationsPortParts {
 	readonly host: Host;
@@ -26,6 +26,8 @@ export interface OperationsPortParts {
 	readonly health: () => Promise<Health>;
 	/** The name of the app. */
 	readonly app: string;
+	/** The names of the services that run here. */
+	readonly services: readonly string[];
 	/** The configured token of operators. */
 	readonly adminToken: string | undefined;
 	/** Serves `POST /admin/PATH` for an authenticated operator. */
@@ -66,6 +68,7 @@ export class OperationsPort {
 			const description = {
 				format: 1,
 				app: parts.app,
+				services: parts.services,
 				url: port.url,
 				processId: thisProcess().id,
 				token,

@@ -96,6 +96,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		const fleet = new RunningFleet({
 			broker: options.broker,
 			adminToken: options.adminToken,
+			appDir: options.appDir,
 			isSimulated: options.host !== undefined,
 			observers: observersOf(options),
 			lockStore: options.lockStore,

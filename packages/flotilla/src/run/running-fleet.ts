@@ -36,7 +36,7 @@ import { createFeatures } from './features.ts';
 import type { CallOrigin, Fleet, Health } from './fleet.ts';
 import { HealthCheck } from './health.ts';
 import { closeDatabases } from './open-databases.ts';
-import { OperationsPort } from './operations-port.ts';
+import { OperationsPort, type OperationsPortParts } from './operations-port.ts';
 
 interface RunningFleetParts {
 	readonly app: App;
@@ -48,6 +48,7 @@ interface RunningFleetParts {
 	readonly broker: Broker | undefined;
 	readonly adminToken: string | undefined;
 	readonly isSimulated: boolean;
+	readonly appDir: string | undefined;
 	/** Features that start first and close last, so that they see all others. */
 	readonly observers: readonly FeatureFactory[];
 	readonly lockStore: LockStore | undefined;
@@ -85,7 +86,7 @@ export class RunningFleet implements Fleet {
 	readonly #quarantine: Quarantine;
 	/** The session of all clients. */
 	readonly #seen = new Seen();
-	readonly #adminToken: string | undefined;
+	readonly #described: Pick<OperationsPortParts, 'app' | 'services' | 'adminToken'>;
 	/** Loads the operator API at its first use. */
 	readonly #adminServer: () => Promise<AdminServer>;
 	#operations: OperationsPort | undefined;
@@ -140,7 +141,11 @@ export class RunningFleet implements Fleet {
 		for (const { handlers = {} } of this.#features) {
 			for (const [name, handler] of Object.entries(handlers)) this.#peers.handle(name, handler);
 		}
-		this.#adminToken = parts.adminToken;
+		this.#described = {
+			app: app.name,
+			services: services.map(({ contract }) => contract.name),
+			adminToken: parts.adminToken,
+		};
 		this.#adminServer = this.#serveAdmin(parts);
 		for (const service of services) {
 			const unit = units.get(service.contract.name);
@@ -160,8 +165,7 @@ export class RunningFleet implements Fleet {
 			telemetry,
 			directory: this.#directory.path,
 			health: () => this.health({ cached: true }),
-			app: this.name,
-			adminToken: this.#adminToken,
+			...this.#described,
 			admin: async (path, body) => (await this.#adminServer()).http(path, body),
 		});
 		telemetry.resource['flotilla.operations.url'] = this.#operations.url;
@@ -267,9 +271,11 @@ export class RunningFleet implements Fleet {
 		const own = { peers: this.#peers, token: parts.adminToken, loaders, startedAtMs };
 		let loading: Promise<AdminServer> | undefined;
 		const load = (): Promise<AdminServer> => {
-			loading ??= import('./admin-server.ts').then((module) =>
-				module.loadAdminServer({ ...parts, ...own }),
-			);
+			loading ??= Promise.all([
+				import('./admin-server.ts').then((module) => module.loadAdminServer({ ...parts, ...own })),
+				// An import takes more microtasks the first time. Continuing in a later turn keeps simulations deterministic.
+				new Promise<void>((resolve) => this.host.clock.defer(resolve)),
+			]).then(([server]) => server);
 			return loading;
 		};
 		const forwarded: PeerHandler = async (body, peer) => {

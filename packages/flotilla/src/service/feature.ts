@@ -1,4 +1,4 @@
-import type { Administration } from '../admin/administer.ts';
+import type { Administrations } from '../admin/administer.ts';
 import type { CallPipeline } from '../call/call-pipeline.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { Migration } from '../database/migration.ts';
@@ -78,7 +78,7 @@ export interface FeatureInstance<
 	 * Returns the operations for operators, made with `administer` or `administerServices` of `flotilla/admin`. It is called
 	 * once, at the first request of an operator, so it can import them lazily. They may be called before `start`.
 	 */
-	admin?(): Administration | Promise<Administration>;
+	admin?(): Administrations | Promise<Administrations>;
 	/**
 	 * Adds members to the environment of a service.
 	 *

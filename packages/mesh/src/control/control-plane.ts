@@ -1,7 +1,6 @@
 import { gateway, listen } from '@flotilla/gateway';
-import type { Feature } from 'flotilla';
 import { app, type Contract, FlotillaError } from 'flotilla';
-import { administer } from 'flotilla/admin';
+import { type Administration, administer } from 'flotilla/admin';
 import { makeDataDirectory, nodeHost } from 'flotilla/engine';
 import { feature } from 'flotilla/feature';
 import { type Address, type RunOptions, run } from 'flotilla/run';
@@ -61,7 +60,9 @@ export async function serveMesh(
 	await makeDataDirectory(parts.host.disk, dataDir);
 	const store = opened.use(await ControlStore.open(`${dataDir}/authority`, parts));
 	const actions = actionsOf(store);
-	const features = adminFeatures(actions);
+	const features = [
+		feature({ name: 'meshControl', create: () => ({ admin: () => administerMesh(actions) }) }),
+	];
 	const own = app('mesh', [controlService(store, kubernetes)], { features });
 	// Each process reports every ten seconds, which must not fill the log.
 	const fleet = opened.use(
@@ -133,7 +134,7 @@ function actionsOf(store: ControlStore): Actions {
 	};
 }
 
-function adminFeatures({ status, token, rotate, remove }: Actions): readonly Feature[] {
+function administerMesh({ status, token, rotate, remove }: Actions): readonly Administration[] {
 	const control = administer(MeshControlAdmin, {
 		commands: {
 			token: async ({ services }) => ({ token: await token(services) }),
@@ -141,9 +142,7 @@ function adminFeatures({ status, token, rotate, remove }: Actions): readonly Fea
 			remove: ({ process }) => remove(process).then(status),
 		},
 	});
-	return [administer(MeshAdmin, { queries: { status } }), control].map((one) =>
-		feature({ name: one.contract.name, create: () => ({ admin: () => one }) }),
-	);
+	return [administer(MeshAdmin, { queries: { status } }), control];
 }
 
 function checkedLife({ certificateMs = meshLimits.certificateMs }: ControlPlaneOptions): number {

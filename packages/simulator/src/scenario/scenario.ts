@@ -1,4 +1,5 @@
 import type { Client, Contract, Principal } from 'flotilla';
+import type { AdminConnection } from 'flotilla/admin';
 import type { RandomSource } from 'flotilla/engine';
 import type { ReadRows } from '../kernel/assertions.ts';
 import type { BrokerOfWorld } from '../machine/simulated-broker.ts';
@@ -9,9 +10,9 @@ export type Scenario = (world: World) => Promise<void> | void;
 
 /**
  * A simulated world, the interface of a scenario. The code of the scenario runs in virtual time,
- * too.
+ * too. `adminClient(JobsAdmin, world)` calls the operator API from the first client machine.
  */
-export interface World {
+export interface World extends AdminConnection {
 	readonly seed: number;
 
 	/** Random numbers for the decisions of the scenario, the same for the same seed. */

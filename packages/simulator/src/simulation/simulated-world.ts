@@ -1,4 +1,5 @@
 import { type App, type Client, type Contract, type ErrorCode, isFlotillaError } from 'flotilla';
+import type { AdminPage, AdminRequest } from 'flotilla/admin';
 import { describeFrames } from 'flotilla/engine';
 import type { ReplicatedOptions } from 'flotilla/replication';
 import { type Endpoint, type Fleet, type Registry, staticRegistry } from 'flotilla/run';
@@ -301,13 +302,23 @@ export class SimulatedWorld implements World {
 
 	client<C extends Contract>(contract: C, { principal, on }: ClientOptions = {}): Client<C> {
 		const name = on ?? (this.#clients[this.#nextClient++ % this.#clients.length] as string);
+		const { process, fleet } = this.#clientMachine(name);
+		const client = clientOn(process, fleet.client(contract, principal && { principal }));
+		return this.#monitor.checked(client, contract, principal);
+	}
+
+	admin(operation: string, request?: AdminRequest): Promise<AdminPage> {
+		const { process, fleet } = this.#clientMachine(this.#clients[0] as string);
+		return this.#underWay(() => runAs(process, () => fleet.admin(operation, request)));
+	}
+
+	#clientMachine(name: string) {
 		const { process, role } = this.#machines.machine(name);
 		const fleet = this.#fleets.get(name);
 		if (role !== 'client' || fleet === undefined || process === undefined) {
 			throw new TypeError(`'${name}' is not a client. There are: ${this.#clients.join(', ')}.`);
 		}
-		const client = clientOn(process, fleet.client(contract, principal && { principal }));
-		return this.#monitor.checked(client, contract, principal);
+		return { process, fleet };
 	}
 
 	async times(count: number, work: (index: number) => Promise<void>): Promise<void> {

@@ -8,6 +8,7 @@ export {
 	type AdminCommand,
 	type AdminHandlers,
 	type Administration,
+	type Administrations,
 	type AdminQuery,
 	administer,
 	administerServices,
@@ -74,7 +75,11 @@ export {
 	type ProjectionProgress,
 	ProjectionsAdmin,
 } from './features/projections/admin-contract.ts';
-export { GroupStatus, ReplicationAdmin } from './features/replication/admin-contract.ts';
+export {
+	GroupStatus,
+	MembersAdmin,
+	ReplicationAdmin,
+} from './features/replication/admin-contract.ts';
 export {
 	type SagaDetails,
 	type SagaFilter,

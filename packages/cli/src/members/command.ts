@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { addressOption } from '../project/operator-command.ts';
 
 /** `flotilla members`: shows and replaces the members that replicate the databases. */
 export function addMembers(program: Command): void {
@@ -15,6 +16,7 @@ export function addMembers(program: Command): void {
 				'one or more members, as a=HOST:PORT,... (default: the configured ones)',
 			)
 			.option('--data <DIR>', 'in a mesh: the data folder of a member, for its certificate')
+			.addOption(addressOption().conflicts(['members', 'config']))
 			.option('--config <FILE>', 'the configuration, instead of flotilla.config.ts')
 			.option('--json', 'JSON: an object for each member')
 			.addHelpText('after', help);

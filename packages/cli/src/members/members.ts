@@ -6,20 +6,26 @@ import {
 	typedSettings,
 } from '@flotilla/server/cli';
 import { readSettings } from '@flotilla/server/project';
+import { type AdminClient, adminClient, allPages, MembersAdmin } from 'flotilla/admin';
 import { nodeHost, withToken } from 'flotilla/engine';
 import {
 	type GroupAccess,
 	inspectMembers,
+	type MemberState,
 	parseMembers,
 	replaceMember,
 } from 'flotilla/replication';
 import { findContracts } from '../contract/find-contracts.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { connectTo } from '../project/operations-port.ts';
+import { found } from '../terminal/print-page.ts';
 import { printRows } from '../terminal/print-rows.ts';
+import { printable } from '../terminal/printable.ts';
 import { table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
 
 type Options = {
+	readonly address?: string;
 	readonly members?: string;
 	readonly config?: string;
 	readonly data?: string;
@@ -30,24 +36,64 @@ type Options = {
 const REPLACE_MS = 600_000;
 
 export async function list(options: Options): Promise<number> {
-	return show(await accessOf(options), options);
+	const remote = remoteOf(options);
+	const members = remote
+		? await listThrough(remote)
+		: await inspectMembers(await accessOf(options));
+	return show(members, options);
 }
 
 export async function replace(
 	member: string,
 	options: Options & { readonly by: string },
 ): Promise<number> {
-	const known = await accessOf(options);
 	const [by = '', address] = options.by.split('=');
+	const remote = remoteOf(options);
+	if (remote !== undefined) {
+		await replaceThrough(remote, { member, by, address });
+		return show(await listThrough(remote), options);
+	}
+	const known = await accessOf(options);
 	const members = { ...known.members, ...(address !== undefined && { [by]: address }) };
-	const waits = (reason: string): void => console.error(`Waiting for ${reason}.`);
 	await replaceMember({ ...known, members }, { member, by, timeoutMs: REPLACE_MS, waits });
 	if (by !== member) delete members[member];
-	return show({ ...known, members }, options);
+	return show(await inspectMembers({ ...known, members }), options);
 }
 
-async function show(access: GroupAccess, { json }: Options): Promise<number> {
-	const members = await inspectMembers(access);
+type Remote = AdminClient<(typeof MembersAdmin)['definition']>;
+
+const NOT_REPLICATED = 'The app has no replicated databases.';
+
+/** Returns a client if the command has an address. Otherwise it connects to the members' own ports, which needs no running app. */
+function remoteOf({ address, members, config, data }: Options): Remote | undefined {
+	const isDirect = (members ?? config ?? data) !== undefined;
+	const url = address ?? (isDirect ? undefined : process.env.FLOTILLA_ADMIN_ADDRESS);
+	return url ? adminClient(MembersAdmin, connectTo({ address: url })) : undefined;
+}
+
+async function listThrough(remote: Remote): Promise<readonly MemberState[]> {
+	return found(await allPages((page) => remote.list({}, page)), NOT_REPLICATED);
+}
+
+async function replaceThrough(
+	remote: Remote,
+	change: Parameters<Remote['replace']>[0],
+): Promise<void> {
+	for (const endMs = performance.now() + REPLACE_MS; performance.now() < endMs; ) {
+		const [{ waitsFor }] = found(await remote.replace(change), NOT_REPLICATED);
+		if (waitsFor === undefined) return;
+		waits(waitsFor);
+	}
+	throw new UsageError(
+		`The replacement of ${change.member} has not finished. Repeat the command to continue it.`,
+	);
+}
+
+function waits(reason: string): void {
+	console.error(`Waiting for ${printable(reason)}.`);
+}
+
+function show(members: readonly MemberState[], { json }: Options): number {
 	printRows(members, json, () => {
 		const rows = members.map(({ name, address, role, term, appliedIndex, lagEntries }) =>
 			[name, address, role, term, appliedIndex, lagEntries].map((cell) => `${cell ?? '-'}`),

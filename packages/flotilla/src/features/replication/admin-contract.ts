@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { type AdminContract, type AdminOperation, adminContract } from '../../admin/contract.ts';
 import { NoInput, objectOf, type SchemaOf } from '../../admin/schemas.ts';
+import type { MemberState } from '../consensus/administration.ts';
 
 /** The group of replicated databases, as one member sees it. */
 export interface GroupStatus {
@@ -48,6 +49,48 @@ export const ReplicationAdmin: AdminContract<{
 			description: 'Show the leader and the lag of all members, as each member sees them.',
 			input: NoInput,
 			output: GroupStatus,
+		},
+	},
+});
+
+/** The admin operations behind `flotilla members --address`. */
+export const MembersAdmin: AdminContract<{
+	scope: 'app';
+	queries: { list: AdminOperation<NoInput, MemberState> };
+	commands: {
+		replace: AdminOperation<
+			{ member: string; by: string; address?: string | undefined },
+			{ waitsFor?: string | undefined }
+		>;
+	};
+}> = adminContract('members', {
+	scope: 'app',
+	queries: {
+		list: {
+			description: 'List the members of the replicated databases, with their roles and lag.',
+			input: NoInput,
+			output: objectOf<MemberState>({
+				name: z.string(),
+				address: z.string(),
+				role: z.enum(['leader', 'follower', 'learner', 'waiting', 'removed', 'unreachable']),
+				term: z.number().optional(),
+				appliedIndex: z.number().optional(),
+				lagEntries: z.number().optional(),
+				error: z.string().optional(),
+			}),
+			timeoutMs: 60_000,
+		},
+	},
+	commands: {
+		replace: {
+			description: 'Replace a lost member. Repeat it until the result has no `waitsFor`.',
+			input: z.object({
+				member: z.string().describe('The name of the lost member.'),
+				by: z.string().describe('The name of its successor.'),
+				address: z.string().optional().describe('The HOST:PORT of the successor.'),
+			}),
+			output: z.object({ waitsFor: z.string().optional() }),
+			timeoutMs: 60_000,
 		},
 	},
 });

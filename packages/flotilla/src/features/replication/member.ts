@@ -6,6 +6,7 @@ import type { GroupMember, GroupMemberParts } from '../../service/database-group
 import type { FeatureFactory } from '../../service/feature.ts';
 import type { TransportOptions } from '../../transport/discovery/peers.ts';
 import { isLoopback } from '../../transport/trust.ts';
+import type { GroupAccess } from '../consensus/administration.ts';
 import { parseAddress } from '../consensus/member-list.ts';
 import { MemberNetwork } from '../consensus/member-network.ts';
 import { Group } from './group.ts';
@@ -92,7 +93,12 @@ export class Member implements GroupMember {
 		return {
 			admin: async () => {
 				const { administerReplication } = await import('./administration.ts');
-				return administerReplication({ member, protocol, roster: this.roster });
+				return administerReplication({
+					member,
+					protocol,
+					roster: this.roster,
+					access: () => this.#access(),
+				});
 			},
 			ready: async () => {
 				this.#group.wait.isStarting = false;
@@ -109,6 +115,23 @@ export class Member implements GroupMember {
 	/** Close the databases first. */
 	close(): Promise<void> {
 		return this.#group.close();
+	}
+
+	#access(): GroupAccess {
+		const {
+			host,
+			transport: { token, tls, mesh },
+		} = this.#parts;
+		const current = this.#group.status?.members.map(
+			({ name, address }) => [name, address] as const,
+		);
+		return {
+			host,
+			token,
+			tls,
+			mesh,
+			members: current?.length ? Object.fromEntries(current) : this.#options.members,
+		};
 	}
 
 	get #logFolder(): string {

@@ -9,7 +9,7 @@ import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
 import { service } from '../../service/service.ts';
 import { freeAddresses, until } from '../consensus/testing-group.ts';
-import { ReplicationAdmin } from './admin-contract.ts';
+import { MembersAdmin, ReplicationAdmin } from './admin-contract.ts';
 import { decodeEntry, encodeLine, format } from './entry.ts';
 import { replicated } from './replicated.ts';
 
@@ -58,6 +58,11 @@ test('members find each other without a registry, show their group, and refuse f
 		await b.close();
 		await a.client(Bell).ring();
 		const { items } = await adminClient(ReplicationAdmin, a).status({});
+		const members = await adminClient(MembersAdmin, a).list({});
+		assert.deepEqual(
+			members.items.map(({ name, role }) => `${name} ${role === 'unreachable'}`),
+			['a false', 'b true', 'c false'],
+		);
 		const group = items.find(({ member }) => member === 'a');
 		assert.deepEqual(
 			group?.members.map(({ behind }) => behind === null),

@@ -63,7 +63,13 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 		// Only the container knows the name by which others reach it.
 		command: ['sh', '-c', `exec ${run} --listen $$HOSTNAME:${PORTS.transport}`],
 		environment: { ...container.environment, ...variablesOf(release, group) },
-		...(group.hasGateway && { ports: [`${PORTS.http}:${PORTS.http}`] }),
+		...(group.hasGateway && {
+			// Operators reach the whole app through the gateway's operations port, on this machine or through an SSH tunnel.
+			ports: [
+				`${PORTS.http}:${PORTS.http}`,
+				`127.0.0.1:\${OPERATIONS_PORT:-${PORTS.operations + 100}}:${PORTS.operations}`,
+			],
+		}),
 		volumes: [
 			keepsData(release, group) ? `${group.name}-data:/data` : '/data',
 			...(registryOf(release) ? [`./${registryName(release)}:${REGISTRY_FILE}:ro`] : []),

@@ -7,8 +7,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { type BatchOptions, isSimulation, runBatch } from '@flotilla/simulator';
+import { SeedWorker } from '../../packages/simulator/src/batch/seed-worker.ts';
+import { limits } from '../../packages/simulator/src/limits.ts';
 import { bank } from './bank.ts';
 import { huntInCores } from './hunt-in-cores.ts';
+import { huntInSimulations } from './hunt-in-simulations.ts';
 import { type Found, type Mutant, replacementsOf } from './mutant.ts';
 
 const SEEDS_IN_RANGE = 200;
@@ -79,16 +82,19 @@ await Promise.all(Array.from({ length: availableParallelism() }, huntNext));
 
 /**
  * Hunts one mutant after another. Each core has a mutant of its own, because most are found in the
- * first run: a second run beside it would be in vain.
+ * first run: a second run beside it would be wasted. The mutants of a core share a worker thread,
+ * because starting one takes longer than a run.
  */
 async function huntNext(): Promise<void> {
+	const worker = new SeedWorker({ hangAfterMs: limits.hangAfterMs, output: () => {} });
 	for (const [index, mutant] of waiting) {
 		const found: Found[] = [];
-		for (const seeds of ranges) found.push(await hunt(mutant, inOrder(mutant, seeds)));
+		for (const seeds of ranges) found.push(await hunt(mutant, inOrder(mutant, seeds), worker));
 		missed += found.filter(({ runs }) => runs === undefined).length;
 		rows[index] = rowOf(mutant, found);
 		console.log(rows[index]);
 	}
+	await worker.close();
 }
 const isWhole = positionals.length === 0 && !values['only-bugs'];
 const clean = isWhole ? await checkClean() : { findings: 0, runs: 0 };
@@ -107,31 +113,14 @@ function inOrder({ name }: Mutant, seeds: readonly number[]): readonly number[] 
 	return seeds.toSorted((one, two) => Number(two === known) - Number(one === known));
 }
 
-async function hunt(mutant: Mutant, seeds: readonly number[]): Promise<Found> {
+async function hunt(mutant: Mutant, seeds: readonly number[], worker: SeedWorker): Promise<Found> {
 	if (mutant.schedule || /^packages\/protocols\/(?!src\/crdt)/.test(mutant.file))
 		return huntInCores(mutant, seeds);
 	if (mutant.isUnrepeatable) return huntByRepeating(mutant, seeds);
-	let runs = 0;
-	const { findings } = await runBatch({
-		...simulationsOf(mutant),
-		seeds,
-		jobs: 1,
-		findingsMax: 1,
-		shrinkAttemptsMax: 0,
-		options: { replacements: replacementsOf(mutant) },
-		on: { ran: () => runs++ },
-	});
-	const [finding] = findings;
-	if (finding?.failure.kind === 'stuck') {
-		// A run that exceeds its CPU time has checked nothing.
-		console.error(`${mutant.name}: seed ${finding.seed} is stuck and does not count`);
-		const later = seeds.slice(seeds.indexOf(finding.seed) + 1);
-		const found = later.length === 0 ? { runs: undefined, by: '' } : await hunt(mutant, later);
-		return { ...found, runs: found.runs && runs + found.runs };
-	}
-	return finding === undefined
-		? { runs: undefined, by: '' }
-		: { runs, by: `${finding.failure.kind}: ${finding.failure.name}` };
+	const simulations = [...namesIn].flatMap(([file, names]) =>
+		names.filter((name) => mutant.simulations.includes(name)).map((name) => ({ file, name })),
+	);
+	return huntInSimulations(mutant, { simulations, seeds, worker });
 }
 
 /** Leaves out the other files, because loading them takes as long as a run. */

@@ -1,3 +1,3 @@
 import { simTests } from '@flotilla/simulator';
 
-simTests(import.meta.resolve('./contexts.sim.ts'), { seeds: 2 });
+simTests(import.meta.resolve('./contexts.sim.ts'), { seeds: 2, jobs: 1 });

@@ -1,3 +1,3 @@
 import { simTests } from '@flotilla/simulator';
 
-simTests(import.meta.resolve('./parcels.sim.ts'), { seeds: 3 });
+simTests(import.meta.resolve('./parcels.sim.ts'), { seeds: 3, jobs: 1 });

@@ -1,3 +1,3 @@
 import { simTests } from '@flotilla/simulator';
 
-simTests(import.meta.resolve('./policies.sim.ts'), { seeds: 5 });
+simTests(import.meta.resolve('./policies.sim.ts'), { seeds: 5, jobs: 1 });

@@ -1,3 +1,3 @@
 import { simTests } from '@flotilla/simulator';
 
-simTests(import.meta.resolve('./registry.sim.ts'), { seeds: 20 });
+simTests(import.meta.resolve('./registry.sim.ts'), { seeds: 20, jobs: 1 });

@@ -1,3 +1,3 @@
 import { simTests } from '@flotilla/simulator';
 
-simTests(import.meta.resolve('./partition.sim.ts'), { seeds: 1 });
+simTests(import.meta.resolve('./partition.sim.ts'), { seeds: 1, jobs: 1 });

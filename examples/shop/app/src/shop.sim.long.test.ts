@@ -1,3 +1,3 @@
 import { simTests } from '@flotilla/simulator';
 
-simTests(import.meta.resolve('./shop.sim.ts'), { seeds: 4 });
+simTests(import.meta.resolve('./shop.sim.ts'), { seeds: 4, jobs: 1 });

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { sql } from 'flotilla';
-import { behaviours } from './behaviours.ts';
 import { databasesOn, openProcesses } from './testing-processes.ts';
+import { behaviourSuite } from './testing-suite.ts';
 
 const url = process.env.FLOTILLA_POSTGRES_URL;
 
@@ -15,12 +15,7 @@ if (url === undefined) {
 		opened.defer(() => dropSchemas(server));
 		return { server, world: openProcesses(opened, { instances: 2, postgres: server }) };
 	};
-	for (const { name, run } of behaviours) {
-		test(`in two processes each, on PostgreSQL: ${name}`, async () => {
-			await using opened = new AsyncDisposableStack();
-			await run(await open(opened).world);
-		});
-	}
+	behaviourSuite('in two processes each, on PostgreSQL', (opened) => open(opened).world);
 
 	test('processes that are killed leave the registry within seconds', async () => {
 		await using opened = new AsyncDisposableStack();

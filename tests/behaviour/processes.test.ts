@@ -1,10 +1,4 @@
-import { test } from 'node:test';
-import { behaviours } from './behaviours.ts';
 import { openProcesses } from './testing-processes.ts';
+import { behaviourSuite } from './testing-suite.ts';
 
-for (const { name, run } of behaviours) {
-	test(`in a process each: ${name}`, async () => {
-		await using opened = new AsyncDisposableStack();
-		await run(await openProcesses(opened, { instances: 1 }));
-	});
-}
+behaviourSuite('in a process each', (opened) => openProcesses(opened, { instances: 1 }));

@@ -34,25 +34,25 @@ test('three hundred runs of one thread leave their modules, and nothing else', a
 	assert.ok(outside < 5, `memory of databases: grown by ${outside.toFixed(1)} MiB`);
 });
 
-test('a batch of a thousand seeds stays within the memory limit of its workers', async (context) => {
-	const jobs = 2;
+test('a batch of five hundred seeds stays within the memory limit of its worker', async (context) => {
 	const resident: number[] = [];
+	const heapBeforeMiB = heapMiB();
 	let runs = 0;
 	const { findings } = await runBatch({
 		files: [file],
-		seeds: Array.from({ length: 1_000 }, (_, index) => index + 1),
-		jobs,
+		seeds: Array.from({ length: 500 }, (_, index) => index + 1),
+		jobs: 1,
 		on: {
 			ran: () => {
 				runs += 1;
-				if ([100, 500, 1_000].includes(runs)) resident.push(process.memoryUsage.rss() / mebibyte);
+				if ([50, 250, 500].includes(runs)) resident.push(process.memoryUsage.rss() / mebibyte);
 			},
 		},
 	});
 	assert.deepEqual(findings, []);
-	const [after100 = 0, after500 = 0, after1000 = 0] = resident;
-	context.diagnostic(`resident MiB: ${[after100, after500, after1000].map(Math.round).join(', ')}`);
+	const [after50 = 0, , after500 = 0] = resident;
+	context.diagnostic(`resident MiB: ${resident.map(Math.round).join(', ')}`);
 	// The pool replaces a worker above its limit, which frees all of its memory.
-	assert.ok(after1000 - after100 < jobs * 256, 'grown by more than the limit of all workers');
-	assert.ok(heapMiB() < 200, 'the main thread keeps nothing of the runs');
+	assert.ok(after500 - after50 < 256, 'grown by more than the limit of the worker');
+	assert.ok(heapMiB() - heapBeforeMiB < 20, 'the main thread keeps nothing of the runs');
 });

@@ -8,11 +8,12 @@
 //   npm run test:all -- --rest     exactly the files that `npm test` leaves out
 //
 //   --list      prints the files instead of running them
-//   --jobs=N    runs N processes at a time; by default one or two for each core
+//   --jobs=N    runs N processes at a time; by default one for each core, and two more while cores are idle
 //   --record    saves the durations of slow files, so that later runs start them first
 //
 // Other flags go to node --test, as in --test-name-pattern=backoff.
 // The last line of a run is always `N passed, N failed, N skipped`.
+import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { findTests, select, tierOf } from './testing/plan.mjs';
@@ -35,6 +36,11 @@ const options = {
 };
 
 process.env.NODE_COMPILE_CACHE ??= join(root, 'node_modules/.cache/flotilla-compile');
+
+// Exits normally, so that the running jobs are stopped and their files removed.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
+	process.once(signal, () => process.exit(128 + constants.signals[signal]));
+}
 
 const runSelected = () => runTests(select(findTests(root), selection), options);
 

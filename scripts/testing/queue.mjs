@@ -4,14 +4,20 @@ import { availableParallelism, cpus } from 'node:os';
 const SAMPLE_MS = 1_500;
 /** Another job starts when at least this many cores were idle during a sample. */
 const IDLE_CORES = 0.5;
+/** More would overload the machine, and the database server, when all of them stop waiting. */
+const EXTRA_JOBS = 2;
 
 /** The CPU time that the whole machine has used. */
 const busyMs = () =>
 	cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
 
+/** In a container with a CPU limit, the load of the machine says nothing about our cores. */
+export const fixedJobs = () =>
+	cpus().length === availableParallelism() ? undefined : availableParallelism() + 1;
+
 /**
  * Calls `run` for each job, in order. One job runs for each core. Many tests mostly wait for
- * timeouts and restarts, so more start while cores are idle, up to two for each core. `jobs` sets
+ * timeouts and restarts, so up to two more start while cores are idle. `jobs` sets
  * a fixed number instead.
  */
 export async function runQueue(queue, run, options = {}) {
@@ -32,7 +38,7 @@ export async function runQueue(queue, run, options = {}) {
 		const now = { atMs: performance.now(), busyMs: busy() };
 		if (now.atMs - sample.atMs < sampleMs) continue;
 		const idleCores = cores - (now.busyMs - sample.busyMs) / (now.atMs - sample.atMs);
-		if (idleCores >= IDLE_CORES && running.size < (jobs ?? 2 * cores)) startNext();
+		if (idleCores >= IDLE_CORES && running.size < (jobs ?? cores + EXTRA_JOBS)) startNext();
 		sample = now;
 	}
 	await Promise.all(running);

@@ -28,7 +28,7 @@ test('a busy machine runs one job for each core', async () => {
 	assert.equal(await mostAtOnce(100), 2);
 });
 
-test('while cores are idle, up to two jobs run for each', async () => {
+test('while cores are idle, up to two more jobs run', async () => {
 	assert.equal(await mostAtOnce(0), 4);
 });
 

@@ -13,7 +13,11 @@ import { join, relative } from 'node:path';
 import { EVENT } from './reporter.mjs';
 
 const POLL_MS = 500;
-const GRACE_MS = 15_000;
+/**
+ * How long after the timeout of a test a silent job is killed. In a shared process the reporter
+ * cannot write while synchronous tests run, and those of many files may follow each other.
+ */
+const GRACE_MS = { process: 15_000, none: 180_000 };
 const KILL_MS = 5_000;
 const LINES_SHOWN = 30;
 
@@ -22,6 +26,12 @@ const ENDED = `${EVENT}{"event":"ended"`;
 const reporter = new URL('reporter.mjs', import.meta.url).href;
 const fixedSeeds = new URL('fixed-seeds.mjs', import.meta.url).href;
 
+/** A function for each running job that stops it. */
+const stops = new Set();
+process.once('exit', () => {
+	for (const stop of stops) stop();
+});
+
 /**
  * Runs the files of a job and counts their tests. Prints nothing: the output of a file is part of
  * its failures. With `isolation: 'none'` the files share a process.
@@ -29,12 +39,13 @@ const fixedSeeds = new URL('fixed-seeds.mjs', import.meta.url).href;
  * In the result, `reasons` has the reason for each skipped test, `durations` the milliseconds of
  * each file, and `transcript` a line for each test, with the output in between.
  */
-export async function runJob({ files, isolation, timeoutMs }, { root, flags = [] }) {
+export async function runJob({ files, isolation, timeoutMs }, options) {
+	const { root, flags = [], graceMs = GRACE_MS[isolation] } = options;
 	const paths = files.map((file) => join(root, file));
 	const args = ['--import', fixedSeeds, '--test', `--test-reporter=${reporter}`];
 	args.push(`--test-isolation=${isolation}`, `--test-timeout=${timeoutMs}`, ...flags, ...paths);
 	const startedMs = performance.now();
-	const { exit, output } = await runNode(args, root, timeoutMs + GRACE_MS);
+	const { exit, output } = await runNode(args, root, timeoutMs + graceMs);
 	const wallMs = performance.now() - startedMs;
 	const events = eventsOf(output, paths);
 	const isPartial = flags.some((flag) => /^--test-(?:name|skip)-pattern/.test(flag));
@@ -78,7 +89,10 @@ function failuresOf(events, { paths, isPartial, isolation, exit }) {
 			if (event === 'started') open.add(name);
 			if (event === 'ended') open.delete(name);
 		}
-		const error = `${open.size > 0 ? `Still running: ${[...open].join('; ')}. ` : ''}Was a timer or socket left open, or process.exit() called?`;
+		const error = [
+			'Was a timer or socket left open, or process.exit() called?',
+			...[...open].map((name) => `Still running: ${name}`),
+		].join('\n');
 		return [...failures, { name: `the run did not finish (${exit})`, running, error }];
 	}
 	const proofs = isolation === 'none' ? ['failed', 'passed', 'skipped'] : ['failed', 'complete'];
@@ -130,6 +144,11 @@ async function runNode(args, root, idleLimitMs) {
 		// Without this, a run inside of a test would report to that test.
 		env: { ...process.env, NODE_TEST_CONTEXT: undefined },
 	});
+	const stop = () => {
+		child.kill('SIGTERM');
+		directory.remove();
+	};
+	stops.add(stop);
 	const progress = { position: 0, atMs: performance.now() };
 	const poll = setInterval(() => {
 		const added = Buffer.alloc(fstatSync(log).size - progress.position);
@@ -142,6 +161,7 @@ async function runNode(args, root, idleLimitMs) {
 		const [code, signal] = await once(child, 'close');
 		return { exit: code ?? signal, output: readFileSync(path, 'utf8') };
 	} finally {
+		stops.delete(stop);
 		clearInterval(poll);
 		closeSync(log);
 	}

@@ -72,3 +72,12 @@ for (const isolation of ['none', 'process'] as const) {
 		assert.match(String(failures), /process\.exit\(\)/);
 	});
 }
+
+test('a file that leaves a timer running is stopped and fails, even if it keeps printing', async () => {
+	using root = mkdtempDisposableSync(join(tmpdir(), 'flotilla-run-job-'));
+	const source = "test('leaks', () => void setInterval(() => console.log('tick'), 50));";
+	writeFileSync(join(root.path, 'leaks.test.mjs'), IMPORT + source);
+	const job = { files: ['leaks.test.mjs'], isolation: 'none', timeoutMs: 1_000 };
+	const { failures } = await runJob(job, { root: root.path, graceMs: 0 });
+	assert.match(failures.at(-1)?.headline ?? '', /^leaks\.test\.mjs: the run did not finish/);
+});

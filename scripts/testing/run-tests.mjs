@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { planJobs } from './plan.mjs';
-import { runQueue } from './queue.mjs';
+import { fixedJobs, runQueue } from './queue.mjs';
 import { runJob } from './run-job.mjs';
 import { progressOf, summaryOf } from './summary.mjs';
 
@@ -24,7 +24,7 @@ export async function runTests({ files, leftOut }, { root, flags, jobs, record, 
 		results.push(result);
 		console.log(progressOf(result, { done: results.length, total: queue.length, verbose }));
 	};
-	await runQueue(queue, run, { jobs });
+	await runQueue(queue, run, { jobs: jobs ?? fixedJobs() });
 	console.log(summaryOf(results, { leftOut, wallMs: performance.now() - startedMs }));
 	if (record) writeFileSync(recorded, durationsOf(root, seconds, results));
 	return (

@@ -7,15 +7,7 @@ import { table } from './markdown.ts';
 const FOLDER = 'docs/reference/api';
 
 /** Entries for authors of packages, who read the interfaces themselves: exports need no comment. */
-const FOR_PACKAGES = new Set([
-	'@flotilla/server/cli',
-	'@flotilla/server/project',
-	'flotilla/engine',
-	'flotilla/gateway',
-]);
-
-/** Entries whose default file name is that of another entry. */
-const FILES: Readonly<Record<string, string>> = { 'flotilla/gateway': 'flotilla-core-gateway.md' };
+const FOR_PACKAGES = new Set(['flotilla/engine', 'flotilla/gateway']);
 
 /** Makes docs/reference/api: the exports of each entry of each package, so that a change shows in a diff. */
 export function apiPages(root: string): Map<string, string> {
@@ -29,7 +21,7 @@ export function apiPages(root: string): Map<string, string> {
 		for (const entry of own ?? []) {
 			const exported = declarations.exportedBy(entry.declarations);
 			refuseUnexplained(entry, exported);
-			const file = FILES[entry.name] ?? `${entry.name.replace(/^@/, '').replaceAll('/', '-')}.md`;
+			const file = `${entry.name.replace(/^@/, '').replaceAll('/', '-')}.md`;
 			const mentioned = declarations.mentionedBy(entry.declarations);
 			pages.set(`${FOLDER}/${file}`, page(entry.name, exported, mentioned));
 			rows.push([`[\`${entry.name}\`](${file})`, `${exported.length}`, entry.description]);

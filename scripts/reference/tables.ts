@@ -5,6 +5,7 @@ import { gatewayLimitTable } from '@flotilla/gateway';
 import { errorTable } from 'flotilla';
 import { faults } from 'flotilla/engine';
 import { type LimitTable, limitTable } from 'flotilla/run';
+import { configTables, flagsTable, limitVariables } from './configuration.ts';
 import { table } from './markdown.ts';
 import { type Member, membersOf } from './members.ts';
 import { activities, messages, metrics, spans } from './telemetry.ts';
@@ -83,6 +84,9 @@ export const TABLES: Readonly<Record<string, (...words: string[]) => string | Pr
 				].join('\n'),
 			)
 			.join('\n\n'),
+	configuration: configTables,
+	flags: flagsTable,
+	'limit-variables': limitVariables,
 	metrics,
 	spans,
 	activities,

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openShop, Settings } from '@shop/app';
+import { openShop } from '@shop/app';
 import type { Page } from 'playwright-core';
 import { openBrowser, type Tab, type TabOptions } from './testing-browser.ts';
 
@@ -17,8 +17,7 @@ export async function openApiPage(): Promise<ApiPage> {
 	await using opened = new AsyncDisposableStack();
 	const data = await mkdtemp(join(tmpdir(), 'shop-'));
 	opened.defer(() => rm(data, { recursive: true, force: true }));
-	const settings = Settings.parse({ port: 0, data, logLevel: 'error' });
-	const { url } = opened.use(await openShop(settings, process.pid));
+	const { url } = opened.use(await openShop({ port: 0, dataDir: data, logLevel: 'error' }));
 	const browser = opened.use(await openBrowser());
 	const close = opened.move();
 	return {

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type OpenShop, openShop, Settings } from '@shop/app';
+import { type OpenShop, openShop } from '@shop/app';
 import { Orders, Users } from '@shop/contracts';
 import { type HttpClient, httpClient } from 'flotilla/client';
 import type { Page } from 'playwright-core';
@@ -25,7 +25,7 @@ export interface Person {
 export async function openTestedShop(): Promise<TestedShop> {
 	const data = await mkdtemp(join(tmpdir(), 'storefront-'));
 	const open = (port: number): Promise<OpenShop> =>
-		openShop(Settings.parse({ port, data, logLevel: 'error' }), process.pid);
+		openShop({ port, dataDir: data, logLevel: 'error' });
 	let shop: OpenShop | undefined = await open(0);
 	const { url, operator } = shop;
 	const close = async (): Promise<void> => {

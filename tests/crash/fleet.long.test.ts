@@ -17,7 +17,7 @@ const flotilla = ['--conditions=flotilla-src', 'packages/flotilla/bin/flotilla.j
 /** The fleet of the shop without its rates, which these customers would exceed. */
 const configuration = `
 import fleet from '${shop}/fleet.config.ts';
-export default { ...fleet, app: '${shop}/fleet.ts', data: 'data', port: 0, rates: [] };`;
+export default { ...fleet, app: '${shop}/fleet.ts', dataDir: 'data', port: 0, rates: [] };`;
 
 test('the shop loses no acknowledged order when each of its processes is killed once', {
 	timeout: 600_000,

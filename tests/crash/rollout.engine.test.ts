@@ -33,7 +33,7 @@ const filesFor = (database: object) => ({
 		import { postgres } from '${import.meta.resolve('@flotilla/postgres')}';
 		import { customerTokens } from '${shop}/customer-tokens.ts';
 		export default {
-			port: 0, logLevel: 'warn', fleetToken: 'the token of this test', auth: { verifier: customerTokens },
+			port: 0, logLevel: 'warn', transport: { token: 'the token of this test' }, auth: { verifier: customerTokens },
 			database: postgres({ ...${JSON.stringify(database)}, layout: 'schema' }),
 			limits: { databaseConnections: 4 },
 		};`,

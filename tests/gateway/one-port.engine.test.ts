@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { openShop, Settings } from '@shop/app';
+import { openShop } from '@shop/app';
 import { testAuthority } from '../../packages/flotilla/src/node/testing-certificates.ts';
 import { noBrowser, openBrowser } from '../browser/testing-browser.ts';
 import { somebody } from '../browser/testing-storefront.ts';
@@ -42,10 +42,13 @@ test('clients of gRPC in JavaScript, Python and Go call the shop on the TLS port
 	const [tls, trusted] = [join(folder, 'shop.pem'), join(folder, 'authority.pem')];
 	await writeFile(tls, `${certificate}\n${privateKey}`);
 	await writeFile(trusted, authority);
-	const settings = Settings.parse({ port: 0, data: join(folder, 'data'), tls, logLevel: 'error' });
-	const url = opened
-		.use(await openShop(settings, process.pid))
-		.url.replace('127.0.0.1', 'localhost');
+	const settings = {
+		port: 0,
+		dataDir: join(folder, 'data'),
+		tls: { certificate: tls, privateKey: tls },
+		logLevel: 'error',
+	} as const;
+	const url = opened.use(await openShop(settings)).url.replace('127.0.0.1', 'localhost');
 	const { host } = new URL(url);
 	const { page } = opened.use(await opened.use(await openBrowser()).open(url));
 

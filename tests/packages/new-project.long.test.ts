@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -84,6 +84,11 @@ test("the files of the project's image run, and the health check succeeds", asyn
 		await must(`cp -r ${copied.join(' ')} ${image}`, directory);
 		await must(`${install} --prefer-offline --no-audit --no-fund --loglevel=error`, image);
 		const env = environmentOf(process.execPath);
+		const installed = readdirSync(join(image, 'node_modules/@flotilla')).join();
+		assert.match(installed, /server/);
+		assert.doesNotMatch(installed, /cli|simulator|checkers|console/);
+		assert.match(await must('npx flotilla migrate', image, env), /migrations ran/);
+		await assert.rejects(must('npx flotilla sim', image, env), /--save-dev @flotilla\/cli/);
 		await using run = startInShell(`${[command, ...args].join(' ')} --port 0`, image, env);
 		const [, port = ''] = await run.says(/Health +http:\/\/[^:]+:(\d+)/);
 		const healthy = { cwd: image, env: { ...env, FLOTILLA_PORT: port } };
@@ -112,7 +117,8 @@ test('the image of the shop is small, takes an order as user 1000 on a read-only
 		env,
 	);
 
-	const variables = 'FLOTILLA_HOST=127.0.0.1 FLOTILLA_PORT=0 NODE_DEBUG_NATIVE=COMPILE_CACHE';
+	const variables =
+		'FLOTILLA_HOST=127.0.0.1 FLOTILLA_PORT=0 FLOTILLA_TELEMETRY=local NODE_DEBUG_NATIVE=COMPILE_CACHE';
 	await using shop = await runReadOnly('shop:1', { directory: above, env, variables });
 	const addedMB = Math.round((shop.sizeBytes - baseBytes) / 1e6);
 	t.diagnostic(`${addedMB} MB beyond the base`);

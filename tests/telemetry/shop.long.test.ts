@@ -53,8 +53,8 @@ test("in one process, an order's trace reaches its receipt over kill -9", async 
 	);
 	await once(mail, 'listening');
 	const variables = {
-		SHOP_PORT: '0',
-		SHOP_DATA: 'data',
+		FLOTILLA_PORT: '0',
+		FLOTILLA_DATA: 'data',
 		SHOP_MAIL_URL: `http://127.0.0.1:${(mail.address() as AddressInfo).port}`,
 	};
 	const start = () =>

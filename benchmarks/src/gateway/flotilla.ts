@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { gateway } from '@flotilla/gateway';
-import { embeddedCollector, openStore } from '@flotilla/opentelemetry/collector';
+import { openStore } from '@flotilla/opentelemetry/collector';
+import { serve as serveApp } from '@flotilla/server';
 import { app, contract, service } from 'flotilla';
-import { run } from 'flotilla/run';
 import { countedCalls } from '../load/counted-calls.ts';
 import type { MeasuredServer } from '../load/measured-server.ts';
 import { processFolder } from '../load/scratch.ts';
@@ -32,19 +31,19 @@ export async function serve(option: string): Promise<MeasuredServer> {
 		queries: { quote: (input) => quotes.quote(input) },
 		commands: { basket: (input) => quotes.basket(input) },
 	}));
-	const dataDir = processFolder();
-	const directory = join(dataDir, 'telemetry');
-	const kept = option === 'kept' && {
-		telemetry: embeddedCollector({ directory, port: 0 }).feature,
-	};
-	const fleet = await run(app('gateway', [quoting]), { dataDir, logLevel: 'error', ...kept });
-	const { address } = await gateway(fleet, {
+	const server = await serveApp({
+		app: app('gateway', [quoting]),
+		dataDir: processFolder(),
+		logLevel: 'error',
 		port: 0,
-		...(option === 'graphql' && { graphql: true }),
-		...(option === 'grpc' && { grpc: true }),
+		graphql: option === 'graphql',
+		grpc: option === 'grpc',
+		telemetry: option === 'kept' ? 'local' : 'off',
 	});
+	const { fleet, gateway, dataDir } = server;
+	assert.ok(gateway);
 	return {
-		port: address.port,
+		port: gateway.address.port,
 		handlerRuns: () => quotes.runs,
 		prove: async () => {
 			const counted = countedCalls(
@@ -57,9 +56,9 @@ export async function serve(option: string): Promise<MeasuredServer> {
 			const served = listed.filter(({ kind, outcome }) => kind === 'server' && outcome === 'ok');
 			const called = listed.filter(({ name }) => name.startsWith('quotes@1/'));
 			assert.ok(served.length > 0 && called.length > 0, 'spans of the gateway and of the call');
-			if (!kept) return;
-			await fleet.close();
-			await using store = await openStore({ directory });
+			if (option !== 'kept') return;
+			await server.close();
+			await using store = await openStore({ directory: join(dataDir, 'telemetry') });
 			const { rows } = await store.operations({ operation: 'quotes@1/quote' });
 			assert.ok((rows[0]?.calls ?? 0) >= quotes.runs, 'the store counts every call');
 		},

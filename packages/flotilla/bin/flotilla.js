@@ -1,6 +1,7 @@
 #!/usr/bin/env node
-// Starts the commands of @flotilla/cli. Plain JavaScript that runs on Node 20: it restarts itself
-// in the newer Node that npm has installed, or says which version is required.
+// Starts the commands of @flotilla/cli or, in production, those of @flotilla/server. Neither is a peer dependency,
+// because `npm ci --omit=dev` would then install it. Plain JavaScript that runs on Node 20: it restarts itself in the
+// newer Node that npm has installed, or says which version is required.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import module from 'node:module';
@@ -8,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const OLDEST_NODE = 24;
-const COMMANDS = '@flotilla/cli';
+const COMMANDS = ['@flotilla/cli', '@flotilla/server/cli'];
 const PARENT_EVERY_MS = 500;
 const SOURCES = '--conditions=flotilla-src';
 
@@ -30,17 +31,26 @@ async function runCommands() {
 	// variable.
 	module.enableCompileCache();
 	process.env.NODE_COMPILE_CACHE ??= module.getCompileCacheDir() ?? '';
-	try {
-		const { main } = await import(COMMANDS);
-		await main(process.argv.slice(2));
-	} catch (error) {
-		if (error.code !== 'ERR_MODULE_NOT_FOUND' || !error.message.includes(`'${COMMANDS}'`))
-			throw error;
+	const commands = COMMANDS.find(isInstalled);
+	if (commands === undefined) {
 		fail(
 			'FLOTILLA_COMMANDS_MISSING',
-			`the commands are in the package ${COMMANDS}, which is not installed. ` +
-				`Run \`npm install --save-dev ${COMMANDS}\`.`,
+			'the commands are in packages that are not installed. ' +
+				'Run `npm install @flotilla/server` and `npm install --save-dev @flotilla/cli`.',
 		);
+		return;
+	}
+	const { main } = await import(commands);
+	await main(process.argv.slice(2));
+}
+
+function isInstalled(name) {
+	try {
+		import.meta.resolve(name);
+		return true;
+	} catch (error) {
+		if (error.code === 'ERR_MODULE_NOT_FOUND') return false;
+		throw error;
 	}
 }
 

@@ -14,13 +14,7 @@ export {
 export { type DnsOptions, dns } from './node/dns-registry.ts';
 export { fileRegistry } from './node/file-registry.ts';
 export { LogView } from './node/log-view.ts';
-export { configurationFile, type Process, processChannel } from './node/process.ts';
-export {
-	type ConfigurationFile,
-	type ConfigurationSources,
-	configuration,
-	configurationHelp,
-} from './run/configuration.ts';
+export { type Process, processChannel } from './node/process.ts';
 export type { CallOrigin, Fleet, Health } from './run/fleet.ts';
 export { main } from './run/main.ts';
 export { type MigrateOptions, migrateApp } from './run/migrate-app.ts';

@@ -43,9 +43,9 @@ interface Entry {
  */
 export async function findRoute(
 	contracts: readonly Contract[],
-	options: Pick<GatewayOptions, 'docs' | 'graphql' | 'pages' | 'rates' | 'routes'> & {
-		readonly grpc?: GatewayOptions['grpc'] | false;
-	},
+	options: {
+		readonly [Name in 'docs' | 'pages' | 'rates' | 'routes']?: GatewayOptions[Name] | undefined;
+	} & { readonly [Name in 'graphql' | 'grpc']?: GatewayOptions[Name] | false | undefined },
 	{ method, path }: { readonly method: string; readonly path: string },
 ): Promise<FoundRoute | undefined> {
 	const router = findMyWay({ maxParamLength: path.length });

@@ -1,29 +1,24 @@
-// For @flotilla/cli: the parts that load neither the runtime nor the gateway. Not a stable interface.
+// For the launcher and @flotilla/cli: the commands of production, and their parts that load neither the runtime nor the
+// gateway. Not a stable interface.
 
+export { addressLines, type GatewayAddresses, gatewayAddresses } from './commands/addresses.ts';
+export { main } from './commands/main.ts';
+export { addMigrate } from './commands/migrate.ts';
+export { createProgram, runCommand } from './commands/program.ts';
+export { addRun } from './commands/run.ts';
+export { addressOf } from './config/address.ts';
 export { fileVersion } from './config/file-version.ts';
-export {
-	addSettings,
-	configNamed,
-	partSettings,
-	type TypedSettings,
-	typedSettings,
-} from './config/flags.ts';
-export {
-	addressOf,
-	optionName,
-	type Settings,
-	settings,
-	settingsSchema,
-	trustedProxiesOf,
-} from './config/schema.ts';
+export { addFlags, configNamed, type Flags, flagsOf, partFlags } from './config/flags.ts';
+export { INSTANCES_MAX } from './config/options.ts';
 export { WatchedFiles } from './config/watched-files.ts';
 export { exitCodes } from './exit-codes.ts';
 export { isOwn, requireOwn } from './project/ownership.ts';
 export {
+	appSourceOf,
 	findProject,
-	moduleOf,
 	type Project,
 	packageFolderOf,
+	projectAround,
 	projectOf,
 	upwards,
 } from './project/project.ts';

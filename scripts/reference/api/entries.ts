@@ -15,6 +15,7 @@ export interface Entry {
 /** Entries that only other packages of this repository import. */
 const WITHOUT_INTERFACE = new Set([
 	'@flotilla/api-page',
+	'@flotilla/gateway/limits',
 	'@flotilla/server/cli',
 	'@flotilla/server/project',
 ]);

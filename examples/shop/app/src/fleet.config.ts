@@ -7,9 +7,9 @@ import { links } from './links.ts';
 /** The shop with a process for each service, for `flotilla up`. */
 export default {
 	app: './fleet.ts',
-	data: '../../../../.flotilla',
+	dataDir: '../../../../.flotilla',
 	// `python3 examples/shop/recommendations/main.py` listens there.
-	registry: staticRegistry({ recommendations: [{ host: '127.0.0.1', port: 7450 }] }),
+	transport: { registry: staticRegistry({ recommendations: [{ host: '127.0.0.1', port: 7450 }] }) },
 	auth: { verifier: customerTokens },
 	graphql: { links },
 	rates: [

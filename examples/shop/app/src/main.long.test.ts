@@ -124,14 +124,16 @@ test('an unknown key is one clear error wherever it stands, and nothing is touch
 	await using folder = await temporaryFolder();
 	const data = join(folder.path, 'data');
 	const config = join(folder.path, 'flotilla.config.ts');
-	await refused(['--prot', '1', '--data', data], /^FLOTILLA_CONFIGURATION: .*--prot.*--port/);
-	await refused(['--data', data], /^FLOTILLA_CONFIGURATION: .*SHOP_PROT.*SHOP_PORT/, {
-		SHOP_PROT: '1',
+	const misspelled = await run(['--prot', '1', '--data', data]);
+	assert.equal(misspelled.code, 1);
+	assert.match(misspelled.stderr, /unknown option '--prot'\n\(Did you mean --port\?\)/);
+	await refused(['--data', data], /^FLOTILLA_CONFIGURATION: .*FLOTILLA_PROT.*FLOTILLA_PORT/, {
+		FLOTILLA_PROT: '1',
 	});
-	await writeFile(config, "export default { prot: 1 as number, data: 'x' };");
+	await writeFile(config, "export default { prot: 1 as number, dataDir: 'x' };");
 	await refused(
 		['--data', data, '--config', config],
-		/^FLOTILLA_CONFIGURATION: .*'prot'.* Did you mean port\?/,
+		/^FLOTILLA_CONFIGURATION: .*'prot'.* Did you mean 'port'\?/,
 	);
 	await refused(['--data', data, '--port', 'http'], /^FLOTILLA_CONFIGURATION: .*--port/);
 	await refused(['--config', join(folder.path, 'none.ts')], 'FLOTILLA_CONFIGURATION');
@@ -162,9 +164,13 @@ test('a token file that holds no token is one clear error', async () => {
 test('settings come from the file, the environment and the arguments', async () => {
 	await using folder = await temporaryFolder();
 	const config = join(folder.path, 'flotilla.config.ts');
-	await writeFile(config, 'export default { port: 1, declineAboveMinor: 100 };');
+	await writeFile(config, "export default { port: 1, title: 'From the file' };");
 	const data = join(folder.path, 'data');
-	await using shop = await start(['--port', '0', '--config', config], { SHOP_DATA: data });
+	await using shop = await start(['--port', '0', '--config', config], {
+		FLOTILLA_DATA: data,
+		SHOP_DECLINE_ABOVE_MINOR: '100',
+	});
+	assert.equal((await askAt(shop.url, 'GET /openapi.json')).body.info.title, 'From the file');
 	const body = { email: 'ada@example.com', password: 'analytical engine' };
 	await askAt(shop.url, 'POST /v1/users', { body: { ...body, name: 'Ada' } });
 	assert.equal((await placeAs(shop.url, body)).reason, 'declined');

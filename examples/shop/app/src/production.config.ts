@@ -1,7 +1,7 @@
 import type { Config } from '@flotilla/server';
 import fleet from './fleet.config.ts';
 
-const { registry: _, ...withoutPython } = fleet;
+const { transport: _, ...withoutPython } = fleet;
 
 /** The shop on PostgreSQL, which FLOTILLA_DATABASE names: for `flotilla up`, `deploy` and `capacity`. */
 export default {

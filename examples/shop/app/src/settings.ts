@@ -1,63 +1,65 @@
-import { z } from 'zod';
-import { defaultOptions } from './app.ts';
+import { addFlags, type ConfigSources, flagsOf } from '@flotilla/server';
+import { Command, InvalidArgumentError, Option } from 'commander';
+import { defaultOptions, type ShopOptions } from './app.ts';
 
-/** The settings of the shop: in flotilla.config.ts, by `SHOP_` variables, or by arguments. */
-export const Settings = z.object({
-	port: z
-		.int()
-		.min(0)
-		.max(65_535)
-		.default(8080)
-		.describe('Where it listens; 0 lets the operating system choose.'),
-	host: z.string().min(1).default('127.0.0.1').describe('The address it listens on.'),
-	tls: z
-		.string()
-		.min(1)
-		.optional()
-		.describe('A PEM file with a certificate and its key, with which it speaks HTTPS.'),
-	trustedProxies: z
-		.string()
-		.default('')
-		.describe('The proxies in front of it, as addresses or subnets with commas between them.'),
-	requestsPerMinute: z
-		.int()
-		.min(2)
-		.max(1_000_000)
-		.default(1_200)
-		.describe('How many requests an address may send in a minute, and a customer half as many.'),
-	data: z.string().min(1).default('.flotilla/shop').describe('The folder that keeps its data.'),
-	database: z
-		.string()
-		.regex(/^postgres(?:ql)?:\/\//)
-		.optional()
-		.describe('A PostgreSQL server, postgres://..., instead of the embedded SQLite.'),
-	member: z.string().min(1).optional().describe('Its name among the members.'),
-	members: z
-		.string()
-		.min(1)
-		.optional()
-		.describe('Shops on this machine that replicate their data: a=127.0.0.1:7501,b=...,c=...'),
-	mailUrl: z
-		.url({ protocol: /^https?$/ })
-		.optional()
-		.describe('The mail server that gets the receipts, instead of a page that shows them.'),
-	checkout: z
-		.enum(['events', 'saga'])
-		.default(defaultOptions.checkout)
-		.describe('How an order is settled: by events between the services, or by one saga.'),
-	logLevel: z
-		.enum(['debug', 'info', 'warn', 'error'])
-		.default('info')
-		.describe('The least important log lines that are written.'),
-	telemetry: z
-		.string()
-		.regex(/^off$|^https?:\/\//)
-		.optional()
-		.describe('A collector that gets the telemetry, http://..., or off, instead of its own.'),
-	declineAboveMinor: z
-		.int()
-		.min(0)
-		.default(defaultOptions.declineAboveMinor)
-		.describe('Payments above this, in cents, are declined.'),
-});
-export type Settings = z.infer<typeof Settings>;
+/** The shop's own settings, beside those of `serve`. */
+export interface ShopSettings extends ShopOptions {
+	readonly requestsPerMinute: number;
+}
+
+export const defaultSettings: ShopSettings = { ...defaultOptions, requestsPerMinute: 1_200 };
+
+const flags = ['port', 'host', 'trustedProxies', 'data', 'database', 'member', 'members'];
+
+/** Parses the arguments of `npm start`. Exits after `--help` or a mistake. */
+export function parseArguments(args: readonly string[]): {
+	readonly settings: ShopSettings;
+	readonly sources: ConfigSources;
+} {
+	const command = new Command('npm start --');
+	addFlags(command, (name) => [...flags, 'logLevel', 'telemetry'].includes(name))
+		.addOption(
+			new Option('--checkout <KIND>', 'settles orders by events between services, or by a saga')
+				.choices(['events', 'saga'])
+				.default(defaultSettings.checkout)
+				.env('SHOP_CHECKOUT'),
+		)
+		.addOption(
+			new Option('--decline-above-minor <CENTS>', 'declines larger payments')
+				.argParser(integer(0, Number.MAX_SAFE_INTEGER))
+				.default(defaultSettings.declineAboveMinor)
+				.env('SHOP_DECLINE_ABOVE_MINOR'),
+		)
+		.addOption(
+			new Option(
+				'--requests-per-minute <NUMBER>',
+				'the rate limit of an address; half for a customer',
+			)
+				.argParser(integer(2, 1_000_000))
+				.default(defaultSettings.requestsPerMinute)
+				.env('SHOP_REQUESTS_PER_MINUTE'),
+		)
+		.addOption(
+			new Option(
+				'--mail-url <URL>',
+				'the mail server for receipts, instead of a page that shows them',
+			).env('SHOP_MAIL_URL'),
+		);
+	const parsed = command.parse(args, { from: 'user' }).opts<ShopSettings>();
+	const { checkout, declineAboveMinor, requestsPerMinute, mailUrl } = parsed;
+	// An `argParser` would quote the URL, which may contain a password.
+	if (mailUrl !== undefined && !/^https?:$/.test(URL.parse(mailUrl)?.protocol ?? '')) {
+		command.error('error: --mail-url and SHOP_MAIL_URL take an HTTP URL.');
+	}
+	return {
+		settings: { checkout, declineAboveMinor, requestsPerMinute, ...(mailUrl && { mailUrl }) },
+		sources: { flags: flagsOf(parsed) },
+	};
+}
+
+function integer(min: number, max: number): (text: string) => number {
+	return (text) => {
+		if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+		throw new InvalidArgumentError(`Expected an integer from ${min} to ${max}.`);
+	};
+}

@@ -1,22 +1,18 @@
-import { readFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { openConsole } from '@flotilla/console';
-import { bearerToken, credentials, type GatewayListener, gateway, listen } from '@flotilla/gateway';
-import { type EmbeddedCollector, embeddedCollector } from '@flotilla/opentelemetry/collector';
+import { bearerToken, credentials, type Verifier } from '@flotilla/gateway';
+import { type Config, type ConfigSources, readConfig, serve } from '@flotilla/server';
 import { fallback, directory as storefront } from '@shop/storefront';
 import { tokenIssuer } from '@shop/users';
-import { FlotillaError, isFlotillaError } from 'flotilla';
-import { replicated } from 'flotilla/replication';
-import { type RunOptions, run, writeWhole } from 'flotilla/run';
+import { type Fleet, writeWhole } from 'flotilla/run';
 import { configuredShop } from './app.ts';
 import { customerTokens } from './customer-tokens.ts';
 import { links } from './links.ts';
 import { openMailCatcher } from './mail-catcher.ts';
 import { checkOperatorToken, type OperatorToken, operatorToken } from './operator-token.ts';
-import type { Settings } from './settings.ts';
+import { defaultSettings, type ShopSettings } from './settings.ts';
 import { transforms } from './transforms.ts';
 
-const lockFile = new URL('../contracts.lock.json', import.meta.url);
 const operatorPrincipal = { subject: 'operator', issuer: tokenIssuer, scopes: ['operator'] };
 
 /** The running shop with its gateway. */
@@ -32,109 +28,85 @@ export interface OpenShop extends AsyncDisposable {
 	readonly operator: OperatorToken;
 }
 
-/**
- * Opens the shop. Binds the port before it opens any data, so that a misconfigured shop changes
- * nothing. If it rejects, everything is closed again.
- */
-export async function openShop(settings: Settings, processId: number): Promise<OpenShop> {
-	await using opened = new AsyncDisposableStack();
-	const directory = resolve(settings.data);
-	await checkOperatorToken(directory);
-	const listener = opened.use(await listenAt(settings));
-	const catcher = settings.mailUrl === undefined ? opened.use(await openMailCatcher()) : undefined;
-	const mailUrl = settings.mailUrl ?? catcher?.url;
-	const { checkout, declineAboveMinor } = settings;
-	const telemetry = await telemetryOf(settings, directory);
-	const fleet = opened.use(
-		await run(configuredShop({ checkout, declineAboveMinor, ...(mailUrl && { mailUrl }) }), {
-			dataDir: directory,
-			logLevel: settings.logLevel,
-			...(telemetry && { telemetry: telemetry.feature }),
-			...(await databasesOf(settings)),
-		}),
-	);
-	const operator = await operatorToken(fleet, directory);
-	const { disk } = fleet.host;
-	// Written before the gateway opens, so that the file exists for every script that waits for the
-	// shop.
-	await writeWhole(disk, directory, 'pid', `${processId}\n`, 0o644);
-	opened.defer(() => disk.remove(join(directory, 'pid')));
+/** Serves the shop, with a page for its mails and the console. If it rejects, everything is closed again. */
+export async function openShop(
+	given: Partial<ShopSettings> & Config,
+	sources: ConfigSources = {},
+): Promise<OpenShop> {
+	const all = { ...defaultSettings, ...given };
+	const { checkout, declineAboveMinor, requestsPerMinute, mailUrl: mailServer, ...overrides } = all;
+	const config = { ...configOf(requestsPerMinute), ...overrides };
+	const { dataDir = '', trustedProxies = [] } = await readConfig(config, sources);
+	await checkOperatorToken(dataDir);
 
-	const auth = credentials(
-		bearerToken({ token: operator.token, principal: operatorPrincipal }),
-		await customerTokens(fleet),
+	await using opened = new AsyncDisposableStack();
+	const catcher = mailServer === undefined ? opened.use(await openMailCatcher()) : undefined;
+	const mailUrl = mailServer ?? catcher?.url;
+	const app = configuredShop({ checkout, declineAboveMinor, ...(mailUrl && { mailUrl }) });
+	let access: Access | undefined;
+	const verifier = async (fleet: Fleet): Promise<Verifier> => {
+		// Before the gateway opens, so that the file exists for every script that waits for the shop.
+		await writeWhole(fleet.host.disk, dataDir, 'pid', `${process.pid}\n`, 0o644);
+		access ??= await accessTo(fleet, dataDir);
+		return access.auth;
+	};
+	const { fleet, gateway, collector } = opened.use(
+		await serve({ ...config, app, auth: { verifier } }, sources),
 	);
-	const server = opened.use(
-		await gateway(fleet, {
-			listener,
-			auth,
-			transforms,
-			graphql: { links },
-			pages: [{ at: '/', directory: storefront, fallback }],
-			rates: [
-				{ by: 'address', requests: settings.requestsPerMinute, perSeconds: 60 },
-				{ by: 'principal', requests: Math.ceil(settings.requestsPerMinute / 2), perSeconds: 60 },
-			],
-			grpc: { lock: JSON.parse(await readFile(lockFile, 'utf8')) },
-			...(settings.tls && { tls: { certificate: settings.tls, privateKey: settings.tls } }),
-			trustedProxies: settings.trustedProxies.split(',').filter((proxy) => proxy !== ''),
-		}),
-	);
-	if (telemetry?.collector) {
-		opened.use(
+	opened.defer(() => fleet.host.disk.remove(join(dataDir, 'pid')));
+	if (gateway === undefined || access === undefined) {
+		throw new TypeError("The shop needs its own gateway and 'auth'. Unset 'serve' and 'auth'.");
+	}
+	opened.use(
+		collector &&
 			openConsole({
-				collector: telemetry.collector,
-				directory: join(directory, 'telemetry'),
-				auth,
+				collector,
+				directory: join(dataDir, 'telemetry'),
+				auth: access.auth,
 				// Once other machines can reach the shop, its console asks for the operator's token.
-				isDevelopment: listener.address.host === '127.0.0.1' && settings.trustedProxies === '',
-				dataDirectories: () => [directory],
+				isDevelopment: gateway.address.host === '127.0.0.1' && trustedProxies.length === 0,
+				dataDirectories: () => [dataDir],
 				warn: (message) => fleet.telemetry.log('warn', message),
 			}),
-		);
-	}
+	);
 	const close = opened.move();
 	return {
-		url: server.url,
+		url: gateway.url,
 		operationsUrl: fleet.operationsUrl,
-		consoleUrl: telemetry?.collector?.url,
+		consoleUrl: collector?.url,
 		mailsUrl: catcher?.url,
-		operator,
+		operator: access.operator,
 		[Symbol.asyncDispose]: () => close.disposeAsync(),
 	};
 }
 
-async function telemetryOf(
-	{ telemetry: url }: Settings,
-	data: string,
-): Promise<EmbeddedCollector | undefined> {
-	if (url === 'off') return undefined;
-	if (url === undefined) return embeddedCollector({ directory: join(data, 'telemetry') });
-	const { openTelemetry } = await import('@flotilla/opentelemetry');
-	return { feature: openTelemetry({ url }), collector: undefined };
+function configOf(requestsPerMinute: number): Config {
+	return {
+		projectDir: join(import.meta.dirname, '..'),
+		dataDir: '.flotilla/shop',
+		telemetry: 'local',
+		transforms,
+		grpc: true,
+		graphql: { links },
+		pages: [{ at: '/', directory: storefront, fallback }],
+		rates: [
+			{ by: 'address', requests: requestsPerMinute, perSeconds: 60 },
+			{ by: 'principal', requests: Math.ceil(requestsPerMinute / 2), perSeconds: 60 },
+		],
+	};
 }
 
-/** Adds to an error how to choose another port if this one is in use. */
-async function listenAt({ host, port }: Settings): Promise<GatewayListener> {
-	try {
-		return await listen({ host, port });
-	} catch (error) {
-		if (!isFlotillaError(error, 'FLOTILLA_ADDRESS_IN_USE')) throw error;
-		const message = `Another process uses port ${port}. To use another one: \`npm start -- --port 0\`, or SHOP_PORT=0.`;
-		throw new FlotillaError('FLOTILLA_ADDRESS_IN_USE', message, { cause: error });
-	}
+interface Access {
+	readonly operator: OperatorToken;
+	/** Accepts the operator's token and those of customers. */
+	readonly auth: Verifier;
 }
 
-/** Imports the PostgreSQL client only if it is used, because most shops start with SQLite. */
-async function databasesOf({
-	database: url,
-	member = '',
-	members = '',
-}: Settings): Promise<Pick<RunOptions, 'databases'>> {
-	const isMember = member !== '' || members !== '';
-	if (url === undefined) return isMember ? { databases: replicated({ member, members }) } : {};
-	if (isMember)
-		throw new FlotillaError('FLOTILLA_CONFIGURATION', "Set either 'members' or 'database'.");
-	const { postgres } = await import('@flotilla/postgres');
-	return { databases: postgres({ url, prefix: 'shop_' }) };
+async function accessTo(fleet: Fleet, dataDir: string): Promise<Access> {
+	const operator = await operatorToken(fleet, dataDir);
+	const auth = credentials(
+		bearerToken({ token: operator.token, principal: operatorPrincipal }),
+		await customerTokens(fleet),
+	);
+	return { operator, auth };
 }

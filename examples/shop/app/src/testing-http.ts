@@ -1,7 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Settings } from './settings.ts';
+import type { Config } from '@flotilla/server';
+import type { ShopSettings } from './settings.ts';
 import { openShop } from './start.ts';
 
 /** The shop and its gateway in this process, with a temporary data folder. */
@@ -26,12 +27,15 @@ export interface HttpAnswer {
 	readonly headers: Headers;
 }
 
-export async function openHttpShop(settings: Partial<Settings> = {}): Promise<HttpShop> {
+export async function openHttpShop(
+	settings: Partial<ShopSettings> & Config = {},
+): Promise<HttpShop> {
 	await using opened = new AsyncDisposableStack();
 	const data = await mkdtemp(join(tmpdir(), 'shop-'));
 	opened.defer(() => rm(data, { recursive: true, force: true }));
-	const all = Settings.parse({ port: 0, data, logLevel: 'error', ...settings });
-	const shop = opened.use(await openShop(all, process.pid));
+	const shop = opened.use(
+		await openShop({ port: 0, dataDir: data, logLevel: 'error', ...settings }),
+	);
 	const ask = (route: string, request?: HttpRequest): Promise<HttpAnswer> =>
 		askAt(shop.url, route, request);
 	let people = 0;

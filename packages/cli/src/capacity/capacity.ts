@@ -1,4 +1,4 @@
-import { typedSettings } from '@flotilla/server/cli';
+import { flagsOf } from '@flotilla/server/cli';
 import {
 	groupOf,
 	type OpenProject,
@@ -39,7 +39,7 @@ export async function capacity(
 	options: CapacityOptions,
 ): Promise<number> {
 	const { rate, from, last = LAST_MS, coreHour, machines, json } = options;
-	const opened = await openProject(path, typedSettings({ ...options }));
+	const opened = await openProject(path, flagsOf({ ...options }));
 	const measurements = from?.map(readMeasurement) ?? [await measurementOfTelemetry(opened, last)];
 	const connections = options.connections ?? (opened.settings.database ? CONNECTIONS : undefined);
 	const groups = measuredGroups(opened, measurements);

@@ -28,7 +28,9 @@ export async function measurementOfTelemetry(
 	const usual = [`${app.name}.fleet`, app.name].map((name) =>
 		join(project.directory, '.flotilla', name),
 	);
-	const directory = (settings.data ? [settings.data] : usual).map(telemetryFolder).find(existsSync);
+	const directory = (settings.dataDir ? [settings.dataDir] : usual)
+		.map(telemetryFolder)
+		.find(existsSync);
 	if (directory === undefined) refuse(`'${app.name}' has no telemetry here`);
 	await using store = await openStore({ directory, readOnly: true });
 	const runs = (await allRows((page) => store.runs(page))).filter((run) => run.app === app.name);

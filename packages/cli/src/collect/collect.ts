@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { openCollector } from '@flotilla/opentelemetry/collector';
-import { telemetryFolder, warn } from '@flotilla/server/project';
+import { telemetryFolder } from '@flotilla/server/project';
 import { main } from 'flotilla/run';
-import { serveConsole } from '../console/serve.ts';
+import { serveConsole, warn } from '../console/serve.ts';
 import { isLoopback } from '../dev/developer.ts';
 
 export interface CollectRequest {

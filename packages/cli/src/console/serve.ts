@@ -1,8 +1,9 @@
 import { dirname } from 'node:path';
 import { type ConsoleOptions, openConsole } from '@flotilla/console';
 import type { Collector } from '@flotilla/opentelemetry/collector';
-import type { RunningApp } from '@flotilla/server/project';
-import { telemetryFolder, warn } from '@flotilla/server/project';
+import type { Server } from '@flotilla/server';
+import { paintError, printable } from '@flotilla/server/cli';
+import { telemetryFolder } from '@flotilla/server/project';
 import { findOperationsPorts, remoteEndpoint } from '../project/operations-port.ts';
 
 interface ServedConsole extends Pick<ConsoleOptions, 'isDevelopment' | 'injectFault'> {
@@ -32,14 +33,17 @@ export function serveConsole(
 	});
 }
 
-/** Adds the console to an app that has its own collector. Closing the result closes both. */
-export function withConsole(running: RunningApp, isDevelopment: boolean): RunningApp {
-	const { collector, data } = running;
-	if (collector === undefined) return running;
-	const opened = new AsyncDisposableStack();
-	opened.use(running);
-	opened.use(serveConsole(collector, { data, processes: [data], isDevelopment }));
-	return { ...running, [Symbol.asyncDispose]: () => opened.disposeAsync() };
+/** Serves the console of an app, if that has its own collector. Close it before the app. */
+export function openConsoleOf(
+	{ collector, dataDir: data }: Server,
+	isDevelopment: boolean,
+): AsyncDisposable | undefined {
+	return collector && serveConsole(collector, { data, processes: [data], isDevelopment });
+}
+
+/** Prints a warning of a collector, which may quote a sender. */
+export function warn(warning: string): void {
+	console.error(paintError('yellow', printable(warning)));
 }
 
 function runningOn(directory: string | undefined): readonly string[] {

@@ -1,6 +1,6 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { pathToFileURL } from 'node:url';
-import { findProject, moduleOf } from '@flotilla/server/cli';
+import { appSourceOf, findProject } from '@flotilla/server/cli';
 import { contractsIn, hasBrand, readSettings } from '@flotilla/server/project';
 import type { App, Contract, Service } from 'flotilla';
 import { processChannel } from 'flotilla/run';
@@ -28,11 +28,9 @@ export async function findContracts(path: string | undefined): Promise<FoundCont
 	const project = findProject(path);
 	const configured =
 		project.module === undefined ? (await readSettings(project, {})).app : undefined;
-	const module = moduleOf(project, configured);
-	const refuse = (): void => refuseProgram(module);
-	subscribe(processChannel, refuse);
-	const exported: Readonly<Record<string, unknown>> = await import(pathToFileURL(module).href);
-	unsubscribe(processChannel, refuse);
+	const source = appSourceOf(project, configured);
+	const module = typeof source === 'string' ? source : (project.configFile ?? project.directory);
+	const exported = typeof source === 'string' ? await importModule(source) : { default: source };
 	const apps = Object.values(exported).filter((one) => hasBrand<App>(one, 'app'));
 	const found = Object.values(exported).flatMap(contractsIn);
 	const contracts = new Map<string, Contract>();
@@ -61,6 +59,14 @@ export async function findContracts(path: string | undefined): Promise<FoundCont
 		],
 		directory: project.directory,
 	};
+}
+
+async function importModule(module: string): Promise<Readonly<Record<string, unknown>>> {
+	const refuse = (): void => refuseProgram(module);
+	subscribe(processChannel, refuse);
+	const exported = await import(pathToFileURL(module).href);
+	unsubscribe(processChannel, refuse);
+	return exported;
 }
 
 /** Refuses a module that is a program, before the program starts. */

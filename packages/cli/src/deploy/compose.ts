@@ -8,7 +8,6 @@ import {
 	REGISTRY_FILE,
 	type Release,
 	registryOf,
-	STOP_SECONDS,
 	secretsOf,
 	USER,
 	variablesOf,
@@ -79,7 +78,7 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 		}),
 		healthcheck: { test: ['CMD', 'node', '-e', IS_READY], interval: '10s', start_period: '60s' },
 		restart: 'unless-stopped',
-		stop_grace_period: `${STOP_SECONDS}s`,
+		stop_grace_period: `${release.stopSeconds}s`,
 		deploy: {
 			// Only one container can publish a port, or lock a volume.
 			replicas: group.hasGateway || keepsData(release, group) ? 1 : group.min,

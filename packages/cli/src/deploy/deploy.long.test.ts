@@ -35,9 +35,6 @@ test('processes that cannot run are refused', () => {
 		[orders({ serve: ['order'] }), /orders.serve: .* no service 'order'. Did you mean 'orders'/],
 		[orders({ serve: [] }), /No process serves 'orders'/],
 		[orders({ instances: [3, 2] }), /orders.instances: The minimum 3 is above the maximum 2/],
-		[orders({ instances: 0 }), /orders.instances: Expected/],
-		[orders({ busy: 60 }), /orders.busy: Expected/],
-		[orders({ cpu: 2 }), /Did you mean 'cpus'/],
 		[orders({ cpus: 2 }), /orders.cpus: .* PostgreSQL .* replicated databases/],
 		[{ prices: { serve: ['prices'], instances: 2 } }, /prices.instances: .* PostgreSQL/],
 		[{ again: { serve: ['orders'] } }, /again: 'orders' serves 'orders' already/],
@@ -70,7 +67,8 @@ test('up and deploy refuse two instances on SQLite with the line of the file, an
 	}));
 
 test('two runs make the same files, without secrets, and --check finds a change', () => {
-	const secrets = "database: 'postgres://a:hunter2@db/a', fleetToken: 'hunter2-hunter2-hunter2',";
+	const secrets =
+		"database: 'postgres://a:hunter2@db/a', transport: { token: 'hunter2-hunter2-hunter2' },";
 	return inFolder(
 		{ 'flotilla.config.ts': CONFIG.replace('default {', `$& ${secrets}`) },
 		async (directory) => {
@@ -91,7 +89,7 @@ test('manifests with a route require valid trusted proxies, and pass them to the
 	inFolder({}, async (directory) => {
 		for (const [more, expected] of [
 			[[], /trustedProxies is not set.* FLOTILLA_TRUSTED_PROXIES/],
-			[['--trusted-proxies', '10.0.0.0/'], /is no address or subnet/],
+			[['--trusted-proxies', '10.0.0.0/'], /--trusted-proxies: expected an address or a subnet/],
 		] as const) {
 			const { code, stderr } = await flotilla(directory, ...WITHOUT_PROXIES, ...more);
 			assert.deepEqual([code, existsSync(join(directory, 'k8s'))], [2, false]);

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { MeshPolicy } from '@flotilla/mesh';
-import { configNamed, moduleOf, requireOwn, typedSettings } from '@flotilla/server/cli';
+import { appSourceOf, configNamed, requireOwn } from '@flotilla/server/cli';
 import type { Storage } from '@flotilla/server/project';
 import { type OpenProject, openProject } from '@flotilla/server/project';
 import { exitCodes } from '../exit-codes.ts';
@@ -48,10 +48,7 @@ export async function deploy(
 	if (image === '' && target !== 'systemd') {
 		throw new UsageError(`${target} needs --image, such as registry.example/shop:1.4.0.`);
 	}
-	const opened = await openProject(
-		path,
-		typedSettings({ config, trustedProxies: options.trustedProxies }),
-	);
+	const opened = await openProject(path, { config, trustedProxies: options.trustedProxies });
 	const release = releaseOf(opened, {
 		image,
 		storage,
@@ -93,8 +90,9 @@ function requireTrustedProxies({ trustedProxies }: Release): void {
 
 /** Imports the `mesh.ts` beside the configuration or the app, if there is one. */
 async function meshOf({ project, settings }: OpenProject): Promise<MeshPolicy | undefined> {
-	const folders = [project.directory, dirname(moduleOf(project, settings.app))];
-	const file = folders.map((directory) => join(directory, 'mesh.ts')).find(existsSync);
+	const source = appSourceOf(project, settings.app);
+	const directories = [project.directory, ...(typeof source === 'string' ? [dirname(source)] : [])];
+	const file = directories.map((directory) => join(directory, 'mesh.ts')).find(existsSync);
 	if (file === undefined) return undefined;
 	requireOwn(file);
 	return loadPolicy(file);

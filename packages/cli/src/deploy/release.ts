@@ -1,17 +1,16 @@
-import { isIP } from 'node:net';
-import { trustedProxiesOf } from '@flotilla/server/cli';
 import type { OpenProject } from '@flotilla/server/project';
 import {
 	checkSqlite,
+	registryOf as configuredRegistry,
 	groupOf,
 	type ProcessGroup,
 	type Refuse,
+	runLimitsOf,
 	type Storage,
 	serveOf,
 	WAYS_OUT,
 } from '@flotilla/server/project';
-import { fileRegistry, resolveLimits, shutdownTimeoutMs } from 'flotilla/run';
-import { UsageError } from '../usage-error.ts';
+import { resolveLimits, shutdownTimeoutMs } from 'flotilla/run';
 
 /** Everything that the files of a deployment are made from. It holds no secret. */
 export interface Release {
@@ -25,6 +24,8 @@ export interface Release {
 	readonly elsewhere: Readonly<Record<string, readonly object[]>>;
 	/** The addresses and subnets of the proxies in front of the gateway. They need no quotes. */
 	readonly trustedProxies: readonly string[];
+	/** How long a process may take to stop. It follows `limits.drainMs`. */
+	readonly stopSeconds: number;
 }
 
 /** The ports in a container. Each further worker takes the next `transport` and `operations` port. */
@@ -33,9 +34,6 @@ export const PORTS = { http: 8080, transport: 7400, members: 7500, operations: 9
 export const USER = 1000;
 const LAUNCHER = 'node_modules/flotilla/bin/flotilla.js';
 export const REGISTRY_FILE = '/etc/flotilla/registry.json';
-
-/** A stop waits for the requests at the gateway, then for calls, for deliveries, and for `stop` of the services. */
-export const STOP_SECONDS: number = shutdownTimeoutMs(resolveLimits()) / 1_000;
 
 /**
  * Checks the processes against the storage. Without `processes`, one kind of process runs the whole app.
@@ -46,7 +44,7 @@ export function releaseOf(
 	{ app, settings, groups: configured, refuse }: Omit<OpenProject, 'project'>,
 	given: Pick<Release, 'image' | 'arguments'> & { readonly storage: Storage | undefined },
 ): Release {
-	const { database, members, registry, cpus = 1 } = settings;
+	const { database, members, transport, mesh, cpus, trustedProxies = [] } = settings;
 	const embedded = members === undefined ? 'sqlite' : 'replicated';
 	const storage = given.storage ?? (database === undefined ? embedded : 'postgres');
 	if (storage !== 'postgres' && database !== undefined) {
@@ -60,9 +58,9 @@ export function releaseOf(
 	for (const group of groups) {
 		if (storage === 'sqlite') checkAlone(group, refuse);
 		if (storage === 'replicated') checkMembers(group, refuse);
-		else if ((registry ?? settings.mesh) === undefined) checkSharing(group, refuse);
+		else if ((transport?.registry ?? mesh?.url) === undefined) checkSharing(group, refuse);
 	}
-	const known = typeof registry === 'string' ? fileRegistry(registry) : registry;
+	const known = configuredRegistry(settings);
 	const elsewhere = app.external.map(({ name, version }) => [
 		name,
 		known?.instancesOf(`${name}@${version}`) ?? [],
@@ -73,17 +71,9 @@ export function releaseOf(
 		storage,
 		groups,
 		elsewhere: Object.fromEntries(elsewhere),
-		trustedProxies: trustedProxiesOf(settings).map(checkedProxy),
+		trustedProxies,
+		stopSeconds: Math.ceil(shutdownTimeoutMs(resolveLimits(runLimitsOf(settings))) / 1_000),
 	};
-}
-
-function checkedProxy(entry: string): string {
-	const [, address = '', bits = '0'] = /^([\da-f.:]+)(?:\/(\d+))?$/i.exec(entry) ?? [];
-	const version = isIP(address);
-	if (version !== 0 && Number(bits) <= (version === 4 ? 32 : 128)) return entry;
-	throw new UsageError(
-		`${JSON.stringify(entry)} in trustedProxies is no address or subnet, so nothing was written. Write one such as 10.0.0.0/8.`,
-	);
 }
 
 function checkAlone(group: ProcessGroup, refuse: Refuse): void {

@@ -1,5 +1,5 @@
 import type { Files } from './files.ts';
-import { commandOf, proxyVariables, type Release, STOP_SECONDS, secretsOf } from './release.ts';
+import { commandOf, proxyVariables, type Release, secretsOf } from './release.ts';
 
 /** Describes one unit. If the app has several processes, `flotilla up` supervises and scales them in it. */
 export function systemdFiles(release: Release): Files {
@@ -7,6 +7,8 @@ export function systemdFiles(release: Release): Files {
 	const instances = groups.reduce((sum, { max }) => sum + max, 0);
 	const line = (verb: 'run' | 'migrate' | 'up'): string =>
 		['/usr/bin/env', ...commandOf(release, verb)].join(' ');
+	// `flotilla up` stops the gateway first, and then the services.
+	const stopSeconds = release.stopSeconds * (instances === 1 ? 1 : 2);
 	const migrate = `ExecStartPre=${line('migrate')}\nTimeoutStartSec=1h\n`;
 	const proxies = Object.entries(proxyVariables(release)).map(
 		([name, value]) => ` ${name}=${value}`,
@@ -28,7 +30,7 @@ Restart=always
 RestartSec=1
 # Only the main process gets SIGTERM. It stops the others in order.
 KillMode=mixed
-TimeoutStopSec=${STOP_SECONDS}
+TimeoutStopSec=${stopSeconds}
 MemoryMax=${groups.reduce((sum, { max, memoryMiB }) => sum + max * memoryMiB, 0)}M
 DynamicUser=yes
 StateDirectory=${app}

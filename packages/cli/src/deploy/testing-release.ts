@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Settings } from '@flotilla/server/cli';
+import type { Settings } from '@flotilla/server';
 import { groupsOf, type Refuse, type Storage } from '@flotilla/server/project';
 import { type App, app, contract, service } from 'flotilla';
 import { type Release, releaseOf } from './release.ts';
@@ -24,6 +24,6 @@ export const APART: Readonly<Record<string, object>> = {
 /** Returns a release of an app; by default, of one with two databases and one service without. */
 export function releaseOn(storage: Storage, processes?: typeof APART, of: App = shop): Release {
 	const groups = processes && groupsOf(of, processes, refuse);
-	const opened = { app: of, settings: {} as Settings, groups, refuse };
+	const opened = { app: of, settings: { cpus: 1 } as Settings, groups, refuse };
 	return releaseOf(opened, { storage, image: 'registry.example/shop:1.4.0', arguments: [] });
 }

@@ -1,20 +1,20 @@
-import { addSettings, partSettings, typedSettings } from '@flotilla/server/cli';
+import { addFlags, flagsOf, partFlags } from '@flotilla/server/cli';
 import type { Command } from 'commander';
 
 /** `flotilla dev`: runs an app and restarts it after each change. */
 export function addDev(program: Command, programArguments: readonly string[]): void {
-	addSettings(
+	addFlags(
 		program
 			.command('dev')
 			.description('Runs an app and restarts it when one of its files changes')
 			.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts'),
-		partSettings,
+		(name) => !partFlags.includes(name),
 	)
 		.option('--json', 'JSON: one object with the addresses at each start; log lines as they are')
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string | undefined, options: { readonly json?: boolean }) => {
 			const { develop } = await import('./develop.ts');
-			const request = { path, typed: typedSettings(options), arguments: programArguments };
+			const request = { path, flags: flagsOf(options), arguments: programArguments };
 			process.exitCode = await develop(request, options.json ?? false);
 		});
 }

@@ -1,17 +1,16 @@
-import { projectOf, WatchedFiles } from '@flotilla/server/cli';
+import { addressLines, projectOf, WatchedFiles } from '@flotilla/server/cli';
 import { LogView } from 'flotilla/run';
 import { AppChild, type Ended } from '../process/child-process.ts';
-import { addressLines } from '../run/addresses.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint, paintError } from '../terminal/paint.ts';
 import { shownPath } from '../terminal/shown-path.ts';
-import type { DevMessage, DevRequest, RunningMessage } from './messages.ts';
+import { type DevMessage, type DevRequest, DRAIN_MS, type RunningMessage } from './messages.ts';
 
 /** How many of the changed files a message names. */
 const FILES_NAMED = 3;
 
-/** How long the app may take to stop before it is killed. */
-const STOP_MS = 5_000;
+/** How long after its `drainMs` the app is killed. Production waits longer, but here an endless loop is likely. */
+const CLOSE_MS = 3_000;
 
 /**
  * Runs an app in a child process, and restarts it after each change of a loaded file.
@@ -20,13 +19,13 @@ const STOP_MS = 5_000;
  * @throws {UsageError} No app was found.
  */
 export async function develop(request: DevRequest, json: boolean): Promise<number> {
-	projectOf(request.path, request.typed);
+	projectOf(request.path, request.flags);
 	using files = new WatchedFiles();
 	using interruption = new Interruption();
 	const stopped = interruption.requested();
 	const write = (text: string): void => void process.stderr.write(text);
 	const log = json ? undefined : new LogView(write);
-	let { typed } = request;
+	let { flags } = request;
 	let told: RunningMessage | undefined;
 	for (;;) {
 		const used = new Set<string>();
@@ -41,13 +40,13 @@ export async function develop(request: DevRequest, json: boolean): Promise<numbe
 			if (message.kind === 'program') return;
 			const { chosenPort } = message;
 			// Keeps the port, so that browsers and terminals need no new address after each change.
-			if (chosenPort !== undefined) typed = { ...typed, port: String(chosenPort) };
+			if (chosenPort !== undefined) flags = { ...flags, port: String(chosenPort) };
 			console.log(json ? jsonOf(message) : greeting(message, told));
 			told = message;
 		};
 		const child = new AppChild<DevMessage>({
 			entry: new URL('./child', import.meta.url),
-			request: { ...request, typed },
+			request: { ...request, flags },
 			onMessage,
 			onErrorOutput: (text) => (log === undefined ? write(text) : log.push(text)),
 		});
@@ -55,9 +54,10 @@ export async function develop(request: DevRequest, json: boolean): Promise<numbe
 		const ended = child.ended.then((how) => ({ how }));
 		const changes = files.changes();
 		const first = await Promise.race([ended, changes, stopped]);
-		if (typeof first === 'string') await child.stop(first, STOP_MS);
+		const stopMs = (told?.drainMs ?? DRAIN_MS) + CLOSE_MS;
+		if (typeof first === 'string') await child.stop(first, stopMs);
 		else if ('how' in first) tellEnd(first.how, isRunning);
-		else await child.stop('SIGTERM', STOP_MS);
+		else await child.stop('SIGTERM', stopMs);
 		log?.end();
 		if (isRunning) files.keepOnly(used);
 		const next = await Promise.race([stopped, changes]);

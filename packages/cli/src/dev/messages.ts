@@ -1,11 +1,13 @@
-import type { TypedSettings } from '@flotilla/server/cli';
-import type { GatewayAddresses } from '../run/addresses.ts';
+import type { Flags, GatewayAddresses } from '@flotilla/server/cli';
+
+/** The default of `limits.drainMs` in development, so that an open stream delays a restart only briefly. */
+export const DRAIN_MS = 2_000;
 
 /** The request to the child process, as JSON in its first argument. */
 export interface DevRequest {
 	/** The path as typed. */
 	readonly path: string | undefined;
-	readonly typed: TypedSettings;
+	readonly flags: Flags;
 	/** The arguments after `--`. */
 	readonly arguments: readonly string[];
 }
@@ -20,6 +22,7 @@ export interface RunningMessage extends GatewayAddresses {
 	readonly app: string;
 	readonly processId: number;
 	readonly data: string;
+	readonly drainMs: number;
 	/** A shell command that calls an operation of the app; absent if no operation is reachable. */
 	readonly call?: string;
 	/** Why there is no developer token. */

@@ -1,15 +1,27 @@
-import { projectOf } from '@flotilla/server/cli';
-import { runProject, startApp } from '@flotilla/server/project';
-import { withConsole } from '../console/serve.ts';
+import { lookup } from 'node:dns/promises';
+import { join } from 'node:path';
+import { credentials, type Verifier } from '@flotilla/gateway';
+import { serve } from '@flotilla/server';
+import {
+	DEVELOPER_TOKEN_FILE,
+	gatewayAddresses,
+	projectOf,
+	shownPath,
+	UsageError,
+} from '@flotilla/server/cli';
+import {
+	directoriesOf,
+	type LoadedProject,
+	runProject,
+	verifierOf,
+	writeRunning,
+} from '@flotilla/server/project';
+import type { Fleet } from 'flotilla/run';
+import { openConsoleOf } from '../console/serve.ts';
 import { extendLock } from '../contract/write-lock.ts';
-import { gatewayAddresses } from '../run/addresses.ts';
-import { UsageError } from '../usage-error.ts';
 import { callLine } from './call-line.ts';
 import { developer, isLoopback } from './developer.ts';
-import type { DevMessage, DevRequest } from './messages.ts';
-
-/** Limits how long an open stream delays the restart after a change. */
-const DRAIN_MS = 2_000;
+import { type DevMessage, type DevRequest, DRAIN_MS } from './messages.ts';
 
 /** Runs a project in this process, and accepts the developer token. */
 export async function runInDevelopment(
@@ -27,41 +39,65 @@ export async function runInDevelopment(
 }
 
 async function run(request: DevRequest, tell: (message: DevMessage) => void): Promise<void> {
-	const project = projectOf(request.path, request.typed);
 	await runProject({
-		project,
-		typed: request.typed,
+		project: projectOf(request.path, request.flags),
+		flags: request.flags,
 		arguments: request.arguments,
 		onProgram: () => tell({ kind: 'program' }),
-		start: async (app, settings, { id }) => {
-			extendLock(app, project.directory);
-			const running = await startApp(app, settings, {
-				project,
-				drainMs: DRAIN_MS,
-				verifier: async (fleet, data, host) =>
-					isLoopback(host) ? developer(fleet, data) : undefined,
-			});
-			const { fleet, gateway, data } = running;
-			if (gateway === undefined) {
-				await running[Symbol.asyncDispose]();
-				throw new UsageError(
-					'`flotilla dev` runs the whole app. To run a part, use `flotilla run`.',
-				);
-			}
-			const isOpen = isLoopback(gateway.address.host);
-			const call = await callLine(fleet.contracts, { data, isOpen });
-			tell({
-				kind: 'running',
-				...gatewayAddresses(gateway.url, fleet.contracts, settings),
-				consoleUrl: running.collector?.url,
-				app: app.name,
-				processId: id,
-				data,
-				...(call !== undefined && { call }),
-				...(!isOpen && { noDeveloper: `${settings.host} can be reached from other machines` }),
-				...(settings.port === 0 && { chosenPort: gateway.address.port }),
-			});
-			return withConsole(running, isOpen);
-		},
+		start: (loaded) => start(loaded, tell),
 	});
+}
+
+async function start(
+	{ app, settings }: LoadedProject,
+	tell: (message: DevMessage) => void,
+): Promise<AsyncDisposable> {
+	extendLock(app, settings.projectDir);
+	// The name of a host is resolved once, so that the developer token is decided for the address that is bound.
+	const { address: host } = await lookup(settings.host).catch(() => ({ address: settings.host }));
+	const isLocal = isLoopback(host);
+	const { dataDir: data } = directoriesOf(app, settings);
+	const verifier = async (fleet: Fleet): Promise<Verifier> => {
+		const [own, configured] = [await developer(fleet, data), await verifierOf(settings, fleet)];
+		return configured === undefined ? own : credentials(own, configured);
+	};
+	const tokenFile = shownPath(join(data, DEVELOPER_TOKEN_FILE));
+	const hint = `In development, a token for all operations is in the file ${tokenFile}.`;
+	const description = [settings.description, hint].filter(Boolean).join('\n\n');
+	await using opened = new AsyncDisposableStack();
+	// A change of the file restarts this process, so the server need not watch it.
+	const server = opened.use(
+		await serve(
+			{
+				telemetry: 'local',
+				...settings,
+				app,
+				host,
+				cpus: 1,
+				limits: { drainMs: DRAIN_MS, ...settings.limits },
+				...(isLocal && { auth: { verifier }, description }),
+			},
+			{ environment: {} },
+		),
+	);
+	const { fleet, gateway, collector } = server;
+	if (gateway === undefined) {
+		throw new UsageError('`flotilla dev` runs the whole app. To run a part, use `flotilla run`.');
+	}
+	opened.use(openConsoleOf(server, isLocal));
+	await writeRunning(fleet, data, { url: gateway.url, hasDeveloper: isLocal });
+	const call = await callLine(fleet.contracts, { data, isOpen: isLocal });
+	tell({
+		kind: 'running',
+		...gatewayAddresses(gateway.url, fleet.contracts, settings),
+		consoleUrl: collector?.url,
+		app: app.name,
+		processId: process.pid,
+		data,
+		drainMs: fleet.limits.drainMs,
+		...(call !== undefined && { call }),
+		...(!isLocal && { noDeveloper: `${settings.host} can be reached from other machines` }),
+		...(settings.port === 0 && { chosenPort: gateway.address.port }),
+	});
+	return opened.move();
 }

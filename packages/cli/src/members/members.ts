@@ -1,10 +1,4 @@
-import {
-	configNamed,
-	type Project,
-	projectOf,
-	type TypedSettings,
-	typedSettings,
-} from '@flotilla/server/cli';
+import { configNamed, type Flags, flagsOf, type Project, projectOf } from '@flotilla/server/cli';
 import { readSettings } from '@flotilla/server/project';
 import { type AdminClient, adminClient, allPages, MembersAdmin } from 'flotilla/admin';
 import { nodeHost, withToken } from 'flotilla/engine';
@@ -108,13 +102,13 @@ function show(members: readonly MemberState[], { json }: Options): number {
 }
 
 async function accessOf(options: Options): Promise<GroupAccess> {
-	const typed = typedSettings(options);
+	const typed = flagsOf(options);
 	const project = projectOrNone(typed);
 	const {
 		members,
-		fleetToken,
-		mesh,
-		data,
+		transport: { token: fleetToken } = {},
+		mesh: { url: mesh } = {},
+		dataDir: data,
 		app = project.usualModule,
 	} = await readSettings(project, typed);
 	if (members === undefined)
@@ -130,14 +124,12 @@ async function accessOf(options: Options): Promise<GroupAccess> {
 	if (fleetToken !== undefined) return { ...access, token: fleetToken };
 	if (app === undefined)
 		throw new UsageError('Set FLOTILLA_FLEET_TOKEN, or run this in the folder of the app.');
-	return {
-		...access,
-		token: (await withToken({}, access.host, (await findContracts(app)).name))?.token,
-	};
+	const { name } = typeof app === 'string' ? await findContracts(app) : app;
+	return { ...access, token: (await withToken({}, access.host, name))?.token };
 }
 
 /** An operator needs no copy of the app. */
-function projectOrNone(typed: TypedSettings): Project {
+function projectOrNone(typed: Flags): Project {
 	try {
 		return projectOf(undefined, typed);
 	} catch (error) {

@@ -15,6 +15,11 @@ export const PLATFORM: readonly string[] = [
 	'@flotilla/simulator',
 ];
 
+/** The packages of the platform that production does not install. The last two come as tarballs beside the others. */
+const FOR_DEVELOPMENT = ['cli', 'simulator', 'checkers', 'console'].map(
+	(name) => `@flotilla/${name}`,
+);
+
 /** The package that connects to PostgreSQL. */
 export const POSTGRES = '@flotilla/postgres';
 
@@ -49,7 +54,9 @@ const SCRIPTS = {
 
 /** The package.json of a new project. */
 export function manifestText({ name, platform, bringsNode }: ManifestParts): string {
-	const dependencies = { ...platform, ...OTHERS.dependencies };
+	const { production = [], development = [] } = Object.groupBy(Object.entries(platform), ([one]) =>
+		FOR_DEVELOPMENT.includes(one) ? 'development' : 'production',
+	);
 	const manifest = {
 		name,
 		version: '0.1.0',
@@ -57,8 +64,8 @@ export function manifestText({ name, platform, bringsNode }: ManifestParts): str
 		type: 'module',
 		engines: { node: '>=24' },
 		scripts: SCRIPTS,
-		dependencies: sorted(dependencies),
-		devDependencies: sorted(OTHERS.devDependencies),
+		dependencies: sorted({ ...Object.fromEntries(production), ...OTHERS.dependencies }),
+		devDependencies: sorted({ ...Object.fromEntries(development), ...OTHERS.devDependencies }),
 		...(bringsNode && { optionalDependencies: OTHERS.node }),
 	};
 	return `${JSON.stringify(manifest, null, '\t')}\n`;

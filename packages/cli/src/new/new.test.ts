@@ -96,6 +96,13 @@ test('a Node is brought only where there is none', () => {
 	assert.equal(read(true).name, 'orders');
 });
 
+test('production installs the server, and neither the command line nor the simulator', () => {
+	const platform = Object.fromEntries(PLATFORM.map((name) => [name, '0.1.0']));
+	const manifest = JSON.parse(manifestText({ name: 'orders', platform, bringsNode: false }));
+	assert.deepEqual(Object.keys(manifest.dependencies), ['@flotilla/server', 'flotilla', 'zod']);
+	assert.equal(manifest.devDependencies['@flotilla/cli'], '0.1.0');
+});
+
 test('a project on PostgreSQL names its server and says how to start one', () => {
 	const files = projectFiles('a', { hasVendor: true, database: 'postgres' });
 	const config = files.get('flotilla.config.ts') ?? '';

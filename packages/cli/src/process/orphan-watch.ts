@@ -1,8 +1,5 @@
 import { Worker } from 'node:worker_threads';
 
-/** How long the process may take to stop gracefully after its parent is gone. */
-const ORPHAN_MS = 3_000;
-
 /** Runs in its own thread, because an endless loop in the app would block it otherwise. */
 const WATCH = `
 	const { workerData } = require('node:worker_threads');
@@ -13,11 +10,15 @@ const WATCH = `
 	}, 500);
 `;
 
-/** Stops this process after its parent has ended, even if the parent was killed. */
-export function endAfterParent(): void {
+/**
+ * Stops this process after its parent has ended, even if the parent was killed.
+ *
+ * @param orphanMs How long it may then take to stop gracefully.
+ */
+export function endAfterParent(orphanMs = 3_000): void {
 	process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'));
 	// The channel must not keep a process alive that has finished.
 	process.channel?.unref();
-	const workerData = { parent: process.ppid, orphanMs: ORPHAN_MS };
+	const workerData = { parent: process.ppid, orphanMs };
 	new Worker(WATCH, { eval: true, execArgv: [], workerData }).unref();
 }

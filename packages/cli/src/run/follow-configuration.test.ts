@@ -27,8 +27,9 @@ test('a changed configuration takes over without a restart, and a wrong one is r
 		for (const [text, reason] of [
 			['export default {', /cannot be read/],
 			['', /object/],
-			[saying('two', "trustedProxies: ['nobody']"), /'nobody' in trustedProxies/],
-			[saying('two', "zone: 'b'"), /zone needs a restart/],
+			[saying('two', "trustedProxies: ['nobody']"), /'trustedProxies.0' in .* expected an address/],
+			[saying('two', "transport: { zone: 'b' }"), /transport.zone needs a restart/],
+			[saying('two', 'limits: { drainMs: 1 }'), /limits.drainMs needs a restart/],
 			[saying('two', 'middleware: () => {}'), /of middleware needs a restart/],
 			[undefined, /There is no file/],
 		] as const) {

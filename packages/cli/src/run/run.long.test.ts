@@ -86,7 +86,7 @@ test('the file names the app and who may call, the environment and arguments ove
 			export default {
 				app: './other/greeter.ts',
 				port: 1,
-				data: 'data of the file',
+				dataDir: 'data of the file',
 				logLevel: 'warn',
 				auth: {
 					verifier: async (fleet) => {
@@ -127,7 +127,7 @@ test('whatever keeps an app from starting is one line and exit code 1, and nothi
 		server.close();
 		refused(
 			await run('--port', '-1', '--operations=:1', '--log-level=loud', '--database=mysql://x'),
-			/^FLOTILLA_CONFIGURATION: .*--port: .*--database: .*--log-level: .*--operations: /,
+			/^FLOTILLA_CONFIGURATION: .*--database: .*--port: .*--operations: .*--log-level: /,
 		);
 		refused(
 			await ended(startWith({ cwd: directory, variables: { FLOTILLA_PROT: '1' } }, 'run')),
@@ -172,12 +172,13 @@ test('the file may set every option of PostgreSQL', async () => {
 test('a configuration that is wrong is told with its file, all of it at once', async () => {
 	const files = {
 		'app.ts': GREETER,
-		'flotilla.config.ts': "export default { prot: 1, auth: 'me', pages: [{ at: 'x' }], data: 7 };",
+		'flotilla.config.ts':
+			"export default { prot: 1, auth: 'me', pages: [{ at: 'x' }], dataDir: 7 };",
 	};
 	await inFolder(files, async (directory) => {
 		const wrong = await flotilla(directory, 'run');
-		refused(wrong, /^FLOTILLA_CONFIGURATION: .*'prot' .* Did you mean port\?/);
-		for (const key of ['auth', 'pages', 'data']) {
+		refused(wrong, /^FLOTILLA_CONFIGURATION: .*'prot' .* Did you mean 'port'\?/);
+		for (const key of ['auth', 'pages.0.at', 'dataDir']) {
 			assert.ok(wrong.stderr.includes(`'${key}' in `), key);
 		}
 	});
@@ -189,8 +190,17 @@ test('a configuration that is wrong is told with its file, all of it at once', a
 		refused(await flotilla(directory, 'run'), /'policies' names 'greter', .* 'greeter'\?/);
 	});
 	await inFolder(policies('{ greeter: { concurrency: 0 } }'), async (directory) => {
-		refused(await flotilla(directory, 'run'), /'policies\.greeter\.concurrency' is 0/);
+		refused(
+			await flotilla(directory, 'run'),
+			/'policies\.greeter\.concurrency' in .*: expected a positive/,
+		);
 	});
+	await inFolder(
+		{ 'flotilla.config.ts': '\nexport default {\n\tport: ,\n};' },
+		async (directory) => {
+			refused(await flotilla(directory, 'run'), /cannot be read: .* \(line 3\)\./);
+		},
+	);
 	await inFolder(
 		{ 'flotilla.config.ts': '\nexport default {\n\tport: ,\n};' },
 		async (directory) => {

@@ -31,7 +31,7 @@ export class JsonLines implements View {
 	}
 
 	found(finding: BatchFinding): void {
-		const saved = this.#request.saves ? saveFinding(finding, this.#typed) : undefined;
+		const saved = this.#request.saves ? saveFinding(finding, this.#request) : undefined;
 		if (saved !== undefined) this.#saved.set(finding, saved);
 	}
 

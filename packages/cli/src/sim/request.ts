@@ -7,6 +7,7 @@ import {
 	replayOptionsOf,
 	selectFaults,
 } from '@flotilla/simulator';
+import type { Limits } from 'flotilla/run';
 import { UsageError } from '../usage-error.ts';
 import { findSimulations } from './simulation-files.ts';
 
@@ -45,8 +46,15 @@ const TRACE_ENTRIES = 500_000;
 /** Small enough to type, large enough to be new. */
 const RANDOM_MAX = 2 ** 31;
 
-/** @throws {UsageError} Options contradict each other, or name something that does not exist. */
-export function requestOf(path: string, typed: SimArguments): SimRequest {
+/**
+ * @param limits The configured limits. A saved finding has its own.
+ * @throws {UsageError} Options contradict each other, or name something that does not exist.
+ */
+export function requestOf(
+	path: string,
+	typed: SimArguments,
+	limits: Partial<Limits> = {},
+): SimRequest {
 	const { files, regression } = findSimulations(path);
 	const { trace = false, json = false, simulation, jobs, shrinkAttempts } = typed;
 	const seeds = regression === undefined ? seedsOf(typed) : [regression.seed];
@@ -64,7 +72,10 @@ export function requestOf(path: string, typed: SimArguments): SimRequest {
 		batch: {
 			files,
 			seeds,
-			options: runOptionsOf(typed, regression),
+			options: {
+				...(regression === undefined && Object.keys(limits).length > 0 && { limits }),
+				...runOptionsOf(typed, regression),
+			},
 			// With an explicit seed only that seed runs.
 			regressions: typed.seed === undefined && regression === undefined,
 			...(simulations !== undefined && { simulations }),

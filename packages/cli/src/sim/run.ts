@@ -1,3 +1,5 @@
+import { projectAround } from '@flotilla/server/cli';
+import { readSettings, runLimitsOf } from '@flotilla/server/project';
 import { type BatchResult, runBatch } from '@flotilla/simulator';
 import { isFlotillaError } from 'flotilla';
 import { exitCodes } from '../exit-codes.ts';
@@ -23,7 +25,8 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 		return runCores(typed.cores, typed);
 	}
 	if (typed.svg) throw new UsageError('--svg draws a run of cores: add --cores raft.');
-	const request = requestOf(path, typed);
+	const limits = runLimitsOf(await readSettings(projectAround(path), {}));
+	const request = requestOf(path, typed, limits);
 	const view = viewOf(request, typed);
 	using interruption = new Interruption();
 	try {

@@ -9,7 +9,7 @@ import {
 	toSvg,
 } from '@flotilla/simulator';
 import { shownPath } from '../terminal/shown-path.ts';
-import type { SimArguments } from './request.ts';
+import type { SimRequest } from './request.ts';
 
 /** The files of a finding, with paths relative to the current folder. */
 export interface SavedFinding {
@@ -23,13 +23,14 @@ const FOLDER = '.flotilla/findings';
 /** Saves a finding; `undefined` if it is saved already or could not be shrunk. */
 export function saveFinding(
 	finding: BatchFinding,
-	{ for: forMs }: SimArguments,
+	{ batch: { options: { forMs, limits } = {} } }: SimRequest,
 ): SavedFinding | undefined {
 	const { simulation, investigated, regression } = finding;
 	if (investigated === undefined || regression !== undefined) return undefined;
 	const beside = fileURLToPath(new URL('regressions/', simulation.file));
 	const path = saveRegression(beside, simulation.name, investigated, {
 		...(forMs !== undefined && { forMs }),
+		...(limits !== undefined && { limits }),
 	});
 	const sequence = sequenceOf(investigated);
 	mkdirSync(FOLDER, { recursive: true });

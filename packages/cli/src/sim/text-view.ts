@@ -62,7 +62,7 @@ export class TextView implements View {
 
 	found(finding: BatchFinding): void {
 		this.#shrinking = '';
-		const saved = this.#request.saves ? saveFinding(finding, this.#typed) : undefined;
+		const saved = this.#request.saves ? saveFinding(finding, this.#request) : undefined;
 		this.#progress.around(() => console.log(`\n${this.#textOf(finding, saved)}`));
 	}
 

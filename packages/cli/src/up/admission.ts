@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Settings } from '@flotilla/server/cli';
+import type { Settings } from '@flotilla/server';
 import { isOwn } from '@flotilla/server/cli';
 import { adviseOn } from '@flotilla/server/project';
 import { type App, FlotillaError, isFlotillaError } from 'flotilla';
@@ -15,9 +15,9 @@ import { checkData, checkOptions, type RunOptions, staticRegistry } from 'flotil
  */
 export async function admitFleet(app: App, settings: Settings, directory: string): Promise<void> {
 	const { host, port, policies = {}, settings: ofServices = {} } = settings;
-	if (settings.mesh !== undefined) {
+	if (settings.mesh?.url !== undefined) {
 		const message =
-			'`flotilla up` cannot join a mesh, because each process needs its own join token. Start each with `flotilla run --serve`, or remove the setting `mesh` (FLOTILLA_MESH).';
+			'`flotilla up` cannot join a mesh, because each process needs its own join token. Start each with `flotilla run --serve`, or remove the setting `mesh.url` (FLOTILLA_MESH).';
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
 	const { network, disk } = nodeHost();

@@ -1,40 +1,27 @@
 // A process of `flotilla up`.
 
-import { projectOf } from '@flotilla/server/cli';
-import { runProject, startInstances } from '@flotilla/server/project';
+import { gatewayAddresses, projectOf } from '@flotilla/server/cli';
+import { runProject } from '@flotilla/server/project';
 import { endAfterParent } from '../process/orphan-watch.ts';
-import { gatewayAddresses } from '../run/addresses.ts';
 import { callDelay } from './call-delay.ts';
 import type { MemberMessage, MemberRequest } from './messages.ts';
 import { NetworkCut } from './network-cut.ts';
 
-const {
-	path,
-	typed,
-	appDir,
-	sharesPort = false,
-} = JSON.parse(process.argv[2] ?? '') as MemberRequest;
-endAfterParent();
+const { path, flags, defaults, stopMs } = JSON.parse(process.argv[2] ?? '') as MemberRequest;
+endAfterParent(stopMs);
 const cut = new NetworkCut();
-const project = projectOf(path, typed);
 await runProject({
-	project,
-	typed,
+	project: projectOf(path, flags),
+	flags,
 	arguments: [],
-	start: async (app, settings) => {
-		const features = [...app.features, cut.feature, callDelay];
-		const running = await startInstances({ ...app, features }, settings, {
-			project,
-			typed,
-			appDir,
-			sharesPort,
-		});
-		const { gateway, fleet, addresses } = running;
+	start: async ({ settings, serve }) => {
+		const server = await serve(defaults, [cut.feature, callDelay]);
+		const { gateway, fleet, addresses } = server;
 		const message: MemberMessage = {
 			addresses,
 			...(gateway && { gateway: gatewayAddresses(gateway.url, fleet.contracts, settings) }),
 		};
 		if (process.connected) process.send?.(message);
-		return running;
+		return server;
 	},
 });

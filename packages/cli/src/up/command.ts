@@ -1,4 +1,4 @@
-import { addSettings, partSettings, typedSettings } from '@flotilla/server/cli';
+import { addFlags, flagsOf, partFlags } from '@flotilla/server/cli';
 import type { Command } from 'commander';
 
 interface UpOptions extends Readonly<Record<string, unknown>> {
@@ -9,12 +9,12 @@ interface UpOptions extends Readonly<Record<string, unknown>> {
 
 /** `flotilla up`: runs each service of an app in its own processes. */
 export function addUp(program: Command): void {
-	addSettings(
+	addFlags(
 		program
 			.command('up')
 			.description('Runs each service in a process of its own, and the gateway in front')
 			.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts'),
-		partSettings,
+		(name) => !partFlags.includes(name),
 	)
 		.option(
 			'--instances <COUNTS>',
@@ -26,12 +26,12 @@ export function addUp(program: Command): void {
 		.action(async (path: string | undefined, options: UpOptions) => {
 			if (options.restart !== undefined) {
 				const { restart } = await import('./restart.ts');
-				await restart(options.restart, { path, typed: typedSettings(options) });
+				await restart(options.restart, { path, flags: flagsOf(options) });
 				return;
 			}
 			const { up } = await import('./up.ts');
 			const { instances, json = false } = options;
-			process.exit(await up({ path, typed: typedSettings(options), instances, json }));
+			process.exit(await up({ path, flags: flagsOf(options), instances, json }));
 		});
 }
 

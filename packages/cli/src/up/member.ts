@@ -7,9 +7,6 @@ import { Restarts } from './restarts.ts';
 /** How many of its last lines are repeated when a process is given up. */
 const LINES_KEPT = 20;
 
-/** Longer than a gateway or a service waits for the calls in progress. */
-const STOP_MS = 15_000;
-
 export interface MemberOptions {
 	readonly name: string;
 	/** Returns what it is to run, each time. */
@@ -60,7 +57,7 @@ export class Member {
 	/** Lets running calls end, and ends the process. */
 	async stop(): Promise<void> {
 		this.#stopped.abort();
-		await this.#child?.stop('SIGTERM', STOP_MS);
+		await this.#child?.stop('SIGTERM', this.#options.request().stopMs);
 	}
 
 	kill(): void {

@@ -1,16 +1,15 @@
-import type { TypedSettings } from '@flotilla/server/cli';
+import type { Config } from '@flotilla/server';
+import type { Flags, GatewayAddresses } from '@flotilla/server/cli';
 import type { Address } from 'flotilla/run';
-import type { GatewayAddresses } from '../run/addresses.ts';
 
 /** The request to a process of `flotilla up`, as JSON in its first argument. */
 export interface MemberRequest {
 	/** The path as typed. */
 	readonly path: string | undefined;
-	readonly typed: TypedSettings;
-	/** The data directory of the whole app. */
-	readonly appDir: string;
-	/** Whether other gateways listen on the same port. */
-	readonly sharesPort?: boolean;
+	readonly flags: Flags;
+	readonly defaults: Pick<Config, 'appDir' | 'reusePort'>;
+	/** How long the process may take to stop before it is killed. */
+	readonly stopMs: number;
 }
 
 /** Tells that a process runs. */

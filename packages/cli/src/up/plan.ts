@@ -1,11 +1,6 @@
+import { INSTANCES_MAX } from '@flotilla/server/cli';
 import type { OpenProject } from '@flotilla/server/project';
-import {
-	CAN_SHARE_PORTS,
-	checkSqlite,
-	groupOf,
-	INSTANCES_MAX,
-	type ProcessGroup,
-} from '@flotilla/server/project';
+import { CAN_SHARE_PORTS, checkSqlite, groupOf, type ProcessGroup } from '@flotilla/server/project';
 import { nearest } from 'flotilla/gateway';
 import { UsageError } from '../usage-error.ts';
 

@@ -12,10 +12,10 @@ import type { MemberRequest } from './messages.ts';
  */
 export async function restart(
 	service: string,
-	{ path, typed }: Pick<MemberRequest, 'path' | 'typed'>,
+	{ path, flags }: Pick<MemberRequest, 'path' | 'flags'>,
 ): Promise<void> {
-	const { data } = await readSettings(projectOf(path, typed), typed);
-	for (const one of await processesOf(service, data)) {
+	const { dataDir } = await readSettings(projectOf(path, flags), flags);
+	for (const one of await processesOf(service, dataDir)) {
 		const successor = await replace(one, 'SIGTERM');
 		console.log(`${service}: process ${successor} has replaced ${one.processId}`);
 	}

@@ -12,7 +12,7 @@ const BESIDE = {
 	'app.ts': PROCESSES.replace('\n]);', "\n], { external: [contract('words', { version: 1 })] });"),
 	'flotilla.config.ts': `
 		import { staticRegistry } from 'flotilla/run';
-		export default { registry: staticRegistry({ words: [{ host: '127.0.0.1', port: 9 }] }) };`,
+		export default { transport: { registry: staticRegistry({ words: [{ host: '127.0.0.1', port: 9 }] }) } };`,
 };
 
 for (const [how, files] of [

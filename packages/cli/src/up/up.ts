@@ -1,18 +1,23 @@
 import { join } from 'node:path';
-import type { TypedSettings } from '@flotilla/server/cli';
+import type { Collector } from '@flotilla/opentelemetry/collector';
+import type { Settings } from '@flotilla/server';
+import type { Flags } from '@flotilla/server/cli';
+import { addressLines, type GatewayAddresses } from '@flotilla/server/cli';
 import {
 	appDirOf,
-	databasesOf,
-	fleetCollector,
+	databaseOf,
 	openProject,
+	runId,
+	runLimitsOf,
 	serveOf,
+	telemetryFolder,
 } from '@flotilla/server/project';
 import type { App } from 'flotilla';
-import { serveConsole } from '../console/serve.ts';
+import { resolveLimits, shutdownTimeoutMs } from 'flotilla/run';
+import { serveConsole, warn } from '../console/serve.ts';
 import { isLoopback } from '../dev/developer.ts';
 import { faults } from '../drill/faults.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { addressLines, type GatewayAddresses } from '../run/addresses.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
 import { admitData, admitFleet } from './admission.ts';
@@ -24,7 +29,7 @@ import { RegistryFile } from './registry-file.ts';
 
 export interface UpRequest {
 	readonly path: string | undefined;
-	readonly typed: TypedSettings;
+	readonly flags: Flags;
 	/** `products=3,orders=2` */
 	readonly instances: string | undefined;
 	readonly json: boolean;
@@ -36,30 +41,33 @@ export interface UpRequest {
  * @returns The exit code, after a signal to stop.
  * @throws {UsageError} There is no such app, or the instances are impossible. Nothing was started.
  */
-export async function up({ path, typed, instances, json }: UpRequest): Promise<number> {
-	const opened = await openProject(path, typed);
+export async function up({ path, flags, instances, json }: UpRequest): Promise<number> {
+	const opened = await openProject(path, flags);
 	const { project, settings, app } = opened;
 	const plan = planOf(opened, instances, settings.database !== undefined);
 	const root = join(project.directory, '.flotilla');
-	const appDir = appDirOf(app, settings, project);
+	const appDir = appDirOf(app, settings);
 	// Refuses a malformed URL, and connects to nothing.
-	const databases = await databasesOf(app, settings, project);
-	await admitFleet(app, settings, settings.data ?? root);
+	const databases = await databaseOf(app, settings);
+	await admitFleet(app, settings, settings.dataDir ?? root);
 	await admitData(app, appDir, databases);
 	using interruption = new Interruption();
 	// On a database server, processes that others start can join. A configured registry then lists only the services
 	// of other programs, if there are any.
 	const hasRegistry =
-		settings.database !== undefined && (settings.registry === undefined || app.external.length > 0);
+		settings.database !== undefined &&
+		(settings.transport?.registry === undefined || app.external.length > 0);
 	using registry = hasRegistry
 		? undefined
-		: new RegistryFile(join(settings.data ?? root, `${app.name}.instances.json`), {
+		: new RegistryFile(join(settings.dataDir ?? root, `${app.name}.instances.json`), {
 				services: app.external.map(({ name, version }) => `${name}@${version}`),
-				registry: settings.registry,
+				registry: settings.transport?.registry,
 			});
 	const dataOf = ({ name }: Planned): string =>
-		settings.data === undefined ? join(root, `${app.name}-${name}`) : join(settings.data, name);
-	const fleetData = settings.data ?? join(root, `${app.name}.fleet`);
+		settings.dataDir === undefined
+			? join(root, `${app.name}-${name}`)
+			: join(settings.dataDir, name);
+	const fleetData = settings.dataDir ?? join(root, `${app.name}.fleet`);
 	await using collector = await fleetCollector(settings, fleetData);
 	await using served =
 		collector &&
@@ -68,9 +76,10 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 			processes: plan.map(dataOf),
 			isDevelopment: isLoopback(settings.host),
 			injectFault: ({ kind, forMs, signal, ...victim }) =>
-				faults[kind]([{ ...victim, fleet: settings.data ?? root }], forMs, signal),
+				faults[kind]([{ ...victim, fleet: settings.dataDir ?? root }], forMs, signal),
 		});
-	const telemetry = settings.telemetry ?? collector?.url ?? 'off';
+	const telemetry = isLocal(settings) ? (collector?.url ?? 'off') : flags.telemetry;
+	const stopMs = shutdownTimeoutMs(resolveLimits(runLimitsOf(settings)));
 	const always = plan.filter(({ isSpare }) => !isSpare);
 	const gateways = always.filter(({ group }) => group.hasGateway);
 	const [firstGateway, ...otherGateways] = gateways as [Planned, ...Planned[]];
@@ -95,12 +104,12 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 			const own = { serve: serveOf(group), cpus: `${group.cpus}`, data: dataOf(planned) };
 			// With port 0, clients keep the address that the first process of the gateway got.
 			const url = started.get(firstGateway)?.gateway?.url;
-			const port = (url && new URL(url).port) || typed.port;
+			const port = (url && new URL(url).port) || flags.port;
 			return {
 				path,
-				appDir,
-				sharesPort: group.max > 1,
-				typed: { ...typed, ...own, port, telemetry, registry: registry?.path ?? typed.registry },
+				defaults: { appDir, ...(group.max > 1 && { reusePort: true }) },
+				stopMs,
+				flags: { ...flags, ...own, port, telemetry, registry: registry?.path ?? flags.registry },
 			};
 		},
 		onRunning: (planned, message) => {
@@ -137,6 +146,26 @@ export async function up({ path, typed, instances, json }: UpRequest): Promise<n
 	await Promise.all([services, gateway]);
 	// Without a request to stop, all processes stay down.
 	return interruption.signal.aborted ? interruption.endCode : exitCodes.found;
+}
+
+function isLocal({ telemetry = 'local' }: Settings): boolean {
+	return telemetry === 'local';
+}
+
+/** Opens one collector for all processes, unless their telemetry goes elsewhere. */
+async function fleetCollector(settings: Settings, data: string): Promise<Collector | undefined> {
+	runId();
+	if (!isLocal(settings)) return undefined;
+	const { openCollector } = await import('@flotilla/opentelemetry/collector');
+	const options = {
+		directory: telemetryFolder(data),
+		orFreePort: true,
+		webhook: settings.alertWebhook,
+		warn,
+	};
+	return openCollector(options).catch(
+		({ message }: Error) => void warn(`Telemetry is not kept: ${message}`),
+	);
 }
 
 interface Greeting {

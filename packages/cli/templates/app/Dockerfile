@@ -5,6 +5,7 @@ FROM $BASE AS packages
 WORKDIR /app
 COPY package.json package-lock.json ./
 COPY vendor ./vendor
+# Leaves out @flotilla/cli and the simulator. `flotilla run` and `migrate` are in @flotilla/server.
 RUN npm ci --omit=dev
 # The base has a Node already. The one that npm may have brought takes 150 MB.
 RUN rm -rf node_modules/node-linux-* node_modules/.bin/node
@@ -19,7 +20,7 @@ RUN mkdir /data .cache && chown 1000:1000 /data .cache
 # A number, so that Kubernetes can tell that it is not root.
 USER 1000:1000
 # Compiles the app now instead of at each start. Its modules may fail here, without their secrets.
-RUN node -e "Promise.allSettled(['./src/app.ts', './flotilla.config.ts', 'flotilla/run', '@flotilla/cli', '@flotilla/gateway'].map((name) => import(name))).then(() => process.exit())"
+RUN node -e "Promise.allSettled(['./src/app.ts', './flotilla.config.ts', '@flotilla/server', '@flotilla/server/cli', '@flotilla/gateway'].map((name) => import(name))).then(() => process.exit())"
 # A process writes only here and to /tmp, so the rest may be read-only.
 VOLUME /data
 EXPOSE 8080

@@ -546,10 +546,11 @@ export const errorTable = {
 		remedy: 'Install the version that the message names, or a newer one.',
 	},
 	FLOTILLA_COMMANDS_MISSING: {
-		when: 'A command was started, but the package `@flotilla/cli` is not installed.',
+		when: 'A command was started, but neither `@flotilla/cli` nor `@flotilla/server` is installed.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Run `npm install --save-dev @flotilla/cli`.',
+		remedy:
+			'Run `npm install @flotilla/server`, and for development `npm install --save-dev @flotilla/cli`.',
 	},
 	FLOTILLA_HISTORY_UNREADABLE: {
 		when: 'A history of operations cannot be checked: it is unreadable or contradicts itself.',

@@ -9,7 +9,7 @@ export function nearest(name: string, candidates: readonly string[]): string | u
 }
 
 /** The number of letters to insert, delete or replace to turn one text into the other. */
-function editDistance(from: string, to: string): number {
+export function editDistance(from: string, to: string): number {
 	let row = Array.from({ length: to.length + 1 }, (_, column) => column);
 	for (let index = 0; index < from.length; index++) {
 		const next = [index + 1];

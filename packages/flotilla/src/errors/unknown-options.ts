@@ -23,3 +23,23 @@ export function rejectUnknownOptions<Options extends object>(
 	const message = `'${path}' has no option '${unknown}'. Did you mean '${nearest(unknown, Object.keys(known))}'?`;
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }
+
+/** The number of problems in one message. */
+const PROBLEMS_MAX = 20;
+
+/**
+ * Reports the problems of a configuration in one error, if there are any.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, with the problems in `details.problems`.
+ */
+export function rejectProblems(problems: readonly string[]): void {
+	if (problems.length === 0) return;
+	const listed = problems.slice(0, PROBLEMS_MAX);
+	const left = problems.length - listed.length;
+	const rest = left === 0 ? '' : ` Problems not listed: ${left}.`;
+	throw new FlotillaError(
+		'FLOTILLA_CONFIGURATION',
+		`The configuration is invalid. ${listed.join(' ')}${rest}`,
+		{ details: { problems: listed } },
+	);
+}

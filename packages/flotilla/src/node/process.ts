@@ -1,8 +1,4 @@
 import { channel } from 'node:diagnostics_channel';
-import { existsSync, realpathSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { FlotillaError } from '../errors/flotilla-error.ts';
 import { endProcess } from './end-process.ts';
 import { onNpmStopped } from './npm-stop.ts';
 import { onStopSignal } from './stop-signals.ts';
@@ -73,47 +69,4 @@ export function thisProcess(): ProcessControl {
 		},
 		exit: endProcess,
 	};
-}
-
-/**
- * Makes a reader of configuration files: JavaScript or TypeScript modules that export the settings
- * by default.
- *
- * @param usual The default file, such as
- *   `new URL('../host/flotilla.config.ts', import.meta.url)`. It may be missing.
- * @param version A new text makes it run the file again, but not the modules that the file imports.
- */
-export function configurationFile(
-	usual: URL,
-	version?: string,
-): (path: string | undefined) => Promise<{ name: string; values: unknown } | undefined> {
-	return async (path) => {
-		const url = path === undefined ? usual : pathToFileURL(resolve(path));
-		const name = fileURLToPath(url);
-		if (!existsSync(url)) {
-			if (path === undefined) return undefined;
-			throw new FlotillaError('FLOTILLA_CONFIGURATION', `There is no file ${name}.`);
-		}
-		try {
-			// Node.js caches modules by their URL, and the targets of symbolic links.
-			const source =
-				version === undefined ? url.href : `${pathToFileURL(realpathSync(url))}?${version}`;
-			const module: { readonly default?: unknown } = await import(source);
-			return { name, values: module.default };
-		} catch (cause) {
-			const message = `${name} cannot be read: ${reasonOf(cause)}.`;
-			throw new FlotillaError('FLOTILLA_CONFIGURATION', message, { cause });
-		}
-	};
-}
-
-/**
- * Returns the reason with the line, which Node.js puts at the beginning of the stack of a syntax
- * error.
- */
-function reasonOf(cause: unknown): string {
-	if (!(cause instanceof Error)) return String(cause);
-	const [, line] = /^\S+:(\d+)\n/.exec(cause.stack ?? '') ?? [];
-	const message = cause.message.trim().replace(/\.$/, '');
-	return line === undefined ? message : `${message} (line ${line})`;
 }

@@ -20,10 +20,7 @@ import { runLimits } from './limits.ts';
  * @param start Must undo its work before it rejects. A program with nothing to close, such as one that
  *   prints its help, resolves with `undefined` and exits with 0.
  * @example
- * await main(async (process) => {
- *   const { data } = await configuration({ schema: Settings, prefix: 'SHOP_', ...process });
- *   return run(shop, { dataDir: data });
- * });
+ * await main(() => serve({ app: shop }));
  */
 export async function main(
 	start: (process: Process) => Promise<AsyncDisposable | undefined>,

@@ -1,48 +1,62 @@
-import { type Command, Option } from 'commander';
-import { optionName, settings } from './schema.ts';
+import type { Command } from 'commander';
+import { options } from './options.ts';
+import { leavesOf } from './value-types.ts';
 
-/** Settings by name, as typed; and `config`, the configuration file. */
-export type TypedSettings = Readonly<Record<string, string | undefined>>;
+/** Unvalidated command-line flags by their name in camel case: `{ logLevel: 'warn' }`. `config` names the file. */
+export type Flags = Readonly<Record<string, string | undefined>>;
 
-/** The settings that make a process run a part of an app. */
-export const partSettings = [
+/** The flags that make a process run a part of an app. */
+export const partFlags: readonly string[] = [
 	'member',
 	'members',
 	'protocol',
 	'serve',
-	'registry',
 	'listen',
+	'registry',
 	'zone',
 	'release',
 	'weight',
 	'mesh',
 	'cpus',
-] as const;
+];
 
-/** Adds an option for each setting that can be given on a command line, without some. */
-export function addSettings(command: Command, without: readonly string[] = []): Command {
-	for (const [name, setting] of Object.entries(settings)) {
-		const { placeholder, description, json, default: usual } = setting;
-		if (placeholder === undefined || without.includes(name)) continue;
-		const hint = usual === undefined ? '' : ` (default: ${usual})`;
-		const option = new Option(`--${optionName(name)} <${placeholder}>`, `${description}${hint}`);
-		// The settings are validated together with those of the file, so Commander must not check
-		// `choices`.
-		if (Array.isArray(json?.enum)) option.argChoices = json.enum;
+/** Returns the key of a flag in `Flags`: `logLevel` for `--log-level <LEVEL>`. */
+export function flagName(flag: string): string {
+	const [name = ''] = flag.replace(/^--/, '').toLowerCase().split(' ');
+	return name.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
+/**
+ * Adds the flags of the configuration, and `--config`, to a command of Commander. `serve` validates their values.
+ *
+ * @param isWanted Selects flags by their name in `Flags`.
+ */
+export function addFlags(command: Command, isWanted = (_name: string) => true): Command {
+	for (const { flag, description, type, default: value } of leavesOf(options).values()) {
+		if (!flag?.startsWith('--') || !isWanted(flagName(flag))) continue;
+		const hint = value === undefined ? '' : ` (default: ${value})`;
+		const option = command.createOption(flag, `${summaryOf(description)}${hint}`);
+		// `choices()` would reject a value before the other problems of the configuration are known.
+		if (type.choices !== undefined) option.argChoices = [...type.choices];
 		command.addOption(option);
 	}
-	return command.option('--config <FILE>', 'the configuration, instead of flotilla.config.ts');
+	return command.option('--config <FILE>', 'the configuration file, instead of flotilla.config.ts');
 }
 
-/** Returns the configuration file that the command line or the environment names. */
-export function configNamed(typed: TypedSettings): string | undefined {
-	return typed.config ?? process.env.FLOTILLA_CONFIG;
+/** Selects the flags of `addFlags` among the parsed options of a command. */
+export function flagsOf(parsed: object): Flags {
+	const flags = [...leavesOf(options).values()].flatMap(({ flag }) => flag ?? []);
+	const names = ['config', ...flags.map(flagName)];
+	return Object.fromEntries(Object.entries(parsed).filter(([name]) => names.includes(name)));
 }
 
-/** Selects the settings among the options of a command. */
-export function typedSettings(options: Readonly<Record<string, unknown>>): TypedSettings {
-	const names = ['config', ...Object.keys(settings)];
-	return Object.fromEntries(
-		names.flatMap((name) => (typeof options[name] === 'string' ? [[name, options[name]]] : [])),
-	);
+/** Returns the configuration file that a flag or the environment names. */
+export function configNamed(flags: Flags, environment: Flags = process.env): string | undefined {
+	return flags.config ?? environment.FLOTILLA_CONFIG;
+}
+
+/** Returns the first sentence of a description as plain text, in the style of `--help`. */
+function summaryOf(description: string): string {
+	const [sentence = ''] = description.replaceAll(/\]\(.*?\)|[[`]/g, '').split(/\.(?: |$)/);
+	return sentence.replace(/^./, (letter) => letter.toLowerCase());
 }

@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import type { App, Contract, Service } from 'flotilla';
+import { type App, type Contract, FlotillaError, type Service } from 'flotilla';
 import { processChannel } from 'flotilla/run';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
@@ -15,12 +15,13 @@ export interface LoadOptions {
 
 /**
  * Imports a module that exports an app by default, or that starts a program with `main()` of
- * `flotilla/run`.
+ * `flotilla/run`. An app in place of the path is returned as it is.
  *
  * @returns The app; `undefined` for a program, which is then running.
  * @throws {UsageError} The module does neither. Errors of the module itself pass through.
  */
-export async function loadApp(path: string, options: LoadOptions): Promise<App | undefined> {
+export async function loadApp(path: string | App, options: LoadOptions): Promise<App | undefined> {
+	if (typeof path !== 'string') return path;
 	if (!existsSync(path)) throw new UsageError(`There is no module ${shownPath(path)}.`);
 	process.argv.splice(1, Number.POSITIVE_INFINITY, path, ...options.arguments);
 	const started = Promise.withResolvers<undefined>();
@@ -38,6 +39,17 @@ export async function loadApp(path: string, options: LoadOptions): Promise<App |
 	} finally {
 		unsubscribe(processChannel, onStart);
 	}
+}
+
+/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the module is missing, or its default export is no app. */
+export async function importApp(path: string): Promise<App> {
+	if (!existsSync(path)) {
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', `There is no module ${path} for 'app'.`);
+	}
+	const { default: app }: { readonly default?: unknown } = await import(pathToFileURL(path).href);
+	if (hasBrand<App>(app, 'app')) return app;
+	const message = `${path} exports no app by default. Write \`export default app(...)\` in it.`;
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }
 
 function appOf(exported: Readonly<Record<string, unknown>>, path: string): App {

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import type { App } from 'flotilla';
-import { configNamed, type TypedSettings } from '../config/flags.ts';
-import { readSettings } from '../config/read-config.ts';
-import type { Settings } from '../config/schema.ts';
+import type { Settings } from '../config/config.ts';
+import { configNamed, type Flags } from '../config/flags.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 import { loadApp } from './app-module.ts';
 import { groupsOf, type ProcessGroup, type Refuse } from './process-groups.ts';
-import { moduleOf, type Project, projectOf } from './project.ts';
+import { appSourceOf, type Project, projectOf } from './project.ts';
+import { readSettings } from './project-settings.ts';
 
 /** An app that is imported and does not run. */
 export interface OpenProject {
@@ -20,15 +20,12 @@ export interface OpenProject {
 }
 
 /** @throws {UsageError} There is no such app, or its `processes` are wrong. */
-export async function openProject(
-	path: string | undefined,
-	typed: TypedSettings,
-): Promise<OpenProject> {
-	const project = projectOf(path, typed);
-	const settings = await readSettings(project, typed);
-	const module = moduleOf(project, settings.app);
-	const app = (await loadApp(module, { arguments: [], onProgram })) ?? onProgram();
-	const file = configNamed(typed) ?? project.configFile;
+export async function openProject(path: string | undefined, flags: Flags): Promise<OpenProject> {
+	const project = projectOf(path, flags);
+	const settings = await readSettings(project, flags);
+	const source = appSourceOf(project, settings.app);
+	const app = (await loadApp(source, { arguments: [], onProgram })) ?? onProgram();
+	const file = configNamed(flags) ?? project.configFile;
 	const refuse: Refuse = (below, problem) => {
 		if (file === undefined || settings.processes === undefined) throw new UsageError(problem);
 		const keys = ['processes', ...below];

@@ -1,7 +1,6 @@
 import type { App } from 'flotilla';
 import { nearest } from 'flotilla/gateway';
 import type { ProcessConfig } from '../config/config.ts';
-import { CPUS_MAX } from '../config/schema.ts';
 
 /** The equal processes of one entry of `processes`, with the defaults filled in. */
 export interface ProcessGroup {
@@ -27,36 +26,8 @@ export type Storage = 'sqlite' | 'postgres' | 'replicated';
 /** Throws an error about a place in `processes`: `['orders', 'serve']`. */
 export type Refuse = (path: readonly string[], problem: string) => never;
 
-export const INSTANCES_MAX = 100;
-
 export const WAYS_OUT =
 	'Set `database` to a PostgreSQL server, or run the whole app on replicated databases.';
-
-const whole = (least: number, most: number) => (value: unknown) =>
-	Number.isInteger(value) && Number(value) >= least && Number(value) <= most;
-const isCount = whole(1, INSTANCES_MAX);
-
-const FIELDS: Readonly<
-	Record<keyof ProcessConfig, readonly [string, (value: unknown) => boolean]>
-> = {
-	serve: [
-		'a list of names of services',
-		(value) => Array.isArray(value) && value.every((name) => typeof name === 'string'),
-	],
-	instances: [
-		`a number or [minimum, maximum], from 1 to ${INSTANCES_MAX}`,
-		(value) =>
-			isCount(value) || (Array.isArray(value) && value.length === 2 && value.every(isCount)),
-	],
-	busy: [
-		'a share from 0.1 to 0.9',
-		(value) => typeof value === 'number' && value >= 0.1 && value <= 0.9,
-	],
-	waitingSeconds: ['a whole number from 1 to 3600', whole(1, 3_600)],
-	crdts: ['true or false', (value) => typeof value === 'boolean'],
-	memoryMiB: ['a whole number from 128 to 1048576', whole(128, 1_048_576)],
-	cpus: [`a whole number from 1 to ${CPUS_MAX}`, whole(1, CPUS_MAX)],
-};
 
 /** Fills in the defaults of a valid entry. */
 export function groupOf(app: App, name: string, config: ProcessConfig): ProcessGroup {
@@ -125,13 +96,6 @@ export function serveOf({ services, hasGateway }: ProcessGroup): string | undefi
 }
 
 function checkEntry(config: ProcessConfig, services: readonly string[], refuse: Refuse): void {
-	for (const [key, value] of Object.entries(config)) {
-		if (!Object.hasOwn(FIELDS, key)) {
-			refuse([key], `There is no such key. Did you mean '${nearest(key, Object.keys(FIELDS))}'?`);
-		}
-		const [wanted, accepts] = FIELDS[key as keyof ProcessConfig];
-		if (value !== undefined && !accepts(value)) refuse([key], `Expected ${wanted}.`);
-	}
 	const { serve = [], instances } = config;
 	const unknown = serve.find((name) => !services.includes(name));
 	if (unknown !== undefined) {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { findProject, moduleOf, type Project } from './project.ts';
+import { appSourceOf, findProject, type Project } from './project.ts';
 
 /** A folder with empty files. */
 function inFolder(files: readonly string[], use: (directory: string) => void): void {
@@ -79,9 +79,9 @@ test('a module belongs to the nearest configuration or package, whose app it rep
 
 test('the module that was typed comes first, then the configured one, then the usual one', () => {
 	const project = { directory: '/a', configFile: undefined, module: '/m', usualModule: '/u' };
-	assert.equal(moduleOf(project, '/c'), '/m');
-	assert.equal(moduleOf({ ...project, module: undefined }, '/c'), '/c');
-	assert.equal(moduleOf({ ...project, module: undefined }, undefined), '/u');
+	assert.equal(appSourceOf(project, '/c'), '/m');
+	assert.equal(appSourceOf({ ...project, module: undefined }, '/c'), '/c');
+	assert.equal(appSourceOf({ ...project, module: undefined }, undefined), '/u');
 	const none = { ...project, module: undefined, usualModule: undefined };
-	assert.throws(() => moduleOf(none, undefined), /names no app/);
+	assert.throws(() => appSourceOf(none, undefined), /names no app/);
 });

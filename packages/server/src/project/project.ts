@@ -1,6 +1,8 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { configNamed, type TypedSettings } from '../config/flags.ts';
+import type { App } from 'flotilla';
+import type { Config } from '../config/config.ts';
+import { configNamed, type Flags } from '../config/flags.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 import { isOwn, requireOwn } from './ownership.ts';
@@ -49,12 +51,12 @@ export function findProject(path: string | undefined, directory: string = proces
 }
 
 /**
- * Returns the module of a project.
+ * Returns the path of the module with the app of a project, or the app if the configuration contains it.
  *
- * @param configured The module that the configuration names.
+ * @param configured The key `app` of the configuration.
  * @throws {UsageError} Nothing names a module.
  */
-export function moduleOf(project: Project, configured: string | undefined): string {
+export function appSourceOf(project: Project, configured: Config['app']): string | App {
 	const named = project.module ?? configured;
 	if (named !== undefined) return named;
 	if (project.usualModule !== undefined) {
@@ -68,14 +70,21 @@ export function moduleOf(project: Project, configured: string | undefined): stri
 /**
  * Finds the app of a command that may name a configuration file, too.
  *
- * @param typed May name another configuration file than the default one.
+ * @param flags May name another configuration file than the default one.
  */
-export function projectOf(path: string | undefined, typed: TypedSettings): Project {
-	const config = configNamed(typed);
+export function projectOf(path: string | undefined, flags: Flags): Project {
+	const config = configNamed(flags);
 	if (path !== undefined || config === undefined) return findProject(path);
 	const file = resolve(config);
 	if (!existsSync(file)) throw new UsageError(`There is no configuration ${config}.`);
 	return projectOfConfig(file);
+}
+
+/** Returns the project that contains a file or directory. It may have neither an app nor a configuration file. */
+export function projectAround(path: string): Project {
+	const directory = homeOf(resolve(path));
+	const configFile = firstOf(directory, CONFIG_FILES);
+	return { directory, configFile, module: undefined, usualModule: firstOf(directory, MODULES) };
 }
 
 function projectOfConfig(file: string): Project {

@@ -1,63 +1,85 @@
 import type { App } from 'flotilla';
 import { main, type Process } from 'flotilla/run';
-import type { TypedSettings } from '../config/flags.ts';
-import { readSettings } from '../config/read-config.ts';
-import type { Settings } from '../config/schema.ts';
-import type { RunningApp } from '../serve/serve.ts';
+import type { Config, Settings } from '../config/config.ts';
+import type { Flags } from '../config/flags.ts';
+import type { Server } from '../serve/instance.ts';
+import { serve } from '../serve/serve.ts';
 import { UsageError } from '../usage-error.ts';
 import { loadApp } from './app-module.ts';
-import { moduleOf, type Project } from './project.ts';
+import { appSourceOf, type Project } from './project.ts';
+import { readSettings } from './project-settings.ts';
+
+/** The app of a project, imported and ready to start. */
+export interface LoadedProject {
+	readonly app: App;
+	readonly settings: Settings;
+	/** Calls `serve`. The file, the environment and the flags override `defaults`. */
+	readonly serve: (defaults: Config, features?: App['features']) => Promise<Server>;
+}
 
 export interface ProjectRun {
 	readonly project: Project;
-	readonly typed: TypedSettings;
-	/** The arguments after `--`, for a program. */
+	readonly flags: Flags;
+	/** The arguments after `--`, for a module with its own `main()`. */
 	readonly arguments: readonly string[];
-	/** Called if the module is a program, before the program starts. */
+	/** Called if the module has its own `main()`, before that starts. */
 	readonly onProgram?: () => void;
 	/** Starts the app that the module exports. */
-	readonly start: (app: App, settings: Settings, process: Process) => Promise<RunningApp>;
+	readonly start: (loaded: LoadedProject, process: Process) => Promise<AsyncDisposable>;
 }
 
 /**
- * Runs a project in this process until a signal stops it. Then ends the process: with 0 after a
- * stop, with 1 if the app cannot start.
+ * Runs a project in this process until a signal stops it. Then exits: with 0 after a stop, with 1 if the app cannot
+ * start.
  *
  * @throws {UsageError} No app was found, or it does not take these arguments.
  */
-export async function runProject(given: ProjectRun): Promise<void> {
-	const { project, typed } = given;
-	let app: App | undefined;
-	let settings: Settings | undefined;
+export async function runProject(run: ProjectRun): Promise<void> {
+	let loaded: LoadedProject | undefined;
 	try {
-		// A module that the command names may be a program, which reads its own settings.
-		if (project.module === undefined) settings = await readSettings(project, typed);
-		app = await loadApp(moduleOf(project, settings?.app), {
-			arguments: given.arguments,
-			onProgram: () => {
-				refuseSettingsOfProgram(typed);
-				given.onProgram?.();
-			},
-		});
-		if (app === undefined) return;
-		settings ??= await readSettings(project, typed);
+		loaded = await load(run);
 	} catch (error) {
 		if (error instanceof UsageError) throw error;
 		// `main` reports the error and exits, as for every failure to start.
 		return main(() => Promise.reject(error));
 	}
-	if (given.arguments.length > 0) {
+	if (loaded === undefined) return;
+	if (run.arguments.length > 0) {
 		throw new UsageError(
-			`The app '${app.name}' takes no arguments after --. Put its settings before --.`,
+			`The app '${loaded.app.name}' takes no arguments after --. Put its settings before --.`,
 		);
 	}
-	const started = { app, settings };
-	await main((process) => given.start(started.app, started.settings, process));
+	await main((process) => run.start(loaded, process));
 }
 
-/** Refuses settings for a program, before the program starts. */
-function refuseSettingsOfProgram(typed: TypedSettings): void {
-	const [name] = Object.keys(typed);
+/** Returns `undefined` if the module has its own `main()`, which is then running. */
+async function load(run: ProjectRun): Promise<LoadedProject | undefined> {
+	const { project, flags } = run;
+	// A module that the command names may read its own configuration.
+	const early = project.module === undefined ? await readSettings(project, flags) : undefined;
+	const source = appSourceOf(project, early?.app);
+	const app = await loadApp(source, {
+		arguments: run.arguments,
+		onProgram: () => {
+			rejectFlagsOfProgram(flags);
+			run.onProgram?.();
+		},
+	});
+	if (app === undefined) return undefined;
+	const sources = {
+		file: project.configFile,
+		flags: typeof source === 'string' ? { ...flags, app: source } : flags,
+	};
+	return {
+		app,
+		settings: early ?? (await readSettings(project, flags)),
+		serve: (defaults, features = []) =>
+			serve({ projectDir: project.directory, ...defaults }, { ...sources, features }),
+	};
+}
+
+function rejectFlagsOfProgram(flags: Flags): void {
+	const [name] = Object.keys(flags);
 	if (name === undefined) return;
 	process.stderr.write(
 		`error: The module starts a program of its own, which does not know --${name}. ` +

@@ -1,38 +1,28 @@
-import { fileRegistry, type RunOptions } from 'flotilla/run';
-import { addressOf, type Settings } from '../config/schema.ts';
+import { fileRegistry, type Registry, type TransportOptions } from 'flotilla/run';
+import { addressOf } from '../config/address.ts';
+import type { Settings } from '../config/config.ts';
+import { defined } from './defined.ts';
 
-/** The part of an app that one process runs. */
-export interface Part {
-	readonly options: Pick<RunOptions, 'serve' | 'transport'>;
-	/** Whether clients reach the app here. Processes that run some of the services have no gateway. */
-	readonly hasGateway: boolean;
+/** Whether clients reach the app here. A process that runs only some of the services has no gateway. */
+export function hasGateway({ serve }: Settings): boolean {
+	return serve === undefined || serve.length === 0;
 }
 
-/** Returns the part that the settings describe: the whole app without them. */
-export function partOf(settings: Settings): Part {
-	const { serve, registry, listen, fleetToken, zone, release, weight } = settings;
-	const services = servicesOf(serve);
-	const hasGateway = services === undefined || services.length === 0;
-	const serving = services !== undefined && { serve: services };
-	if (
-		registry === undefined &&
-		services === undefined &&
-		(settings.member ?? settings.mesh) === undefined
-	)
-		return { options: {}, hasGateway };
-	const listenAt = addressOf(listen);
-	const transport = {
-		...(registry && { registry: typeof registry === 'string' ? fileRegistry(registry) : registry }),
-		...(services?.length !== 0 && listenAt && { listen: listenAt }),
-		...(fleetToken !== undefined && { token: fleetToken }),
-		...(zone !== undefined && { zone }),
-		...(release !== undefined && { release }),
-		...(weight !== undefined && { weight }),
+/** Returns `undefined` for a process that runs the whole app alone. */
+export function transportOf(settings: Settings): TransportOptions | undefined {
+	const { serve, member, mesh, database, transport = {} } = settings;
+	const { listen = '127.0.0.1:0', registry, ...others } = transport;
+	const isMember = member !== undefined || (typeof database === 'object' && 'members' in database);
+	if (!isMember && (registry ?? serve ?? mesh?.url) === undefined) return undefined;
+	return {
+		...defined(others),
+		...defined({
+			registry: registryOf(settings),
+			listen: serve?.length === 0 ? undefined : addressOf(listen),
+		}),
 	};
-	return { options: { ...serving, transport }, hasGateway };
 }
 
-function servicesOf(serve: Settings['serve']): readonly string[] | undefined {
-	if (typeof serve !== 'string') return serve;
-	return serve === 'none' ? [] : serve.split(',').map((name) => name.trim());
+export function registryOf({ transport: { registry } = {} }: Settings): Registry | undefined {
+	return typeof registry === 'string' ? fileRegistry(registry) : registry;
 }

@@ -1,53 +1,33 @@
 import { join } from 'node:path';
-import type { Collector, EmbeddedCollector } from '@flotilla/opentelemetry/collector';
-import type { Settings } from '../config/schema.ts';
-import { paintError } from '../terminal/paint.ts';
-import { printable } from '../terminal/printable.ts';
+import type { EmbeddedCollector } from '@flotilla/opentelemetry/collector';
+import type { Settings } from '../config/config.ts';
 
-/** The folder of a collector in a data folder. */
-export function telemetryFolder(data: string): string {
-	return join(data, 'telemetry');
+/** The directory of a collector in a data directory. */
+export function telemetryFolder(dataDir: string): string {
+	return join(dataDir, 'telemetry');
 }
 
-/**
- * Chooses where a process puts its telemetry. Without a setting, a whole app keeps its own. A part of an app keeps
- * none, because it would have only parts of traces.
- */
+/** Creates the configured exporter or collector, and imports only its code. */
 export async function telemetryOf(
 	settings: Settings,
-	data: string,
+	dataDir: string,
 ): Promise<EmbeddedCollector | undefined> {
-	const { telemetry: url, release, serve, alertWebhook: webhook } = settings;
-	if (url === 'off' || (url === undefined && serve !== undefined)) return undefined;
+	const { serve, transport: { release } = {}, alertWebhook: webhook } = settings;
+	// Alerts need a store. That of a part of an app would have only parts of traces.
+	const { telemetry = webhook !== undefined && serve === undefined ? 'local' : 'off' } = settings;
+	if (telemetry === 'off') return undefined;
+	if (typeof telemetry === 'function') return { feature: telemetry, collector: undefined };
 	const run = runId();
-	if (url !== undefined) {
+	if (telemetry !== 'local') {
 		const { openTelemetry } = await import('@flotilla/opentelemetry');
-		return { feature: openTelemetry({ url, run, release }), collector: undefined };
+		return { feature: openTelemetry({ url: telemetry, run, release }), collector: undefined };
 	}
 	const { embeddedCollector } = await import('@flotilla/opentelemetry/collector');
-	return embeddedCollector({ directory: telemetryFolder(data), run, release, webhook });
-}
-
-/** Opens the collector for the processes that this one starts, unless the settings name another. */
-export async function fleetCollector(
-	{ telemetry, alertWebhook: webhook }: Settings,
-	data: string,
-): Promise<Collector | undefined> {
-	runId();
-	if (telemetry !== undefined) return undefined;
-	const { openCollector } = await import('@flotilla/opentelemetry/collector');
-	return openCollector({ directory: telemetryFolder(data), orFreePort: true, webhook, warn }).catch(
-		({ message }: Error) => void warn(`Telemetry is not kept: ${message}`),
-	);
-}
-
-/** Prints a warning of a collector, which may quote a sender. */
-export function warn(warning: string): void {
-	console.error(paintError('yellow', printable(warning)));
+	return embeddedCollector({ directory: telemetryFolder(dataDir), run, release, webhook });
 }
 
 /** The id of this start of the app. Child processes and threads inherit it. */
-function runId(): string {
+export function runId(): string {
 	process.env.FLOTILLA_RUN_ID ||= crypto.randomUUID();
 	return process.env.FLOTILLA_RUN_ID;
 }

@@ -1,117 +1,134 @@
 import { once } from 'node:events';
 import { extname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { type App, FlotillaError } from 'flotilla';
+import { FlotillaError } from 'flotilla';
 import type { Address } from 'flotilla/run';
-import type { TypedSettings } from '../config/flags.ts';
-import type { Settings } from '../config/schema.ts';
+import { addressOf, formatAddress } from '../config/address.ts';
+import type { Config } from '../config/config.ts';
+import { type ConfigSources, configFileOf } from '../config/read-config.ts';
 import { checkSqlite, groupOf } from '../project/process-groups.ts';
-import type { Project } from '../project/project.ts';
 import { appDirOf } from './data-directory.ts';
-import { partOf } from './part.ts';
-import { type RunningApp, type StartOptions, startApp } from './serve.ts';
+import { defined } from './defined.ts';
+import { closingWith, type Server } from './instance.ts';
+import type { Launch } from './launch.ts';
+import { hasGateway } from './part.ts';
 
 /** Whether the kernel spreads the connections of one port over its listeners. */
 export const CAN_SHARE_PORTS: boolean = process.platform === 'linux';
 
-/** The `workerData` of `worker.ts`. */
+/** The `workerData` of `worker.ts`: the arguments of `serve`. */
 export interface WorkerRequest {
-	readonly project: Project;
-	readonly typed: TypedSettings;
-	readonly appDir: string;
+	readonly config: Config;
+	readonly sources: ConfigSources;
 }
 
-/** The instance of the main thread. Closing it closes those of the workers, too. */
-export interface RunningInstances extends RunningApp {
-	/** Where other processes reach each instance. */
-	readonly addresses: readonly Address[];
+/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: this configuration cannot run in several threads. */
+export function checkWorkers({ app, settings, config }: Launch): void {
+	const { cpus, serve, member, mesh, database, reusePort, transport } = settings;
+	const reject = (problem: string): never => {
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', `'cpus' is ${cpus}. ${problem}`);
+	};
+	if (hasGateway(settings) && !CAN_SHARE_PORTS)
+		reject('Only Linux lets several gateways share a port. Set it to 1.');
+	if (reusePort === false) reject("The threads share a port. Remove 'reusePort'.");
+	if (member !== undefined || (typeof database === 'object' && 'members' in database))
+		reject('A member has one copy of the data. Set it to 1.');
+	if (mesh?.url !== undefined) reject('A join token admits one instance to a mesh. Set it to 1.');
+	if (transport?.instance !== undefined)
+		reject("Each thread needs its own name. Remove 'transport.instance'.");
+	if (database === undefined) {
+		const group = groupOf(app, app.name, { cpus, ...(serve && { serve }) });
+		checkSqlite(group, (_, problem) => reject(problem));
+	}
+	const keys = Object.entries(config).flatMap(([key, value]) => (isData(value) ? [] : `'${key}'`));
+	if (keys.length === 0) return;
+	reject(
+		`Functions and objects such as ${keys.join(', ')} cannot be passed to worker threads. ` +
+			'Move them to a configuration file, and call serve({}, { file }).',
+	);
+}
+
+/** Whether a copy of a value for another thread would be complete. */
+function isData(value: unknown): boolean {
+	if (typeof value !== 'object' || value === null) return typeof value !== 'function';
+	const isPlain = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
+	return isPlain && Object.values(value).every(isData);
 }
 
 /**
- * Starts an instance of an app for each of `cpus`: the first in this thread, the others in worker threads. They
- * share nothing but the port of the gateway. If one ends by itself, the process ends.
- *
- * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, or an error of `startApp`. Everything is closed again.
+ * Starts a worker thread for each further instance of `cpus`. They share nothing with the first but the port of the
+ * gateway. If one exits, so does the process. If one fails to start, everything is closed, including `first`.
  */
-export async function startInstances(
-	app: App,
-	settings: Settings,
-	options: StartOptions,
-): Promise<RunningInstances> {
-	const { cpus = 1, listen, operations } = settings;
-	if (cpus > 1) checkWorkers(app, settings, cpus);
-	const first = await startApp(app, settings, {
-		...options,
-		...(cpus > 1 && { sharesPort: true }),
-	});
-	const appDir = options.appDir ?? appDirOf(app, settings, options.project);
-	const starts = Array.from({ length: cpus - 1 }, (_, index) => {
-		const typed = {
-			...options.typed,
-			data: join(first.data, `worker-${index + 2}`),
-			telemetry: settings.telemetry ?? first.collector?.url ?? 'off',
-			listen: shifted(listen, index + 1),
-			...(operations && { operations: shifted(operations, index + 1) }),
-			...(first.gateway && settings.port === 0 && { port: new URL(first.gateway.url).port }),
-		};
-		return startWorker({ project: options.project, typed, appDir });
-	});
-	const started = await Promise.allSettled(starts);
+export async function startWorkers(launch: Launch, first: Server): Promise<Server> {
+	const started = await Promise.allSettled(
+		Array.from({ length: launch.settings.cpus - 1 }, (_, index) =>
+			startWorker(requestOf(launch, first, index + 1)),
+		),
+	);
 	const workers = started.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
 	const close = async (): Promise<void> => {
-		const closed = Promise.all(workers.map((one) => one[Symbol.asyncDispose]()));
-		// The collector of the first instance takes the last telemetry of the others.
+		const closed = Promise.all(workers.map((worker) => worker.close()));
+		// The collector of the first instance receives the last telemetry of the others.
 		if (first.collector !== undefined) await Promise.allSettled([closed]);
-		await Promise.all([closed, first[Symbol.asyncDispose]()]);
+		await Promise.all([closed, first.close()]);
 	};
 	const failed = started.find((one) => one.status === 'rejected');
 	if (failed !== undefined) {
 		await close();
 		throw failed.reason;
 	}
-	const addresses = [first.fleet, ...workers].flatMap(({ address }) => address ?? []);
-	return { ...first, addresses, [Symbol.asyncDispose]: close };
+	const addresses = [first, ...workers].flatMap((instance) => instance.addresses);
+	return closingWith({ ...first, addresses }, close);
 }
 
-function checkWorkers(app: App, settings: Settings, cpus: number): void {
-	const refuse = (problem: string): never => {
-		throw new FlotillaError('FLOTILLA_CONFIGURATION', `'cpus' is ${cpus}. ${problem}`);
+/** The differences from the first instance are passed as flags, which override all other sources. */
+function requestOf(launch: Launch, first: Server, offset: number): WorkerRequest {
+	const { app, config, settings, sources } = launch;
+	const { telemetry = 'local', transport, operations } = settings;
+	const flags = defined({
+		cpus: '1',
+		data: join(first.dataDir, `worker-${offset + 1}`),
+		port: first.gateway && `${first.gateway.address.port}`,
+		listen: shifted(transport?.listen, offset),
+		operations: shifted(operations, offset),
+		telemetry: telemetry === 'local' ? (first.collector?.url ?? 'off') : undefined,
+	});
+	return {
+		config: { ...config, appDir: appDirOf(app, settings), reusePort: true },
+		sources: {
+			file: configFileOf(sources),
+			environment: { ...(sources.environment ?? process.env) },
+			flags: { ...sources.flags, ...flags },
+		},
 	};
-	const { options, hasGateway } = partOf(settings);
-	if (hasGateway && !CAN_SHARE_PORTS)
-		refuse('Only Linux lets several gateways share a port. Set it to 1.');
-	if (settings.member !== undefined) refuse('A member has one copy of the data. Set it to 1.');
-	if (settings.mesh !== undefined)
-		refuse('A join token admits one instance to a mesh. Set it to 1.');
-	if (settings.database !== undefined) return;
-	const group = groupOf(app, app.name, { cpus, ...(options.serve && { serve: options.serve }) });
-	checkSqlite(group, (_, problem) => refuse(problem));
 }
 
 /** Returns an address with a later port. Port 0 stays, because it means any. */
-function shifted(address: string, by: number): string {
-	return address.replace(/\d+$/, (port) => (Number(port) === 0 ? port : `${Number(port) + by}`));
+function shifted(given: string | Address | false | undefined, by: number): string | undefined {
+	const address = given ? addressOf(given) : undefined;
+	return address && formatAddress({ ...address, port: address.port && address.port + by });
 }
 
-async function startWorker(workerData: WorkerRequest) {
+async function startWorker(
+	workerData: WorkerRequest,
+): Promise<Pick<Server, 'addresses' | 'close'>> {
 	const worker = new Worker(new URL(`./worker${extname(import.meta.url)}`, import.meta.url), {
 		workerData,
 	});
 	// Half a process would look healthy to its supervisor.
 	const endProcess = (code: number): void => {
-		console.error(
-			`The worker on ${workerData.typed.data} has ended with ${code}, so the process ends.`,
-		);
+		const dataDir = workerData.sources.flags?.data;
+		console.error(`The worker on ${dataDir} has ended with ${code}, so the process ends.`);
 		process.exit(1);
 	};
 	worker.once('exit', endProcess);
-	const [address] = await once(worker, 'message').catch((error: unknown) => {
+	const [addresses] = await once(worker, 'message').catch((error: unknown) => {
 		worker.off('exit', endProcess);
 		throw error;
 	});
 	return {
-		address: address as Address | undefined,
-		[Symbol.asyncDispose]: async (): Promise<void> => {
+		addresses,
+		close: async () => {
 			worker.off('exit', endProcess).postMessage('stop');
 			await once(worker, 'exit');
 		},

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { SimulateOptions } from '../simulation/options.ts';
 import type { Finding } from './investigate.ts';
 
 /** A saved finding, which later runs replay: JSON in `regressions/` beside the scenario. */
@@ -15,6 +16,8 @@ export interface Regression {
 	 * The duration of the faults in virtual milliseconds, if it differs from that of the simulation.
 	 */
 	readonly forMs?: number;
+	/** The limits that its run had in addition to those of the simulation. */
+	readonly limits?: SimulateOptions['limits'];
 	/** A description of the finding, for readers of the file. */
 	readonly found: { readonly kind: string; readonly name: string; readonly message: string };
 }
@@ -37,7 +40,7 @@ export function saveRegression(
 	directory: string,
 	simulation: string,
 	finding: Finding,
-	{ forMs }: Pick<Regression, 'forMs'> = {},
+	{ forMs, limits }: Pick<Regression, 'forMs' | 'limits'> = {},
 ): string {
 	const { seed, only, failure } = finding;
 	const { kind, name, message } = failure;
@@ -47,9 +50,10 @@ export function saveRegression(
 		seed,
 		...(only !== undefined && { only }),
 		...(forMs !== undefined && { forMs }),
+		...(limits !== undefined && { limits }),
 		found: { kind, name, message },
 	};
-	const text = `${JSON.stringify(regression, null, '\t')}\n`;
+	const text = `${JSON.stringify(regression, keepInfinity, '\t')}\n`;
 	const digest = createHash('sha256')
 		.update((only ?? ['all']).join('\n'))
 		.digest('hex')
@@ -89,11 +93,13 @@ export function replayOptionsOf({
 	seed,
 	only,
 	forMs,
-}: Regression): Pick<Regression, 'seed' | 'only' | 'forMs'> {
+	limits,
+}: Regression): Pick<Regression, 'seed' | 'only' | 'forMs' | 'limits'> {
 	return {
 		seed,
 		...(only !== undefined && { only }),
 		...(forMs !== undefined && { forMs }),
+		...(limits !== undefined && { limits }),
 	};
 }
 
@@ -101,7 +107,7 @@ export function replayOptionsOf({
 export function readRegression(path: string): Regression {
 	let value: Partial<Regression>;
 	try {
-		value = JSON.parse(readFileSync(path, 'utf8')) as Partial<Regression>;
+		value = JSON.parse(readFileSync(path, 'utf8'), reviveInfinity) as Partial<Regression>;
 	} catch (error) {
 		throw new TypeError(`${path} is not a regression: ${(error as Error).message}`);
 	}
@@ -118,6 +124,15 @@ export function readRegression(path: string): Regression {
 		Array.isArray(only);
 	if (!isWhole) throw new TypeError(`${path} is not a regression: something is missing.`);
 	return value as Regression;
+}
+
+/** JSON has no `Infinity`, which limits of retention can be. */
+function keepInfinity(_key: string, value: unknown): unknown {
+	return value === Infinity ? 'Infinity' : value;
+}
+
+function reviveInfinity(key: string, value: unknown): unknown {
+	return value === 'Infinity' && key.endsWith('Ms') ? Infinity : value;
 }
 
 function slug(text: string): string {

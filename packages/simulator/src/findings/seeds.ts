@@ -5,23 +5,32 @@ import { simulate } from '../simulation/simulate.ts';
 import type { Simulation } from '../simulation/simulation.ts';
 import { type Finding, investigate } from './investigate.ts';
 
-/** The options for one seed of a simulation. */
+/** The options for one seed of a simulation. They override its own, except `limits`, which its own override. */
 export type SeedOptions = Pick<SimulateOptions, 'seed'> &
 	Partial<
 		Pick<
 			SimulateOptions,
-			'only' | 'entries' | 'replacements' | 'ownPlatform' | 'drain' | 'faults' | 'forMs' | 'rollout'
+			| 'only'
+			| 'entries'
+			| 'replacements'
+			| 'ownPlatform'
+			| 'drain'
+			| 'faults'
+			| 'forMs'
+			| 'rollout'
+			| 'limits'
 		>
 	>;
 
 /** Runs one seed of a simulation. One whose faults end no process gets only the new version of a `rollout`. */
 export function runSeed(simulation: Simulation, options: SeedOptions): Promise<Report> {
 	const { app, options: own, scenario } = simulation;
+	const limits = { ...options.limits, ...own.limits };
 	const { rollout, ...others } = options;
 	if (rollout !== undefined && !bearsRestarts(own)) {
-		return simulate(versionsOf(app, options).new, { ...own, ...others }, scenario);
+		return simulate(versionsOf(app, options).new, { ...own, ...others, limits }, scenario);
 	}
-	return simulate(app, { ...own, ...options }, scenario);
+	return simulate(app, { ...own, ...options, limits }, scenario);
 }
 
 /** Shrinks the failure of a seed: see `investigate`. */

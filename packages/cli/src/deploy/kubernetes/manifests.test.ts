@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type MeshPolicy, mesh } from '@flotilla/mesh';
-import { settingsSchema } from '@flotilla/server/cli';
+import { readConfig } from '@flotilla/server';
 import { HTTPRoute } from '@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1/HTTPRoute';
 import { ScaledObject } from '@kubernetes-models/keda/keda.sh/v1alpha1/ScaledObject';
-import { configuration } from 'flotilla/run';
 import type { IContainer } from 'kubernetes-models/v1/Container';
 import { parseAllDocuments } from 'yaml';
 import type { Release } from '../release.ts';
@@ -80,13 +79,7 @@ test('a process accepts the variables of its pod', async () => {
 				: [],
 		);
 		const environment = Object.fromEntries(filled);
-		await configuration({
-			schema: settingsSchema,
-			prefix: 'FLOTILLA_',
-			otherVariables: ['FLOTILLA_RUN_ID'],
-			environment,
-			arguments: [],
-		});
+		await readConfig({}, { environment });
 	}
 });
 

@@ -8,7 +8,6 @@ import {
 	REGISTRY_FILE,
 	type Release,
 	registryOf,
-	STOP_SECONDS,
 	secretsOf,
 	USER,
 	variablesOf,
@@ -103,7 +102,7 @@ function podOf(placed: Placed): object {
 		spec: {
 			...POD,
 			serviceAccountName: group.name,
-			terminationGracePeriodSeconds: STOP_SECONDS + LEAVE_SECONDS,
+			terminationGracePeriodSeconds: release.stopSeconds + LEAVE_SECONDS,
 			topologySpreadConstraints: [
 				{
 					maxSkew: 1,

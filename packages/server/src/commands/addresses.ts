@@ -1,5 +1,5 @@
-import type { Settings } from '@flotilla/server/cli';
 import type { Contract } from 'flotilla';
+import type { Settings } from '../config/config.ts';
 
 /** The addresses of a gateway. */
 export interface GatewayAddresses {

@@ -1,13 +1,18 @@
-import { addSettings, typedSettings } from '@flotilla/server/cli';
 import type { Command } from 'commander';
+import { addFlags, flagsOf } from '../config/flags.ts';
+import type { OpenConsole } from './run-app.ts';
 
 /** `flotilla run`: runs an app in production. */
-export function addRun(program: Command, programArguments: readonly string[]): void {
-	addSettings(
+export function addRun(
+	program: Command,
+	programArguments: readonly string[],
+	openConsole?: OpenConsole,
+): void {
+	addFlags(
 		program
 			.command('run')
 			.description('Runs an app and its gateway in production, in one process')
-			.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts'),
+			.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts'),
 	)
 		.option('--json', 'JSON: one object with the addresses')
 		.addHelpText('after', EXAMPLES)
@@ -15,9 +20,10 @@ export function addRun(program: Command, programArguments: readonly string[]): v
 			const { runApp } = await import('./run-app.ts');
 			await runApp({
 				path,
-				typed: typedSettings(options),
+				flags: flagsOf(options),
 				arguments: programArguments,
 				json: options.json ?? false,
+				openConsole,
 			});
 		});
 }

@@ -1,22 +1,22 @@
-import { addSettings, settings, typedSettings } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import type { MigrateOptions } from './migrate.ts';
+import { addFlags, flagsOf } from '../config/flags.ts';
+import type { MigrateOptions } from './migrate-app.ts';
 
 /** `flotilla migrate`: migrates the databases before a new version starts. */
 export function addMigrate(program: Command): void {
-	addSettings(
+	addFlags(
 		program
 			.command('migrate')
 			.description('Runs the pending migrations of all databases, and starts no service')
-			.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts'),
-		Object.keys(settings).filter((name) => !['data', 'database', 'serve'].includes(name)),
+			.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts'),
+		(name) => ['data', 'database', 'serve'].includes(name),
 	)
 		.option('--check', 'only list the pending migrations')
 		.option('--json', 'JSON: one object for each migration')
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string | undefined, options: MigrateOptions) => {
-			const { migrate } = await import('./migrate.ts');
-			process.exit(await migrate(path, typedSettings({ ...options }), options));
+			const { migrate } = await import('./migrate-app.ts');
+			process.exit(await migrate(path, flagsOf(options), options));
 		});
 }
 

@@ -2,11 +2,14 @@ import { existsSync, globSync } from 'node:fs';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import type { TypedSettings } from '@flotilla/server/cli';
-import { appDirOf, databasesOf, openProject, partOf } from '@flotilla/server/project';
 import { isFlotillaError } from 'flotilla';
 import { migrateApp, type PendingMigration } from 'flotilla/run';
+import type { Flags } from '../config/flags.ts';
+import { runLimitsOf } from '../config/limits.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { openProject } from '../project/open-project.ts';
+import { appDirOf } from '../serve/data-directory.ts';
+import { databaseOf } from '../serve/database.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { quantity } from '../terminal/quantity.ts';
 import { table } from '../terminal/table.ts';
@@ -20,18 +23,18 @@ export interface MigrateOptions {
 /** Runs or lists the pending migrations of an app. @returns The exit code. */
 export async function migrate(
 	path: string | undefined,
-	typed: TypedSettings,
+	flags: Flags,
 	{ check = false, json }: MigrateOptions,
 ): Promise<number> {
-	const { project, settings, app } = await openProject(path, typed);
-	const databases = await databasesOf(app, settings, project);
+	const { settings, app } = await openProject(path, flags);
+	const databases = await databaseOf(app, settings);
 	if (databases !== undefined && !('open' in databases)) {
 		throw new UsageError(
 			'Replicated databases migrate when the first member of a new version starts. Nothing was changed.',
 		);
 	}
-	const { serve } = partOf(settings).options;
-	const appDir = appDirOf(app, settings, project);
+	const { serve } = settings;
+	const appDir = appDirOf(app, settings);
 	await using scratch = await mkdtempDisposable(join(tmpdir(), 'flotilla-migrate-'));
 	// A server needs no lock on the data directory, which the running version holds. A check creates no directory.
 	const isUsed = wasUsed(appDir);
@@ -42,6 +45,7 @@ export async function migrate(
 	try {
 		const migrations = await migrateApp(app, {
 			check,
+			limits: runLimitsOf(settings),
 			...directories,
 			...(serve && { serve }),
 			...(databases && { databases }),

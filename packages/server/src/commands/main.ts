@@ -1,0 +1,19 @@
+import { addMigrate } from './migrate.ts';
+import { createProgram, runCommand } from './program.ts';
+import { addRun } from './run.ts';
+
+/**
+ * Runs one of the commands that production needs. The launcher `flotilla` calls it where `@flotilla/cli`, which has
+ * these commands and all others, is not installed.
+ *
+ * @param args The arguments after `flotilla`.
+ */
+export function main(args: readonly string[]): Promise<void> {
+	return runCommand(args, (programArguments) => {
+		const program = createProgram();
+		addRun(program, programArguments);
+		addMigrate(program);
+		const hint = 'The commands for development need `npm install --save-dev @flotilla/cli`.';
+		return program.showHelpAfterError(hint).addHelpText('after', hint);
+	});
+}

@@ -77,7 +77,7 @@ export async function execute(route: Route, operation: string, body: string): Pr
 				service,
 				limit,
 				via,
-				after: before.get(id),
+				after: offer.kind === 'query' ? before.get(id) : undefined,
 				timeoutMs: timeoutMs ?? offer.timeoutMs,
 			});
 			const located = entries.map(({ key, item }) => ({

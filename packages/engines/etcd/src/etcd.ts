@@ -1,5 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import type { LockStore } from 'flotilla/engine';
+import { rejectUnknownOptions } from 'flotilla/engine';
 import { JsonGateway } from './json-gateway.ts';
 import { etcdLocks } from './locks.ts';
 
@@ -22,7 +23,9 @@ export interface EtcdOptions {
  * @example
  * await using fleet = await run(shop, { dataDir, lockStore: etcd({ endpoints: ['http://localhost:2379'] }) });
  */
-export function etcd({ endpoints, prefix = 'flotilla/', tls }: EtcdOptions): LockStore {
+export function etcd(options: EtcdOptions): LockStore {
+	rejectUnknownOptions('etcd', options, { endpoints: true, prefix: true, tls: true });
+	const { endpoints, prefix = 'flotilla/', tls } = options;
 	const form = tls === undefined ? /^https?:\/\/[^/@]+\/?$/ : /^https:\/\/[^/@]+\/?$/;
 	const isValid = (url: string): boolean => form.test(url) && URL.canParse(url);
 	if (!Array.isArray(endpoints) || endpoints.length === 0 || !endpoints.every(isValid)) {

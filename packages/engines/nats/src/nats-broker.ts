@@ -2,6 +2,7 @@ import { type JetStreamManager, jetstreamManager } from '@nats-io/jetstream';
 import { type Authenticator, connect, headers, type NatsConnection } from '@nats-io/transport-node';
 import { FlotillaError } from 'flotilla';
 import type { Broker, BrokerClient, BrokerMessage, PublishedEvent } from 'flotilla/engine';
+import { rejectUnknownOptions } from 'flotilla/engine';
 import { follow } from './follow.ts';
 import { publishError, unlessMissing } from './nats-errors.ts';
 
@@ -44,6 +45,16 @@ const BATCH_BYTES = 32 * 2 ** 20;
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: `servers` is missing, or contains credentials.
  */
 export function nats(options: NatsOptions): Broker {
+	rejectUnknownOptions('nats', options, {
+		servers: true,
+		streams: true,
+		user: true,
+		pass: true,
+		token: true,
+		authenticator: true,
+		tls: true,
+		inboxPrefix: true,
+	});
 	const servers = [options.servers].flat();
 	if (servers.length === 0 || !servers.every((one) => /^[^@\s]+$/.test(one ?? ''))) {
 		const message =

@@ -9,6 +9,7 @@ import {
 	nodeHost,
 	type OpenDatabaseOptions,
 	type RandomSource,
+	rejectUnknownOptions,
 	ServerDatabase,
 	type ServerDatabaseOptions,
 } from 'flotilla/engine';
@@ -71,7 +72,7 @@ export class PostgresDatabases implements Databases {
 	readonly #options: PostgresOptions;
 
 	/**
-	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL is invalid.
+	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL is invalid, or an option is unknown.
 	 * @throws {TypeError} The prefix is invalid.
 	 */
 	constructor(options: PostgresOptions) {
@@ -223,6 +224,13 @@ async function make(servers: Servers, connection: ServiceConnection, sql: string
 }
 
 function checkOptions(options: PostgresOptions): void {
+	rejectUnknownOptions('postgres', options, {
+		url: true,
+		replicaUrl: true,
+		layout: true,
+		prefix: true,
+		random: true,
+	});
 	const { url, prefix = '' } = options;
 	if (typeof url !== 'function') new Servers(url, URL_SUBJECT);
 	if (typeof options.replicaUrl === 'string') new Servers(options.replicaUrl, REPLICA_SUBJECT);

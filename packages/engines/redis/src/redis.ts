@@ -1,5 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import type { LockStore, RateStore } from 'flotilla/engine';
+import { rejectUnknownOptions } from 'flotilla/engine';
 import { RedisConnection } from './connection.ts';
 import { RedisLocks } from './locks.ts';
 import { redisRates } from './rates.ts';
@@ -21,7 +22,9 @@ export interface RedisOptions {
  * @example
  * await using server = await gateway(fleet, { rates, rateStore: redis({ url: 'redis://localhost' }) });
  */
-export function redis({ url, prefix = 'flotilla:' }: RedisOptions): RateStore & LockStore {
+export function redis(options: RedisOptions): RateStore & LockStore {
+	rejectUnknownOptions('redis', options, { url: true, prefix: true });
+	const { url, prefix = 'flotilla:' } = options;
 	if (!/^rediss?:\/\/[^/]/.test(url) || !URL.canParse(url)) {
 		const message = 'The url of redis() must look like redis://host:6379, or rediss:// for TLS.';
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);

@@ -1,5 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import type { LockStore } from 'flotilla/engine';
+import { rejectUnknownOptions } from 'flotilla/engine';
 import { zooKeeperLocks } from './locks.ts';
 import { Sessions } from './sessions.ts';
 
@@ -21,7 +22,9 @@ export interface ZooKeeperOptions {
  * @example
  * await using fleet = await run(shop, { dataDir, lockStore: zookeeper({ servers: ['localhost:2181'] }) });
  */
-export function zookeeper({ servers, root = '/flotilla' }: ZooKeeperOptions): LockStore {
+export function zookeeper(options: ZooKeeperOptions): LockStore {
+	rejectUnknownOptions('zookeeper', options, { servers: true, root: true });
+	const { servers, root = '/flotilla' } = options;
 	const isValid = (server: string): boolean =>
 		/^[\w.-]+:\d+$/.test(server) && URL.canParse(`tcp://${server}`);
 	if (!Array.isArray(servers) || servers.length === 0 || !servers.every(isValid)) {

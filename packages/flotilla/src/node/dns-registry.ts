@@ -1,5 +1,6 @@
 import { lookup, Resolver } from 'node:dns/promises';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { rejectUnknownOptions } from '../errors/unknown-options.ts';
 import { type Endpoint, type Registry, serviceName } from '../host/registry.ts';
 import { RegistryListeners } from '../host/registry-listeners.ts';
 
@@ -31,6 +32,7 @@ export interface DnsOptions {
  * dns({ name: (service) => `${service}.shop.svc`, port: 7400 });
  */
 export function dns(options: DnsOptions): Registry {
+	rejectUnknownOptions('dns', options, { name: true, port: true, servers: true });
 	const { port = 1, servers } = options;
 	if (!(Number.isInteger(port) && port > 0 && port <= 65_535)) {
 		const message = `'port' of dns() is ${port}, but must be a whole number from 1 to 65535.`;

@@ -32,7 +32,11 @@ export async function readSettings(
 	const settings = new Map<string, unknown>();
 	for (const { contract, settings: schema } of services) {
 		const { name } = contract;
-		if (schema === undefined) continue;
+		if (schema === undefined) {
+			if (Object.keys(given[name] ?? {}).length > 0)
+				problems.push(`'settings' names '${name}', which has no settings.`);
+			continue;
+		}
 		const sources = { environment, values: given[name] };
 		settings.set(name, await settingsOfService(name, schema, sources, problems));
 	}

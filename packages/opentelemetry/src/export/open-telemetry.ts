@@ -1,4 +1,5 @@
 import { FlotillaError } from 'flotilla';
+import { rejectUnknownOptions } from 'flotilla/engine';
 import type { FeatureFactory } from 'flotilla/feature';
 import { limits } from '../limits.ts';
 import { waitedHeader } from '../otlp/messages.ts';
@@ -28,6 +29,12 @@ const retryable = [429, 502, 503, 504];
  * await using fleet = await run(shop, { dataDir, telemetry: openTelemetry({ url: 'http://10.0.0.2:4318' }) });
  */
 export function openTelemetry(options: OpenTelemetryOptions): FeatureFactory {
+	rejectUnknownOptions('openTelemetry', options, {
+		url: true,
+		headers: true,
+		run: true,
+		release: true,
+	});
 	const { origin, pathname, search } = webUrl('the collector', options.url);
 	const headers = { ...headersOf(options), 'content-type': 'application/x-protobuf' };
 	const parcelOf = ({ signal, body, count }: WrittenRequest): ExportBatch => ({

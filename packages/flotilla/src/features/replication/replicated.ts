@@ -1,4 +1,5 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { rejectUnknownOptions } from '../../errors/unknown-options.ts';
 import type { DatabaseGroup } from '../../service/database-group.ts';
 import { checkMembers } from '../consensus/member-list.ts';
 import { Member, transportOfMember } from './member.ts';
@@ -17,6 +18,12 @@ export interface Replicated extends MemberOptions, DatabaseGroup {}
  * await run(shop, { dataDir, transport: { token }, databases: replicated({ member: 'a', members }) });
  */
 export function replicated(options: ReplicatedOptions): Replicated {
+	rejectUnknownOptions('replicated', options, {
+		member: true,
+		members: true,
+		protocol: true,
+		snapshotAfterEntries: true,
+	});
 	const { member, protocol = 'raft', snapshotAfterEntries: entries = 1 } = options;
 	if (!member || !options.members) refuse("Replicated databases need both 'member' and 'members'");
 	const members =

@@ -124,7 +124,7 @@ test('a validator that throws, at once or later, fails the call and nothing else
 			assert.ok(name === 'errs' || !message.includes('secret'));
 		}
 		// No call counts as in progress any more, so closing does not wait.
-		await caller.close(60_000);
+		await caller.close();
 	}
 });
 
@@ -421,7 +421,7 @@ test('a cancelled call cancels all calls below it, and can make no more', async 
 	assert.equal((await failure).code, 'FLOTILLA_DEADLINE_EXCEEDED');
 	await quiet();
 	assert.deepEqual(seen, Array(2).fill('FLOTILLA_DEADLINE_EXCEEDED none'));
-	await three.caller.close(60_000);
+	await three.caller.close();
 });
 
 test('a caller that aborts is answered at once, and the handler is told why', async () => {
@@ -552,7 +552,7 @@ test('closing refuses new calls and waits for those in progress, which may still
 	);
 	const answer = two.call('outer');
 	let closed = false;
-	const closing = Promise.all([two.caller.close(60_000), two.caller.close(60_000)]).then(() => {
+	const closing = Promise.all([two.caller.close(), two.caller.close()]).then(() => {
 		closed = true;
 	});
 	const { code, effect } = await failureOf(two.call('inner'));
@@ -573,8 +573,8 @@ test('calls that are still running at the end of the drain time are cancelled', 
 	});
 	const query = failureOf(call('get', { id: 'a' }, { timeoutMs: 1e6 }));
 	const command = failureOf(call('change', { id: 'a' }, { timeoutMs: Infinity }));
-	const closing = caller.close(500);
-	clock.advance(500);
+	const closing = caller.close();
+	clock.advance(defaultLimits.drainMs);
 	await closing;
 	assert.deepEqual([(await query).code, (await query).effect], ['FLOTILLA_UNAVAILABLE', 'none']);
 	assert.deepEqual(

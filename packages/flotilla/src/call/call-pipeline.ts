@@ -24,9 +24,9 @@ import { CallContext, type InvokeOptions } from './call-context.ts';
 import {
 	cancelledError,
 	deadlineError,
+	drainTimeoutError,
 	effectWhileRunning,
 	notStartedError,
-	stoppingError,
 } from './cancellation-errors.ts';
 import { Deadlines, type Expiring } from './deadlines.ts';
 import { describe, effectSoFar, failureOf, invalid, varyingOf } from './failure.ts';
@@ -64,9 +64,9 @@ interface Registered extends LocalOperation {
 export class CallPipeline {
 	/** Decides the calls that are served here, also those within this process. */
 	readonly mesh: Mesh | undefined;
+	readonly limits: Limits;
 	readonly #host: Host;
 	readonly #telemetry: Telemetry;
-	readonly #limits: Limits;
 	readonly #deadlines: Deadlines;
 	readonly #operations = new Map<string, Registered>();
 	#remote: ((operation: Operation) => LocalOperation) | undefined;
@@ -78,7 +78,7 @@ export class CallPipeline {
 	#idle: (() => void) | undefined;
 
 	constructor({ host, telemetry, limits, mesh }: CallPipelineParts) {
-		this.#limits = limits;
+		this.limits = limits;
 		this.mesh = mesh;
 		this.#host = host;
 		this.#telemetry = telemetry;
@@ -204,8 +204,8 @@ export class CallPipeline {
 	 * Refuses new calls, ends the streaming results of outside readers, and resolves when the calls in
 	 * progress have ended. Cancels those that are left after `drainMs`.
 	 */
-	close(drainMs: number): Promise<void> {
-		this.#closing ??= this.#drain(drainMs);
+	close(): Promise<void> {
+		this.#closing ??= this.#drain(this.limits.drainMs);
 		return this.#closing;
 	}
 
@@ -250,7 +250,7 @@ export class CallPipeline {
 			const message = `${operation.address} does not run in this process, or is stopping.`;
 			return new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 		}
-		const { callDepth } = this.#limits;
+		const { callDepth } = this.limits;
 		if (parent instanceof CallContext && parent.depth >= callDepth) {
 			const message = `${operation.address} was rejected: it is nested in ${callDepth} calls (limit 'callDepth'), probably a cycle.`;
 			return new FlotillaError('FLOTILLA_OVERLOADED', message);
@@ -264,7 +264,7 @@ export class CallPipeline {
 		parent: Context | undefined,
 		options: InvokeOptions | undefined,
 	): FlotillaError | undefined {
-		const { callsInFlight } = this.#limits;
+		const { callsInFlight } = this.limits;
 		const isBackground = (parent?.priority ?? options?.remote?.priority) === 'background';
 		if (this.#underWay < (isBackground ? callsInFlight / 2 : callsInFlight)) return undefined;
 		const limit = isBackground
@@ -275,7 +275,7 @@ export class CallPipeline {
 	}
 
 	#tooManyStreams(operation: Operation): FlotillaError | undefined {
-		if (this.#streams < this.#limits.streamingCalls) return undefined;
+		if (this.#streams < this.limits.streamingCalls) return undefined;
 		const message = `${operation.address} was rejected: ${this.#streams} streaming calls are open (limit 'streamingCalls').`;
 		return new FlotillaError('FLOTILLA_OVERLOADED', message);
 	}
@@ -310,7 +310,7 @@ export class CallPipeline {
 		const current = upcastInput(operation, sent);
 		if ('problem' in current) return upcastError(operation, current);
 		const ownMs =
-			startMs + (options?.timeoutMs ?? operation.timeoutMs ?? this.#limits.callTimeoutMs);
+			startMs + (options?.timeoutMs ?? operation.timeoutMs ?? this.limits.callTimeoutMs);
 		const deadlineMs =
 			parent !== undefined && parent.deadlineMs < ownMs ? parent.deadlineMs : ownMs;
 		const given = parent?.cancellation.reason;
@@ -569,8 +569,11 @@ class PendingCall implements Expiring {
 
 	expire(why: 'deadline' | 'closing'): void {
 		const { call } = this.#opened;
-		const errorFor = why === 'deadline' ? deadlineError : stoppingError;
-		const error = errorFor(call.operation, effectWhileRunning(call));
+		const effect = effectWhileRunning(call);
+		const error =
+			why === 'deadline'
+				? deadlineError(call.operation, effect)
+				: drainTimeoutError(call.operation, effect, this.#caller.limits.drainMs);
 		this.#fail(error);
 		call.cancellation.cancel(error);
 	}

@@ -15,11 +15,22 @@ export function deadlineError({ address }: Operation, effect: Effect = 'none'): 
 	return new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', message, { effect, details });
 }
 
-/** The error of a call that is still in progress when its process stops. */
-export function stoppingError({ address }: Operation, effect: Effect = 'none'): FlotillaError {
-	const message = `${address} was cancelled: its service is stopping.`;
+/** The error of a call that is still in flight when its stopping process has waited for `drainMs`. */
+export function drainTimeoutError(
+	{ address }: Operation,
+	effect: Effect,
+	drainMs: number,
+): FlotillaError {
+	const message = `${address} was cancelled: its service is stopping, and has waited for ${drainMs} ms (limit 'drainMs').`;
 	const details = { operation: address };
 	return new FlotillaError('FLOTILLA_UNAVAILABLE', message, { effect, details });
+}
+
+/** The error of a streaming call that is still open when its process stops. */
+export function stoppingError({ address }: Operation): FlotillaError {
+	const message = `${address} was cancelled: its service is stopping.`;
+	const details = { operation: address };
+	return new FlotillaError('FLOTILLA_UNAVAILABLE', message, { effect: 'none', details });
 }
 
 /** The error of a call that was cancelled through its caller. */

@@ -91,7 +91,7 @@ test('a reader that leaves ends the handler: its finally runs and its signal abo
 	await quiet();
 	assert.deepEqual(seen, ['FLOTILLA_CANCELLED', true]);
 	assert.equal(telemetry.spans.list()[0]?.outcome, 'ok');
-	await caller.close(60_000);
+	await caller.close();
 });
 
 test('a reader may leave while it waits for a value', async () => {
@@ -312,7 +312,7 @@ test('closing ends the streams of readers outside at once: they may never end by
 	});
 	const [read, unread] = [open('count', input), open('count', input)];
 	await read.next();
-	await caller.close(1_000);
+	await caller.close();
 	assert.equal((await failureOf(read.next())).code, 'FLOTILLA_UNAVAILABLE');
 	assert.equal((await failureOf(unread.next())).code, 'FLOTILLA_UNAVAILABLE');
 	assert.throws(() => open('count', input), /FLOTILLA_UNAVAILABLE/);

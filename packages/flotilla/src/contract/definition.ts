@@ -131,8 +131,8 @@ export interface CommandDefinition extends OperationDefinition {
 	 */
 	readonly idempotent?: boolean;
 	/**
-	 * How many jobs of this command a sending service runs at once, 1 to 64; 32 by default. A job stops counting at its
-	 * timeout, even if its handler still runs, and when its saga has begun.
+	 * How many jobs of this command a sending service runs at once, 1 to 1_024, within its limit `jobConcurrency`;
+	 * half of that by default. A job stops counting at its timeout, even if its handler still runs, and when its saga has begun.
 	 */
 	readonly concurrency?: number;
 	/**

@@ -17,7 +17,7 @@ export interface Reader {
 	one<S extends Schema>(schema: S): SqlTag<OutputOf<S>>;
 	/** Returns the first row; `undefined` if there is none. */
 	first<S extends Schema>(schema: S): SqlTag<OutputOf<S> | undefined>;
-	/** Returns all rows, at most 10_000. */
+	/** Returns all rows, at most the limit `rowsPerQuery` (10_000 by default). */
 	all<S extends Schema>(schema: S): SqlTag<OutputOf<S>[]>;
 }
 

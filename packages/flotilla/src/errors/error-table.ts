@@ -41,7 +41,8 @@ export const errorTable = {
 		when: 'The deadline of the call passed before its response arrived.',
 		effect: 'unknown',
 		status: 504,
-		remedy: 'Retry with the same idempotency key; raise the timeout if this happens often.',
+		remedy:
+			'Retry with the same idempotency key; if this happens often, raise `timeoutMs` of the operation, or the limit `callTimeoutMs`.',
 	},
 	FLOTILLA_CANCELLED: {
 		when: 'The caller cancelled the call, or was cancelled itself.',
@@ -71,7 +72,7 @@ export const errorTable = {
 		when: 'Too much work is in progress or queued: a limit is reached.',
 		effect: 'none',
 		status: 503,
-		remedy: 'Try again later, with backoff.',
+		remedy: 'Retry later, with backoff. If this load is normal, raise the limit.',
 	},
 	FLOTILLA_RATE_LIMITED: {
 		when: 'A client sent more requests in a short time than its rate allows.',
@@ -212,10 +213,10 @@ export const errorTable = {
 		remedy: 'Use `read`, or make the operation a command.',
 	},
 	FLOTILLA_ROW_COUNT: {
-		when: '`t.one` found no row, or more than one.',
+		when: '`t.one` found no row or more than one, or `t.all` more than the limit `rowsPerQuery`.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Use `t.first` or `t.all` if that can happen.',
+		remedy: 'Use `t.first` if a row may be missing, and read many rows in pages.',
 	},
 	FLOTILLA_ROW_INVALID: {
 		when: 'A row does not match the schema of the statement that read it.',

@@ -44,7 +44,7 @@ export function ask(
 		// After the request, because that may throw and leave nothing to cancel.
 		const timer = clock.setTimer(timeoutMs, () => {
 			connection.cancel(number, 'FLOTILLA_DEADLINE_EXCEEDED');
-			const message = `The instance ${connection.peer} of ${of} did not respond in time.`;
+			const message = `The instance ${connection.peer} of ${of} did not respond within ${timeoutMs} ms.`;
 			reject(new FlotillaError('FLOTILLA_CONNECTION_LOST', message));
 		});
 	});

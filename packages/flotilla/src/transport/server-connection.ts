@@ -94,7 +94,7 @@ export class ServerConnection implements ResponseSink {
 		this.#fail();
 	}
 
-	/** Call it regularly: ends the connection after `silenceMs` without a frame, or with its certificate. */
+	/** Call it regularly: ends the connection after `idleTimeoutMs` without a frame, or with its certificate. */
 	keepAlive(nowMs: number): void {
 		const lapse = this.#peer.certified?.lapse();
 		if (nowMs - this.#receivedMs >= transportLimits.idleTimeoutMs) this.#fail();

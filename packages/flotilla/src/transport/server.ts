@@ -61,7 +61,7 @@ export class TransportServer {
 
 	/**
 	 * Resolves after `drain` when all callers have left, as they do after their last answer; at the latest after
-	 * `callersLeaveMs`. Until then, requests that were on their way get an answer.
+	 * `disconnectTimeoutMs`. Until then, requests that were on their way get an answer.
 	 */
 	empty(): Promise<void> {
 		if (this.#connections.size === 0) return Promise.resolve();

@@ -6,7 +6,7 @@ import { byzantineLimits } from './limits.ts';
 
 /** A call that waits for the group. */
 export interface Waiting {
-	/** The JSON of a `MachineCall`, of at most `machineCallBytes`. */
+	/** The JSON of a `MachineCall`, of at most `callBytes`. */
 	readonly call: string;
 	readonly answered: (outcome: Outcome) => void;
 }

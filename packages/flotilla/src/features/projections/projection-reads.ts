@@ -218,7 +218,8 @@ export class ProjectionReads {
 	}
 
 	#behind(reason: string): FlotillaError {
-		const message = `A read of ${this.#parts.store.database.name} waited for a projection in vain: ${reason}.`;
+		const { store, limits } = this.#parts;
+		const message = `A read of ${store.database.name} stopped waiting for a projection, which may take ${limits.projectionWaitMs} ms (limit 'projectionWaitMs'): ${reason}.`;
 		return new FlotillaError('FLOTILLA_PROJECTION_BEHIND', message);
 	}
 }

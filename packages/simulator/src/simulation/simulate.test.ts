@@ -44,6 +44,27 @@ const run = (
 ) =>
 	simulate(url, { seed: 1, instances: 1, faults: 'none', settleMs: 5_000, ...options }, scenario);
 
+test('the processes of a run have its limits, and an unknown one is rejected', async () => {
+	const codes: unknown[] = [];
+	await run(
+		async (world) => {
+			const add = (id: string) =>
+				world
+					.client(Rows)
+					.add({ id })
+					.catch(({ code }) => void codes.push(code));
+			await Promise.all(['a', 'b', 'c'].map(add));
+		},
+		{ limits: { callsInFlight: 2 } },
+	);
+	assert.deepEqual(codes, ['FLOTILLA_OVERLOADED']);
+	const limits: object = { callsInFlihgt: 2 };
+	await assert.rejects(
+		run(() => {}, { limits }),
+		/Did you mean 'callsInFlight'/,
+	);
+});
+
 for (const instances of [1, 'one process'] as const) {
 	test(`what looks at the committed state changes nothing (${instances})`, async () => {
 		const { failures } = await run(

@@ -94,7 +94,7 @@ test('the rule is checked before the input, and the metrics count the refusal', 
 	const metrics = await (await fetch(`${fleet.operationsUrl}/metrics`)).text();
 	assert.match(
 		metrics,
-		/^flotilla_mesh_denials_total\{from="orders",to="products",decision="refused"\} 1$/m,
+		/^flotilla_mesh_denials_total\{from="orders",to="products",decision="denied"\} 1$/m,
 	);
 	const expiry = /^flotilla_mesh_certificate_expiry_seconds (\d+)$/m.exec(metrics)?.[1];
 	assert.equal(Math.round((Number(expiry) - Date.now() / 1_000) / 3_600), 24);

@@ -204,6 +204,8 @@ export interface LimitsConfig {
 	readonly statementTimeoutMs?: number | undefined;
 	/** Time after which other instances take over the events, jobs, sagas and projections of one that stopped renewing its leases, and the registry drops it. Must be an integer from 5000 to 300000. Default: `5000`. Variable: `FLOTILLA_LIMITS_LEASE_MS`. */
 	readonly leaseMs?: number | undefined;
+	/** Consecutive crashes during retries of one job, event, saga step, projection or message, after which it has failed. Must be an integer from 2 to 100. Default: `4`. Variable: `FLOTILLA_LIMITS_WORK_CRASHES`. */
+	readonly workCrashes?: number | undefined;
 	/** Timeout for the health check of one part of a process, such as a database. Must be an integer from 100 to 60000. Default: `5000`. Variable: `FLOTILLA_LIMITS_HEALTH_CHECK_TIMEOUT_MS`. */
 	readonly healthCheckTimeoutMs?: number | undefined;
 	/** Size of the data of a new event, as JSON. Stored events stay readable after it is lowered. Must be an integer from 1024 to 2000000. Default: `1048576`. Variable: `FLOTILLA_LIMITS_EVENT_LENGTH`. */
@@ -212,6 +214,10 @@ export interface LimitsConfig {
 	readonly eventsPerTransaction?: number | undefined;
 	/** Concurrent deliveries from one service to one subscriber, each for another ordering key. The process of the emitting service applies it. Must be an integer from 1 to 1024. Default: `64`. Variable: `FLOTILLA_LIMITS_SUBSCRIBER_CONCURRENCY`. */
 	readonly subscriberConcurrency?: number | undefined;
+	/** Attempts of a subscriber at one event, after which it has failed. Outages do not count. `retry` of a subscriber overrides it. Must be an integer from 1 to Infinity. Default: `Infinity`. Variable: `FLOTILLA_LIMITS_SUBSCRIBER_ATTEMPTS`. */
+	readonly subscriberAttempts?: number | undefined;
+	/** Longest delay between two attempts of a subscriber. `retry` of a subscriber overrides it. Must be an integer from 100 to 86400000. Default: `30000`. Variable: `FLOTILLA_LIMITS_SUBSCRIBER_BACKOFF_MAX_MS`. */
+	readonly subscriberBackoffMaxMs?: number | undefined;
 	/** How long the log keeps events that every reader has passed. The option `eventRetentionMs` of a service overrides it. Must be an integer from 0 to Infinity. Default: `604800000`. Variable: `FLOTILLA_LIMITS_EVENT_RETENTION_MS`. */
 	readonly eventRetentionMs?: number | undefined;
 	/** How long the log keeps unread events for a reader that is not running. Daily warnings precede the end. Must be an integer from 172800000 to Infinity. Default: `2592000000`. Variable: `FLOTILLA_LIMITS_INACTIVE_READER_RETENTION_MS`. */
@@ -222,6 +228,10 @@ export interface LimitsConfig {
 	readonly jobsPerTransaction?: number | undefined;
 	/** Jobs that one service runs concurrently. One command may use half of them, unless its contract sets another number. Must be an integer from 1 to 1024. Default: `64`. Variable: `FLOTILLA_LIMITS_JOB_CONCURRENCY`. */
 	readonly jobConcurrency?: number | undefined;
+	/** Attempts of a job, after which it has failed. `retry` of a job overrides it. Must be an integer from 1 to Infinity. Default: `20`. Variable: `FLOTILLA_LIMITS_JOB_ATTEMPTS`. */
+	readonly jobAttempts?: number | undefined;
+	/** Longest delay between two attempts of a job. `retry` of a job overrides it. Must be an integer from 1000 to 86400000. Default: `3600000`. Variable: `FLOTILLA_LIMITS_JOB_BACKOFF_MAX_MS`. */
+	readonly jobBackoffMaxMs?: number | undefined;
 	/** Unfinished jobs of one service, counted every 10 seconds; further ones are rejected with `FLOTILLA_OVERLOADED`. Must be an integer from 1 to 1000000000. Default: `1000000`. Variable: `FLOTILLA_LIMITS_PENDING_JOBS`. */
 	readonly pendingJobs?: number | undefined;
 	/** How long a job is kept after its command rejected it with a declared error. Must be an integer from 60000 to 31622400000. Default: `604800000`. Variable: `FLOTILLA_LIMITS_REJECTED_JOB_RETENTION_MS`. */
@@ -234,12 +244,22 @@ export interface LimitsConfig {
 	readonly sagaSteps?: number | undefined;
 	/** Sagas of one service that an instance runs concurrently, for each call depth. The others wait in the database. Must be an integer from 1 to 10000. Default: `500`. Variable: `FLOTILLA_LIMITS_SAGA_CONCURRENCY`. */
 	readonly sagaConcurrency?: number | undefined;
+	/** Attempts of a step, after which its saga has failed. Outages do not count. `retry` of a step overrides it. Must be an integer from 1 to Infinity. Default: `5`. Variable: `FLOTILLA_LIMITS_SAGA_STEP_ATTEMPTS`. */
+	readonly sagaStepAttempts?: number | undefined;
+	/** Attempts of a compensation, after which its saga has failed: by default about an hour. Must be an integer from 1 to Infinity. Default: `66`. Variable: `FLOTILLA_LIMITS_SAGA_COMPENSATION_ATTEMPTS`. */
+	readonly sagaCompensationAttempts?: number | undefined;
+	/** Longest delay between two attempts of a saga. `retry` of a step overrides it. Must be an integer from 1000 to 86400000. Default: `60000`. Variable: `FLOTILLA_LIMITS_SAGA_BACKOFF_MAX_MS`. */
+	readonly sagaBackoffMaxMs?: number | undefined;
 	/** Unfinished sagas of one service, counted every 10 seconds; further ones are rejected with `FLOTILLA_OVERLOADED`. Must be an integer from 1 to 100000000. Default: `100000`. Variable: `FLOTILLA_LIMITS_PENDING_SAGAS`. */
 	readonly pendingSagas?: number | undefined;
 	/** How long a saga and its journal are kept after it has ended. Must be an integer from 60000 to 31622400000. Default: `604800000`. Variable: `FLOTILLA_LIMITS_SAGA_RETENTION_MS`. */
 	readonly sagaRetentionMs?: number | undefined;
 	/** How long a `read` waits for a projection to catch up before it fails. Keep it above `leaseMs`, so that reads outlast a takeover. Must be an integer from 100 to 3600000. Default: `8000`. Variable: `FLOTILLA_LIMITS_PROJECTION_WAIT_MS`. */
 	readonly projectionWaitMs?: number | undefined;
+	/** Attempts of a projection at one event, after which it has failed. Outages do not count. `retry` of a projection overrides it. Must be an integer from 1 to Infinity. Default: `Infinity`. Variable: `FLOTILLA_LIMITS_PROJECTION_ATTEMPTS`. */
+	readonly projectionAttempts?: number | undefined;
+	/** Longest delay between two attempts of a projection. `retry` of a projection overrides it. Must be an integer from 100 to 86400000. Default: `30000`. Variable: `FLOTILLA_LIMITS_PROJECTION_BACKOFF_MAX_MS`. */
+	readonly projectionBackoffMaxMs?: number | undefined;
 	/** Events of an aggregate between two snapshots of its state. Must be an integer from 1 to 100000. Default: `100`. Variable: `FLOTILLA_LIMITS_EVENTS_PER_SNAPSHOT`. */
 	readonly eventsPerSnapshot?: number | undefined;
 	/** Time after which a lock that is not renewed expires, unless `lock` sets another. Must be an integer from 1000 to 3600000. Default: `15000`. Variable: `FLOTILLA_LIMITS_LOCK_TTL_MS`. */

@@ -16,7 +16,7 @@ export interface AttemptLogParts {
 	readonly maxCrashes: number;
 }
 
-/** What the log has recorded for an attempt that asked to start. */
+/** The decision about an attempt that asked to start, as the log has recorded it. */
 interface Admission {
 	/** `suspect`: the work was in flight during a crash, and must wait for its turn in the quarantine. */
 	readonly verdict: 'started' | 'suspect' | 'crashed';

@@ -6,7 +6,7 @@ import { isTransient } from '../event-streaming/followed-log.ts';
 import type { Page } from '../event-streaming/log-pages.ts';
 import { eventLimits } from '../events/limits.ts';
 
-/** What a failed batch means. */
+/** The meaning of a failed batch. */
 export type Setback =
 	/** It had several events, and smaller batches will find the one that fails. */
 	| 'narrowing'

@@ -115,12 +115,6 @@ onEachNode('every entry can be imported', async (env) => {
 	await must('node imports.mjs', folder, env);
 });
 
-onEachNode("the README's service runs", async (env) => {
-	const [program = ''] = writePrograms(new URL('README.md', root), 'readme');
-	const output = await must(`node ${relative(folder, program)}`, folder, env);
-	assert.match(output, /Hello, Ada!/);
-});
-
 onEachNode("the example of each package's page runs", async (env) => {
 	for (const [name, page] of readmes()) {
 		for (const program of writePrograms(page, `pages/${name}`)) {

@@ -1,6 +1,7 @@
 import type { Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Clock, Timer } from 'flotilla/engine';
+import type { Clock } from 'flotilla/engine';
+import { BackgroundTask } from 'flotilla/feature';
 import { RateLimiter } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
@@ -37,7 +38,7 @@ export class Connections {
 	readonly #limits: GatewayLimits;
 	/** Responses that were ready at the last check, and not read. */
 	#unread = new Set<ServerResponse>();
-	#look: Timer | undefined;
+	readonly #stallCheck: BackgroundTask;
 	#draining = false;
 	/** The number of connections since the start. */
 	#accepted = 0;
@@ -62,7 +63,13 @@ export class Connections {
 			if (socket.alpnProtocol === 'h2') this.#http2.accept(socket);
 			else this.#server.emit('connection', socket);
 		});
-		this.#lookLater();
+		const intervalMs = limits.stallTimeoutMs / 2;
+		this.#stallCheck = new BackgroundTask({
+			clock: this.#clock,
+			intervalMs,
+			run: () => this.#limitStalls(),
+		});
+		this.#stallCheck.start(intervalMs);
 	}
 
 	/**
@@ -180,7 +187,7 @@ export class Connections {
 		await over.promise;
 		timer.cancel();
 		lingering.cancel();
-		this.#look?.cancel();
+		this.#stallCheck.stop();
 		this.#changed = undefined;
 		for (const socket of this.#sockets) socket.destroy();
 	}
@@ -201,19 +208,15 @@ export class Connections {
 	 * Limits the time for connections whose response is ready and unread. The time starts again with each part
 	 * that is read. Calls in progress are not affected.
 	 */
-	#lookLater(): void {
-		this.#look = this.#clock.setTimer(this.#limits.stallTimeoutMs / 2, () => {
-			const unread = new Set<ServerResponse>();
-			for (const response of this.#underWay) {
-				if (!response.writableEnded) continue;
-				unread.add(response);
-				if (this.#unread.has(response)) continue;
-				response.setTimeout(this.#limits.stallTimeoutMs);
-			}
-			this.#unread = unread;
-			this.#lookLater();
-		});
-		this.#look.keepAlive(false);
+	#limitStalls(): void {
+		const unread = new Set<ServerResponse>();
+		for (const response of this.#underWay) {
+			if (!response.writableEnded) continue;
+			unread.add(response);
+			if (this.#unread.has(response)) continue;
+			response.setTimeout(this.#limits.stallTimeoutMs);
+		}
+		this.#unread = unread;
 	}
 
 	/** Runs in a later turn, because data that has arrived must be read first. */

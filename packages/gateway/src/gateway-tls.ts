@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { FlotillaError } from 'flotilla';
-import type { Timer } from 'flotilla/engine';
+import { BackgroundTask } from 'flotilla/feature';
 import { RateLimiter } from 'flotilla/gateway';
 import type { Fleet, TlsOptions } from 'flotilla/run';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
@@ -44,8 +44,7 @@ export class GatewayTls {
 	readonly #warnings = new RateLimiter({ count: 1, periodMs: 60_000 });
 	/** The content of all files. */
 	#material: readonly string[];
-	#timer: Timer | undefined;
-	#isClosed = false;
+	readonly #renewal: BackgroundTask;
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a file is missing, or they do not fit together. */
 	static async open(parts: GatewayTlsParts): Promise<GatewayTls> {
@@ -60,6 +59,11 @@ export class GatewayTls {
 	private constructor(parts: GatewayTlsParts, material: readonly string[]) {
 		this.#parts = parts;
 		this.#material = material;
+		this.#renewal = new BackgroundTask({
+			clock: parts.fleet.host.clock,
+			intervalMs: fixedLimits.certificateCheckMs,
+			run: () => this.#reload(),
+		});
 		this.#server = createServer({
 			...contextOf(material),
 			ALPNProtocols: ['h2', 'http/1.1'],
@@ -75,7 +79,7 @@ export class GatewayTls {
 			this.#unsubscribe = files
 				.current()
 				.onRenewal?.((renewed) => this.#server.setSecureContext(contextOf(materialOf(renewed))));
-		} else this.#lookLater();
+		} else this.#renewal.start(fixedLimits.certificateCheckMs);
 	}
 
 	/** Sets the function that gets each connection after its handshake. */
@@ -91,20 +95,12 @@ export class GatewayTls {
 	}
 
 	close(): void {
-		this.#isClosed = true;
 		this.#unsubscribe?.();
-		this.#timer?.cancel();
-	}
-
-	#lookLater(): void {
-		if (this.#isClosed) return;
-		const { clock } = this.#parts.fleet.host;
-		this.#timer = clock.setTimer(fixedLimits.certificateCheckMs, () => void this.#look());
-		this.#timer.keepAlive(false);
+		this.#renewal.stop();
 	}
 
 	/** Uses renewed files. While they do not fit together, such as between two writes, the old ones stay. */
-	async #look(): Promise<void> {
+	async #reload(): Promise<void> {
 		try {
 			const material = await read(this.#parts);
 			if (material.some((text, index) => text !== this.#material[index])) {
@@ -115,7 +111,6 @@ export class GatewayTls {
 		} catch (error) {
 			this.#warn(error as Error);
 		}
-		this.#lookLater();
 	}
 
 	#warn({ message }: Error): void {

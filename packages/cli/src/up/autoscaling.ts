@@ -2,6 +2,8 @@ import { setTimeout as after } from 'node:timers/promises';
 import { Autoscaler, type Load, type ScalingDecision } from '@flotilla/protocols';
 import type { ProcessGroup } from '@flotilla/server/project';
 import { adminClient, allPages, EventsAdmin, type ReaderStatus } from 'flotilla/admin';
+import { nodeHost } from 'flotilla/engine';
+import { BackgroundTask } from 'flotilla/feature';
 import { connectToPorts, findOperationsPorts, statusOf } from '../project/operations-port.ts';
 import type { Planned } from './plan.ts';
 import type { Processes } from './processes.ts';
@@ -31,7 +33,11 @@ interface Told {
 export class Autoscaling implements Disposable {
 	readonly #parts: AutoscalingParts;
 	readonly #scalers = new Map<ProcessGroup, Autoscaler>();
-	readonly #timer: NodeJS.Timeout | undefined;
+	readonly #task = new BackgroundTask({
+		clock: nodeHost().clock,
+		intervalMs: LOOK_EVERY_MS,
+		run: () => this.#look(),
+	});
 	#told: ReadonlyMap<Planned, Told> = new Map();
 
 	constructor(parts: AutoscalingParts) {
@@ -40,11 +46,11 @@ export class Autoscaling implements Disposable {
 			const waitingMs = (group.waitingSeconds ?? WAITING_SECONDS) * 1_000;
 			if (isSpare) this.#scalers.set(group, new Autoscaler({ ...group, waitingMs }));
 		}
-		if (this.#scalers.size > 0) this.#timer = setTimeout(() => void this.#look(), LOOK_EVERY_MS);
+		if (this.#scalers.size > 0) this.#task.start(LOOK_EVERY_MS);
 	}
 
 	[Symbol.dispose](): void {
-		clearTimeout(this.#timer);
+		this.#task.stop();
 		// A look that is under way must start no process.
 		this.#scalers.clear();
 	}
@@ -58,7 +64,6 @@ export class Autoscaling implements Disposable {
 			const decision = scaler.step(performance.now(), this.#loadOf(group, before));
 			if (decision !== undefined) this.#scale(group, decision);
 		}
-		if (this.#scalers.size > 0) this.#timer?.refresh();
 	}
 
 	async #ask(planned: Planned): Promise<readonly [Planned, Told][]> {

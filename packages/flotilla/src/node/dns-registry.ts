@@ -1,8 +1,10 @@
 import { lookup, Resolver } from 'node:dns/promises';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { rejectUnknownOptions } from '../errors/unknown-options.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import { type Endpoint, type Registry, serviceName } from '../host/registry.ts';
 import { RegistryListeners } from '../host/registry-listeners.ts';
+import { NodeClock } from './clock.ts';
 
 /** How often the instances of each service are looked up. */
 const LOOK_UP_EVERY_MS = 5_000;
@@ -52,14 +54,17 @@ export function dns(options: DnsOptions): Registry {
 			listeners.changed();
 		} catch (error) {
 			listeners.failed(service, error);
-		} finally {
-			// Only now, so that slow answers neither pile up nor overtake each other.
-			setTimeout(lookUp, LOOK_UP_EVERY_MS, service).unref();
 		}
+	};
+	const poll = (service: string): Promise<void> => {
+		const run = (): Promise<void> => lookUp(service);
+		const task = new BackgroundTask({ clock: new NodeClock(), intervalMs: LOOK_UP_EVERY_MS, run });
+		task.start(Infinity);
+		return task.runNow();
 	};
 	const firstLookUps = new Map<string, Promise<void>>();
 	const follow = (service: string): Promise<void> => {
-		const first = firstLookUps.get(service) ?? lookUp(service);
+		const first = firstLookUps.get(service) ?? poll(service);
 		firstLookUps.set(service, first);
 		return first;
 	};

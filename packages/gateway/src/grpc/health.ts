@@ -5,7 +5,7 @@ import {
 	FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt';
 import { type Contract, FlotillaError } from 'flotilla';
-import type { Timer } from 'flotilla/engine';
+import { BackgroundTask } from 'flotilla/feature';
 import type { Fleet, Health } from 'flotilla/run';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import type { GatewayRequest } from '../pipeline/operation-pipeline.ts';
@@ -33,13 +33,16 @@ export class GrpcHealth {
 	readonly #watchers = new Set<(health: Health) => void>();
 	readonly #watchersMax: number;
 	readonly #ofAddresses: Shares;
-	#timer: Timer | undefined;
+	/** One check serves all watchers. */
+	readonly #poll: BackgroundTask;
 	#isClosing = false;
 
 	/** @param services By their full names: `orders.v1.Orders`. */
 	constructor(fleet: Fleet, services: ReadonlyMap<string, Contract>, limits: GatewayLimits) {
 		this.#fleet = fleet;
 		this.#services = services;
+		this.#poll = new BackgroundTask({ clock: fleet.host.clock, run: () => this.#notifyWatchers() });
+		this.#poll.start(Infinity);
 		// Clients watch once on each connection. Under the limit of streams, a busy gateway would look dead.
 		this.#watchersMax = limits.connections;
 		this.#ofAddresses = new Shares(limits.connectionsPerAddress);
@@ -80,7 +83,7 @@ export class GrpcHealth {
 		signal.addEventListener('abort', ended.resolve);
 		this.#watchers.add(tell);
 		tell(first);
-		this.#checkLater();
+		this.#poll.wakeIn(fixedLimits.healthWatchMs);
 		await ended.promise.finally(() => {
 			this.#watchers.delete(tell);
 			this.#ofAddresses.release(address);
@@ -90,19 +93,14 @@ export class GrpcHealth {
 	/** Reports NOT_SERVING from now on, and ends each watch with it. */
 	beginClosing(): void {
 		this.#isClosing = true;
-		this.#timer?.cancel();
+		this.#poll.stop();
 		for (const tell of this.#watchers) tell(closing);
 	}
 
-	/** One check serves all watchers. */
-	#checkLater(): void {
-		if (this.#isClosing || this.#watchers.size === 0) return;
-		this.#timer ??= this.#fleet.host.clock.setTimer(fixedLimits.healthWatchMs, async () => {
-			const health = await this.#health({ cached: false });
-			for (const tell of this.#watchers) tell(health);
-			this.#timer = undefined;
-			this.#checkLater();
-		});
+	async #notifyWatchers(): Promise<void> {
+		const health = await this.#health({ cached: false });
+		for (const notify of this.#watchers) notify(health);
+		if (this.#watchers.size > 0) this.#poll.wakeIn(fixedLimits.healthWatchMs);
 	}
 
 	async #health({ cached = true } = {}): Promise<Health> {

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { Clock, Databases, RateGrant, RateStore, SharedRates, Timer } from 'flotilla/engine';
+import type { Clock, Databases, RateGrant, RateStore, SharedRates } from 'flotilla/engine';
+import { BackgroundTask } from 'flotilla/feature';
 import { RateLimiter } from 'flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
 import { fixedLimits } from '../limits.ts';
@@ -28,7 +29,7 @@ export class SharedRateCounter implements RateCounter {
 	readonly #warnings = new RateLimiter({ count: 1, periodMs: 60_000 });
 	#isAway = true;
 	#isClosed = false;
-	#timer: Timer | undefined;
+	readonly #maintenance: BackgroundTask;
 	#waiting = new Map<string, Waiting>();
 	#isCounting = false;
 
@@ -36,7 +37,11 @@ export class SharedRateCounter implements RateCounter {
 	static async open(store: RateStore | Databases, fleet: Fleet): Promise<SharedRateCounter> {
 		const shared = 'openRates' in store ? store.openRates() : new PostgresRates(store);
 		const counter = new SharedRateCounter(shared, fleet);
-		await withTimeout(fleet.host.clock, fixedLimits.rateStoreStartMs, counter.#visit());
+		await withTimeout(
+			fleet.host.clock,
+			fixedLimits.rateStoreStartMs,
+			counter.#maintenance.runNow(),
+		);
 		return counter;
 	}
 
@@ -45,6 +50,13 @@ export class SharedRateCounter implements RateCounter {
 		this.#clock = fleet.host.clock;
 		this.#shared = shared;
 		this.#alone = new LocalRateCounter(this.#clock);
+		this.#maintenance = new BackgroundTask({
+			clock: this.#clock,
+			intervalMs: fixedLimits.rateSweepMs,
+			run: () => this.#maintain(),
+			onError: (error) => this.#leave(error),
+		});
+		this.#maintenance.start(Infinity);
 	}
 
 	take(rate: CountedRate, client: string): RateUse | Promise<RateUse> {
@@ -63,7 +75,7 @@ export class SharedRateCounter implements RateCounter {
 	async close(): Promise<void> {
 		this.#isClosed = true;
 		this.#isAway = true;
-		this.#timer?.cancel();
+		this.#maintenance.stop();
 		// A server that hangs must not hold up the end of the process.
 		await withTimeout(this.#clock, fixedLimits.rateStoreMs, this.#shared.close());
 	}
@@ -98,34 +110,19 @@ export class SharedRateCounter implements RateCounter {
 		this.#isCounting = false;
 	}
 
-	/**
-	 * Deletes clients that have their whole rate again. Counts with the other gateways from then on, or alone if
-	 * that fails, and comes back. Never rejects.
-	 */
-	async #visit(): Promise<void> {
-		try {
-			await this.#shared.maintain();
-			this.#isAway = this.#isClosed;
-			this.#visitIn(fixedLimits.rateSweepMs);
-		} catch (error) {
-			this.#leave(error);
-		}
+	/** Deletes clients that have their whole rate again. If that succeeds, the store counts from then on. */
+	async #maintain(): Promise<void> {
+		await this.#shared.maintain();
+		this.#isAway = this.#isClosed;
 	}
 
 	#leave(error: unknown): void {
 		this.#isAway = true;
-		this.#visitIn(fixedLimits.rateStoreMs);
+		this.#maintenance.wakeIn(fixedLimits.rateStoreMs);
 		if (this.#isClosed || this.#warnings.take('', this.#clock.monotonicMs()) > 0) return;
 		this.#fleet.telemetry.log('warn', 'the rate store is away, so this gateway counts alone', {
 			error: error instanceof Error ? error.message : String(error),
 		});
-	}
-
-	#visitIn(delayMs: number): void {
-		this.#timer?.cancel();
-		if (this.#isClosed) return;
-		this.#timer = this.#clock.setTimer(delayMs, () => void this.#visit());
-		this.#timer.keepAlive(false);
 	}
 }
 

@@ -1,4 +1,5 @@
-import type { DiskLock, Host, Timer } from 'flotilla/engine';
+import type { DiskLock, Host } from 'flotilla/engine';
+import { BackgroundTask } from 'flotilla/feature';
 import { writeWhole } from 'flotilla/run';
 import { OwnTls } from '../identity/own-tls.ts';
 import { isDue, type Leaf, TrustStore } from '../identity/trust-store.ts';
@@ -28,7 +29,7 @@ export class ControlStore implements AsyncDisposable {
 	readonly #opened: Opened;
 	readonly #save = inTurn(() => this.#write());
 	#leaf: Leaf | undefined;
-	#timer: Timer | undefined;
+	readonly #ticker: BackgroundTask;
 
 	static async open(directory: string, parts: StoreParts): Promise<ControlStore> {
 		const { disk } = parts.host;
@@ -39,7 +40,7 @@ export class ControlStore implements AsyncDisposable {
 			const state = new ControlState(parts, await file.read());
 			const store = new ControlStore(parts, { directory, lock, file, state });
 			await store.#save();
-			store.#tickLater();
+			store.#ticker.start(TICK_MS);
 			return store;
 		} catch (error) {
 			await lock.release();
@@ -50,6 +51,11 @@ export class ControlStore implements AsyncDisposable {
 	private constructor({ host, policy }: StoreParts, opened: Opened) {
 		this.#host = host;
 		this.#opened = opened;
+		this.#ticker = new BackgroundTask({
+			clock: host.clock,
+			intervalMs: TICK_MS,
+			run: () => this.#tick(),
+		});
 		this.state = opened.state;
 		this.snapshots = new Snapshots(this.state.snapshot);
 		this.trust = new TrustStore(policy.domain, host.clock);
@@ -63,23 +69,20 @@ export class ControlStore implements AsyncDisposable {
 	}
 
 	async [Symbol.asyncDispose](): Promise<void> {
-		this.#timer?.cancel();
+		this.#ticker.stop();
 		await this.#save().finally(() => this.#opened.lock.release());
 	}
 
-	#tickLater(): void {
+	#tick(): void {
 		const { clock, logs } = this.#host;
-		this.#timer = clock.setTimer(TICK_MS, () => {
-			this.#tickLater();
-			this.state.tick();
-			this.#save().catch((error: Error) => {
-				const message = 'the control plane cannot store its state, so it publishes no change';
-				logs.write({
-					timeMs: clock.wallMs(),
-					level: 'error',
-					message,
-					fields: { error: error.message },
-				});
+		this.state.tick();
+		this.#save().catch((error: Error) => {
+			const message = 'the control plane cannot store its state, so it publishes no change';
+			logs.write({
+				timeMs: clock.wallMs(),
+				level: 'error',
+				message,
+				fields: { error: error.message },
 			});
 		});
 	}

@@ -1,4 +1,5 @@
-import type { Host, Timer } from 'flotilla/engine';
+import type { Host } from 'flotilla/engine';
+import { BackgroundTask } from 'flotilla/feature';
 import type { TlsOptions } from 'flotilla/run';
 import { CallCounts } from '../control/call-counts.ts';
 import type {
@@ -43,7 +44,7 @@ export const patienceMs = 3_000;
 export class Member implements AsyncDisposable {
 	readonly plane: DataPlane;
 	readonly #parts: MemberParts;
-	readonly #sync = inTurn(() => this.#step());
+	readonly #sync: BackgroundTask;
 	readonly #store = inTurn(async () => {
 		await this.#parts.store({ identity: this.plane.identity, snapshot: this.plane.snapshot });
 		await this.#storeMore?.();
@@ -55,23 +56,24 @@ export class Member implements AsyncDisposable {
 	#instance: MeshInstance | null = null;
 	#nack: string | null = null;
 	#storeMore: (() => Promise<void>) | undefined;
-	#timer: Timer | undefined;
 	#isClosed = false;
 
 	constructor(parts: MemberParts) {
 		this.#parts = parts;
 		this.plane = parts.plane;
+		this.#sync = new BackgroundTask({ clock: parts.host.clock, run: () => this.#step() });
+		this.#sync.start(Infinity);
 	}
 
 	/** Resolves with a fresh snapshot, or with the stored one while the control plane is away. */
 	start(): Promise<void> {
-		return this.#briefly(this.#sync().then(() => this.#firstSnapshot));
+		return this.#briefly(this.#sync.runNow().then(() => this.#firstSnapshot));
 	}
 
 	/** Enters the registry, or leaves it. While the control plane is away, that happens later. */
 	register(instance: MeshInstance | null): Promise<void> {
 		this.#instance = instance;
-		return this.#briefly(this.#sync());
+		return this.#briefly(this.#sync.runNow());
 	}
 
 	/** Logs and reports the reason of an xDS client; `null` when no client refuses anything. */
@@ -106,9 +108,9 @@ export class Member implements AsyncDisposable {
 		if (this.#isClosed) return;
 		if (this.#instance !== null) await this.register(null);
 		this.#isClosed = true;
-		this.#timer?.cancel();
+		this.#sync.stop();
 		this.#link?.client.close();
-		await this.#sync();
+		await this.#sync.close();
 		try {
 			await this.#store();
 		} finally {
@@ -117,9 +119,7 @@ export class Member implements AsyncDisposable {
 	}
 
 	async #step(): Promise<void> {
-		if (this.#isClosed) return;
 		const { clock, random } = this.#parts.host;
-		this.#timer?.cancel();
 		try {
 			// The own clock counts too, because a full registry refuses the report.
 			if (isDue(this.plane.self, clock.wallMs()) || (await this.#report()).mustRenew) {
@@ -129,11 +129,9 @@ export class Member implements AsyncDisposable {
 		} catch (error) {
 			this.#failed(error as Error);
 		}
-		if (this.#isClosed) return;
 		const { issuedAtMs, expiresAtMs } = this.plane.self;
 		const everyMs = Math.min(meshLimits.reportMs, (expiresAtMs - issuedAtMs) / 20);
-		this.#timer = clock.setTimer(everyMs * (1 - random.next() / 4), () => void this.#sync());
-		this.#timer.keepAlive(false);
+		this.#sync.wakeIn(everyMs * (1 - random.next() / 4));
 	}
 
 	#failed({ message }: Error): void {
@@ -213,7 +211,7 @@ export class Member implements AsyncDisposable {
 				heard();
 				// A withdrawn rule must count even when the disk fails. The next report warns of that.
 				this.#store().catch(() => {});
-				if (tls !== this.plane.tls || snapshot.revision !== change.revision) void this.#sync();
+				if (tls !== this.plane.tls || snapshot.revision !== change.revision) this.#sync.wake();
 			}
 		} catch (error) {
 			if (this.#followed === client && !this.#isClosed) {

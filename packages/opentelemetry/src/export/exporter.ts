@@ -1,4 +1,5 @@
 import type { FeatureInstance, FeatureParts } from 'flotilla/feature';
+import { BackgroundTask } from 'flotilla/feature';
 import type { Batch } from '../batch.ts';
 import { limits } from '../limits.ts';
 import { type ExportBatch, ExportQueue } from './export-queue.ts';
@@ -18,22 +19,25 @@ export function exporter(
 		warn: (error) =>
 			parts.telemetry.log('warn', 'telemetry does not reach its collector', { error }),
 	});
-	let timer: NodeJS.Timeout | undefined;
 	let metricsDueMs = 0;
 	const take = (withMetrics: boolean): void => {
 		if (withMetrics) metricsDueMs = clock.monotonicMs() + limits.exportMetricsMs;
 		for (const parcel of pack(recording.take(withMetrics))) if (parcel.count > 0) queue.add(parcel);
 	};
-	return {
-		start: async () => {
-			timer = setInterval(() => {
-				take(clock.monotonicMs() >= metricsDueMs);
-				void queue.send();
-			}, limits.exportMs).unref();
+	const task = new BackgroundTask({
+		clock,
+		intervalMs: limits.exportMs,
+		run: () => {
+			take(clock.monotonicMs() >= metricsDueMs);
+			// A slow collector must not keep the recording from being emptied.
+			void queue.send();
 		},
+	});
+	return {
+		start: async () => task.start(limits.exportMs),
 		close: async () => {
-			if (timer === undefined) return;
-			clearInterval(timer);
+			if (!task.isActive) return;
+			await task.close();
 			take(true);
 			await queue.close();
 		},

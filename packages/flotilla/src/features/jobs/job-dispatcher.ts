@@ -53,7 +53,7 @@ export class JobDispatcher {
 	#offsetMs: number | undefined;
 	/** The newest job and the time when this instance took over. A predecessor may have started the jobs that were due. */
 	#takeover = { entry: 0, atMs: 0 };
-	#isClosed = false;
+	#closing: Promise<void> | undefined;
 
 	constructor(parts: JobDispatcherParts) {
 		const { database, host, telemetry, paceOf } = parts;
@@ -88,16 +88,15 @@ export class JobDispatcher {
 		this.#task.wake();
 	}
 
-	/** Starts no more jobs. */
+	/** Starts no more jobs. Once those in flight have ended, another instance takes over, however long calls still drain. */
 	drain(): void {
-		this.#isClosed = true;
-		this.#task.stop();
+		this.#closing ??= this.#task.close();
 	}
 
 	/** Records the outcomes of the jobs in flight, whose calls have ended. */
 	async close(): Promise<void> {
 		this.drain();
-		await this.#task.close();
+		await this.#closing;
 	}
 
 	async #dispatch(): Promise<void> {
@@ -215,7 +214,7 @@ export class JobDispatcher {
 				);
 				return;
 			} catch (error) {
-				if (this.#isClosed) return;
+				if (this.#closing !== undefined) return;
 				this.#log('the outcome of a job could not be recorded', job, { error: String(error) });
 			}
 			await pause(this.#clock, databaseLimits.pollIntervalMs, undefined);

@@ -5,7 +5,7 @@ import type { Repository } from './repository.ts';
 const ROWS: readonly RegExp[] = [
 	/^packages\/(?:checkers|protocols)$/,
 	/^packages\/flotilla$/,
-	/^packages\/(?:conformance|simulator|api-page)$/,
+	/^packages\/(?:conformance|simulator|api-page|http)$/,
 	/^packages\/(?:gateway|engines\/.+)$/,
 	/^packages\/opentelemetry$/,
 	/^packages\/mesh$/,

@@ -66,6 +66,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/console',
 		'@flotilla/etcd',
 		'@flotilla/gateway',
+		'@flotilla/http',
 		'@flotilla/mesh',
 		'@flotilla/nats',
 		'@flotilla/opentelemetry',

@@ -1,8 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { malformed } from '@flotilla/http';
 import type { Consistency } from 'flotilla';
 import { isConsistency, Seen } from 'flotilla/gateway';
 import { fixedLimits } from './limits.ts';
-import { malformed } from './refusals.ts';
 
 /**
  * Reads the level at which the queries of a request run.

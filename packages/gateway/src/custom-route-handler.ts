@@ -1,12 +1,11 @@
+import { drained, malformed } from '@flotilla/http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { isDeclaredError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import type { CustomRoute } from './custom-route.ts';
-import { drained } from './event-stream.ts';
 import type { HandlerParts } from './handler-parts.ts';
 import { holdEvents } from './held-response.ts';
 import { responseHeaders } from './proxy/forwarded-headers.ts';
-import { malformed } from './refusals.ts';
 import type { RequestContext } from './request-context.ts';
 
 /** Serves a route with a function of the user: translates between HTTP and the types of `fetch`. */

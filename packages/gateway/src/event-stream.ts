@@ -1,5 +1,4 @@
-import type { ServerResponse } from 'node:http';
-import type { Clock } from 'flotilla/engine';
+import { drained } from '@flotilla/http';
 import type { LastingParts } from './handler-parts.ts';
 import type { RequestContext } from './request-context.ts';
 import { withTimeout } from './with-timeout.ts';
@@ -54,28 +53,4 @@ export async function writeEvents(
 		await stream.return?.();
 		response.end();
 	}
-}
-
-/** Whether the client has read the data; false when it has left or stalled. */
-export function drained(
-	response: ServerResponse,
-	clock: Clock,
-	timeoutMs: number,
-): Promise<boolean> {
-	return new Promise((resolve) => {
-		const settle = (isDrained: boolean): void => {
-			timer.cancel();
-			response.off('drain', onDrain);
-			response.off('close', onClose);
-			resolve(isDrained);
-		};
-		const onDrain = (): void => settle(true);
-		const onClose = (): void => settle(false);
-		const timer = clock.setTimer(timeoutMs, () => {
-			response.destroy();
-			settle(false);
-		});
-		response.on('drain', onDrain);
-		response.on('close', onClose);
-	});
 }

@@ -1,3 +1,4 @@
+import { malformed } from '@flotilla/http';
 import type { FastifyInstance } from 'fastify';
 import type { CustomRoute } from './custom-route.ts';
 import { CustomRouteHandler } from './custom-route-handler.ts';
@@ -6,7 +7,7 @@ import { ambiguityOf } from './proxy/ambiguous-path.ts';
 import type { ProxyRoute } from './proxy/proxy.ts';
 import { ProxyHandler } from './proxy/proxy-handler.ts';
 import type { Reachable } from './reachable.ts';
-import { malformed, refuseOptions } from './refusals.ts';
+import { refuseOptions } from './refusals.ts';
 import { contextOf, type RequestContext } from './request-context.ts';
 import { type AllowedMethods, routerPath } from './routes.ts';
 

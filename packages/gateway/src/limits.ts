@@ -288,10 +288,6 @@ export const fixedLimits = {
 	connectionWaitMs: 30_000,
 	/** Requests in progress on one connection. HTTP/2 refuses further ones, which can be sent again; HTTP/1.1 ends the connection. */
 	requestsPerConnection: 100,
-	/** Bytes of the text of an error of gRPC; a longer one is cut. Many clients take only 8 KiB of metadata. */
-	grpcErrorTextBytes: 512,
-	/** Bytes of the details of an error of gRPC; those that do not fit are omitted. */
-	grpcErrorDetailsBytes: 3_072,
 	/** How often the health is checked while clients of gRPC watch it. */
 	healthWatchMs: 1_000,
 	/** Invalid frames and refused requests of one HTTP/2 connection; then it is closed. */

@@ -1,5 +1,5 @@
+import { malformed } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
-import { malformed } from './refusals.ts';
 import { shortened } from './strict-json.ts';
 
 /** The values of each key, in their order in the query. */

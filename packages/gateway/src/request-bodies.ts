@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type Effect, FlotillaError } from 'flotilla';
+import { tooLarge } from '@flotilla/http';
+import { FlotillaError } from 'flotilla';
 import { fixedLimits } from './limits.ts';
 
 const empty = Buffer.alloc(0);
@@ -94,12 +95,6 @@ export class RequestBodies {
 		}
 		return this.#bytes + bytes <= this.#bytesMax ? undefined : noRoom();
 	}
-}
-
-/** @param effect `unknown` if somebody has seen a part of the body. */
-export function tooLarge(bytesMax: number, effect: Effect = 'none'): FlotillaError {
-	const message = `The body has more than ${bytesMax} bytes, which is the limit here.`;
-	return new FlotillaError('FLOTILLA_BODY_TOO_LARGE', message, { effect });
 }
 
 function cancelled(): FlotillaError {

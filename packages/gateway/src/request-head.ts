@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http';
-import { unsupported } from './refusals.ts';
+import { unsupported } from '@flotilla/http';
 
 /** Headers that must not occur twice, by length so that most headers need no look-up. */
 const singletons: ReadonlyMap<number, string> = new Map(

@@ -1,3 +1,4 @@
+import { malformed } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
 import {
 	allowedTypes,
@@ -11,7 +12,6 @@ import {
 	unknownFields,
 } from 'flotilla/gateway';
 import type { Query } from './query-string.ts';
-import { malformed } from './refusals.ts';
 import { isObject, shortened } from './strict-json.ts';
 
 /** The parts of a request that become the input of an operation. */

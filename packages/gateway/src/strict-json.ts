@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
+import { malformed } from '@flotilla/http';
 import type { BodySize } from './body-size.ts';
-import { malformed } from './refusals.ts';
 
 /**
  * Parses a body as JSON (RFC 8259) with the rules of I-JSON (RFC 7493). Refuses everything that two parsers

@@ -16,6 +16,10 @@ export interface Entry {
 const WITHOUT_INTERFACE = new Set([
 	'@flotilla/api-page',
 	'@flotilla/gateway/limits',
+	'@flotilla/http',
+	'@flotilla/http/grpc',
+	'@flotilla/http/protobuf',
+	'@flotilla/http/proxy',
 	'@flotilla/server/cli',
 	'@flotilla/server/project',
 ]);

@@ -1,5 +1,5 @@
+import { malformed } from '@flotilla/http';
 import type { Query } from '../query-string.ts';
-import { malformed } from '../refusals.ts';
 import { isObject } from '../strict-json.ts';
 
 /** A request of GraphQL, as its clients send it: https://graphql.github.io/graphql-over-http/draft/ */

@@ -1,3 +1,4 @@
+import type { Field, FieldType, MessageType } from '@flotilla/http/protobuf';
 import {
 	type ContractsLock,
 	type Form,
@@ -7,7 +8,6 @@ import {
 	type LocatedSchema,
 	protocolKind,
 } from 'flotilla/gateway';
-import type { Field, FieldType, MessageType } from './message-type.ts';
 
 /** A schema as a message. A value that is no object travels in the field `value` of one. */
 export interface SchemaMessage {

@@ -9,7 +9,7 @@ import {
 	FieldDescriptorProto_Label as Label,
 	FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt';
-import type { Field, FieldType, MessageType } from './message-type.ts';
+import type { Field, FieldType, MessageType } from '@flotilla/http/protobuf';
 
 /** A method of a service, for clients that ask by reflection. */
 export interface DescribedMethod {
@@ -140,9 +140,11 @@ function isScalar(type: FieldType): boolean {
 const scalars = {
 	string: Type.STRING,
 	bytes: Type.BYTES,
+	hex: Type.BYTES,
 	bool: Type.BOOL,
 	int32: Type.INT32,
 	int64: Type.INT64,
+	sfixed64: Type.SFIXED64,
 	double: Type.DOUBLE,
 } as const;
 

@@ -1,26 +1,27 @@
+import { drained, unsupported } from '@flotilla/http';
+import {
+	connectTimeoutMs,
+	FRAME_HEAD_BYTES,
+	type GrpcCall,
+	type GrpcStatus,
+} from '@flotilla/http/grpc';
+import { decodeMessage, encodeMessage, messageOfJson } from '@flotilla/http/protobuf';
 import { FlotillaError, isDeclaredError, isFlotillaError } from 'flotilla';
 import type { ContractsLock, Operation } from 'flotilla/gateway';
-import { drained } from '../event-stream.ts';
 import type { LastingParts } from '../handler-parts.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
 import { type Admission, recordsAnswers } from '../pipeline/operation-pipeline.ts';
 import { preferredWaitMs } from '../prefer.ts';
-import { unsupported } from '../refusals.ts';
 import type { HttpRequest, RequestContext } from '../request-context.ts';
 import { checkContent } from '../request-head.ts';
 import { refuseUnknownFields } from '../request-input.ts';
 import { parseStrictJson } from '../strict-json.ts';
 import type { SchemaMessage } from './contract-messages.ts';
-import { decodeMessage } from './decode.ts';
-import { encodeMessage } from './encode.ts';
-import { FRAME_HEAD_BYTES, messagesOf, onlyMessage } from './frames.ts';
 import { type GrpcMethod, type GrpcServices, grpcServices } from './grpc-methods.ts';
-import { connectTimeoutMs, grpcTimeoutMs } from './grpc-timeout.ts';
 import { describeHealth, GrpcHealth, healthService } from './health.ts';
-import { messageOfJson } from './message-json.ts';
+import { statusOf } from './problem-status.ts';
 import { Reflection, reflectionPaths } from './reflection.ts';
-import { begin, end, endWithJson, refuseWithJson, send } from './responses.ts';
-import { type GrpcStatus, statusOf } from './status.ts';
+import { endWithJson, grpcCallOf, refuseWithJson } from './responses.ts';
 
 /** The largest request of health and reflection. */
 const OWN_REQUEST_BYTES = 4_096;
@@ -56,19 +57,20 @@ export class GrpcHandler {
 		const { url: path = '', headers } = context.request;
 		const method = this.#services.methods.get(path);
 		const isJson = headers['content-type']?.startsWith('application/json');
+		const call = isJson ? undefined : grpcCallOf(context);
 		try {
 			if (method !== undefined) {
 				context.route = path;
-				await (isJson ? this.#callWithJson(method, context) : this.#call(method, context));
-			} else if (!(await this.#serveOwn(path, context))) {
+				await (call ? this.#call(method, context, call) : this.#callWithJson(method, context));
+			} else if (!(call && (await this.#serveOwn(path, context, call)))) {
 				const message = 'The gateway has no method of this name.';
 				throw new FlotillaError('FLOTILLA_ROUTE_UNKNOWN', message);
 			}
-			if (!isJson) end(context);
+			call?.end();
 		} catch (error) {
 			const status = this.#statusOf(error, context, method);
-			if (isJson) refuseWithJson(context, status);
-			else end(context, status);
+			if (call) call.end(status);
+			else refuseWithJson(context, status);
 		}
 	}
 
@@ -84,16 +86,26 @@ export class GrpcHandler {
 		return statusOf(shown, data, retryAfterMs as number | undefined);
 	}
 
-	async #call(method: GrpcMethod, context: RequestContext): Promise<void> {
-		const { operation, request, largestRequest: size } = method;
-		const timeoutMs = grpcTimeoutMs(context.request.headers['grpc-timeout'] as string | undefined);
-		const admission = await this.#admit(operation, context, timeoutMs);
+	async #call(method: GrpcMethod, context: RequestContext, call: GrpcCall): Promise<void> {
+		const { operation, request, response, largestRequest: size } = method;
+		const { pipeline } = this.#parts;
+		const admission = await this.#admit(operation, context, call.timeoutMs());
 		const body = await this.#receive(context, size.bytes + FRAME_HEAD_BYTES);
-		const decoded = decodeMessage(request.type, onlyMessage(body, size.bytes), size);
-		const input = inputOf(method, decoded);
-		if (operation.streaming) return this.#stream(method, input, admission, context);
-		const answer = await this.#parts.pipeline.invoke(operation, input, admission);
-		send(context, messageOf(method.response, answer));
+		const { message } = call.onlyMessage(body, size.bytes);
+		const input = inputOf(method, decodeMessage(request.type, message, size));
+		if (!operation.streaming) {
+			call.send(messageOf(response, await pipeline.invoke(operation, input, admission)));
+			return;
+		}
+		const stream = await pipeline.stream(operation, input, admission);
+		call.begin();
+		try {
+			for await (const value of stream) {
+				if (!(await this.#write(call, messageOf(response, value)))) return;
+			}
+		} finally {
+			await stream.return();
+		}
 	}
 
 	async #callWithJson(method: GrpcMethod, context: RequestContext): Promise<void> {
@@ -105,7 +117,7 @@ export class GrpcHandler {
 		if (operation.streaming) unsupported('A streaming result needs gRPC.');
 		checkContent(context.request);
 		const body = await this.#receive(context, Math.min(size.bytes, this.#parts.limits.bodyBytes));
-		const input = inputOf(method, messageOfJson(request.type, parseStrictJson(body, size)));
+		const input = inputOf(method, messageOfJson(request.type, parseStrictJson(body, size), size));
 		const answer = await this.#parts.pipeline.invoke(operation, input, admission);
 		endWithJson(context, wrapped(response, answer));
 	}
@@ -127,52 +139,30 @@ export class GrpcHandler {
 		return this.#parts.bodies.receive(request, response, bytesMax);
 	}
 
-	async #stream(
-		{ operation, response: type }: GrpcMethod,
-		input: unknown,
-		admission: Admission,
-		context: RequestContext,
-	): Promise<void> {
-		const stream = await this.#parts.pipeline.stream(operation, input, admission);
-		begin(context);
-		try {
-			for await (const value of stream) {
-				if (!(await this.#write(context, messageOf(type, value)))) return;
-			}
-		} finally {
-			await stream.return();
-		}
-	}
-
 	/** Answers health checks and reflection. Returns false when the path is neither. */
-	async #serveOwn(path: string, context: RequestContext): Promise<boolean> {
+	async #serveOwn(path: string, context: RequestContext, call: GrpcCall): Promise<boolean> {
 		const isHealth = path === `/${healthService}/Check` || path === `/${healthService}/Watch`;
 		if (!isHealth && !reflectionPaths.includes(path)) return false;
 		context.route = path;
 		context.quiet = true;
 		if (isHealth) {
 			const body = await this.#receive(context, OWN_REQUEST_BYTES + FRAME_HEAD_BYTES);
-			const message = onlyMessage(body, OWN_REQUEST_BYTES);
-			if (path.endsWith('/Check')) send(context, await this.health.check(message));
-			else
-				await this.health.watch(message, context.gatewayRequest(), (status) =>
-					send(context, status),
-				);
+			const { message } = call.onlyMessage(body, OWN_REQUEST_BYTES);
+			if (path.endsWith('/Check')) call.send(await this.health.check(message));
+			else await this.health.watch(message, context.gatewayRequest(), (status) => call.send(status));
 			return true;
 		}
-		for await (const message of messagesOf(context.request, OWN_REQUEST_BYTES)) {
-			if (!(await this.#write(context, this.#reflection.answer(message)))) break;
+		for await (const message of call.messages(OWN_REQUEST_BYTES)) {
+			if (!(await this.#write(call, this.#reflection.answer(message)))) break;
 		}
 		return true;
 	}
 
 	/** Whether the client takes more. */
-	async #write(context: RequestContext, message: Uint8Array): Promise<boolean> {
+	async #write(call: GrpcCall, message: Uint8Array): Promise<boolean> {
 		const { fleet, limits } = this.#parts;
-		if (!begin(context)) return false;
-		return (
-			send(context, message) || drained(context.response, fleet.host.clock, limits.stallTimeoutMs)
-		);
+		if (!call.begin()) return false;
+		return call.send(message) || drained(call.response, fleet.host.clock, limits.stallTimeoutMs);
 	}
 }
 

@@ -4,16 +4,14 @@ import {
 	FieldDescriptorProto_Label as Label,
 	FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt';
+import { decodeMessage, encodeMessage, messageType } from '@flotilla/http/protobuf';
 import { type Contract, FlotillaError } from 'flotilla';
 import { BackgroundTask } from 'flotilla/feature';
 import type { Fleet, Health } from 'flotilla/run';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import type { GatewayRequest } from '../pipeline/operation-pipeline.ts';
 import { Shares } from '../shares.ts';
-import { decodeMessage } from './decode.ts';
 import type { DescribedFile } from './descriptors.ts';
-import { encodeMessage } from './encode.ts';
-import { messageType } from './message-type.ts';
 
 export const healthService = 'grpc.health.v1.Health';
 
@@ -117,7 +115,7 @@ export class GrpcHealth {
 }
 
 function serviceOf(message: Uint8Array): string {
-	const size = { bytes: message.length, entries: 1, depth: 1 };
+	const size = { entries: 1, depth: 1 };
 	return (decodeMessage(request, message, size) as { readonly service?: string }).service ?? '';
 }
 

@@ -1,9 +1,6 @@
-import type { BodySize } from '../body-size.ts';
-import { decodeMessage } from './decode.ts';
+import { statusCodes } from '@flotilla/http/grpc';
+import { decodeMessage, encodeMessage, messageType } from '@flotilla/http/protobuf';
 import { type DescribedFile, structFile } from './descriptors.ts';
-import { encodeMessage } from './encode.ts';
-import { messageType } from './message-type.ts';
-import { statusCodes } from './status.ts';
 
 const request = messageType('grpc.reflection.v1.ServerReflectionRequest', {
 	1: ['host', 'string'],
@@ -51,7 +48,7 @@ export const reflectionPaths: readonly string[] = ['v1', 'v1alpha'].map(
 	(version) => `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`,
 );
 
-const REQUEST_SIZE: BodySize = { bytes: 4_096, entries: 10, depth: 2 };
+const REQUEST_SIZE = { entries: 10, depth: 2 };
 
 /** Tells clients which services there are and how their messages look, so that they need no files. */
 export class Reflection {

@@ -1,45 +1,24 @@
 import type { Http2ServerResponse } from 'node:http2';
+import { GrpcCall, type GrpcStatus } from '@flotilla/http/grpc';
 import { deprecationHeaders } from '../deprecation.ts';
 import type { RequestContext } from '../request-context.ts';
-import { framed } from './frames.ts';
-import { connectErrorOf, type GrpcStatus, trailersOf } from './status.ts';
+import { connectErrorOf } from './problem-status.ts';
 
-const withTrailers = { waitForTrailers: true, sendDate: false };
-
-/** Sends the headers of a response of gRPC, unless it has begun. Returns false when the client has left. */
-export function begin(context: RequestContext): boolean {
-	const { stream } = context.response as unknown as Http2ServerResponse;
-	if (stream.closed) return false;
-	if (stream.headersSent) return true;
-	stream.respond(headersOf(context, 'application/grpc'), withTrailers);
-	return true;
-}
-
-/** Sends a message. Returns whether the client takes more at once. */
-export function send(context: RequestContext, message: Uint8Array): boolean {
-	return begin(context) && context.response.write(framed(message));
-}
-
-/** Ends a response of gRPC; without a status, it has succeeded. */
-export function end(context: RequestContext, status?: GrpcStatus): void {
-	const { response } = context;
-	if (response.destroyed) return;
-	if (response.headersSent) response.addTrailers(trailersOf(status));
-	else {
-		// "Trailers-Only": clients never retry a call once they have seen headers without a status.
-		const list = [
-			...headersOf(context, 'application/grpc'),
-			...Object.entries(trailersOf(status)).flat(),
-		];
-		const { stream } = response as unknown as Http2ServerResponse;
-		if (!stream.closed) stream.respond(list, { endStream: true });
-	}
-	response.end();
+/** Treats an HTTP/2 request as a gRPC call, whose response has the headers of the gateway. */
+export function grpcCallOf(context: RequestContext): GrpcCall {
+	const response = context.response as unknown as Http2ServerResponse;
+	return new GrpcCall(response, { metadata: () => headersOf(context) });
 }
 
 /** Answers as Connect does. */
 export function endWithJson(context: RequestContext, body: unknown, httpStatus = 200): void {
-	const headers = [...headersOf(context, 'application/json'), 'cache-control', 'no-store'];
+	const headers = [
+		'content-type',
+		'application/json',
+		...headersOf(context),
+		'cache-control',
+		'no-store',
+	];
 	context.response.writeHead(httpStatus, headers).end(JSON.stringify(body));
 }
 
@@ -53,12 +32,9 @@ export function refuseWithJson(context: RequestContext, status: GrpcStatus): voi
 	endWithJson(context, body, httpStatus);
 }
 
-/** Names and values in turn, which Node.js sends without copying them. */
-function headersOf(
-	{ headers, isReplay, operation, response }: RequestContext,
-	type: string,
-): string[] {
-	const list = ['content-type', type];
+/** Names and values in turn. */
+function headersOf({ headers, isReplay, operation, response }: RequestContext): string[] {
+	const list: string[] = [];
 	for (const name in headers) list.push(name, headers[name] as string);
 	if (isReplay) list.push('idempotency-replayed', 'true');
 	const seen = response.getHeader('flotilla-seen');

@@ -1,11 +1,10 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { drained, tooLarge } from '@flotilla/http';
 import { type ErrorCode, FlotillaError } from 'flotilla';
 import type { Clock, Timer } from 'flotilla/engine';
 import type { Dispatcher } from 'undici';
-import { drained } from '../event-stream.ts';
 import type { LastingParts } from '../handler-parts.ts';
-import { tooLarge } from '../request-bodies.ts';
 import type { RequestContext } from '../request-context.ts';
 import { acceptsHandshake, tunnel } from './web-socket.ts';
 

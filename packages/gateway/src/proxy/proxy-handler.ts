@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
+import { tooLarge } from '@flotilla/http';
 import type { FastifyReply } from 'fastify';
 import { isFlotillaError } from 'flotilla';
 import { refuseForged } from '../cross-origin.ts';
@@ -7,7 +8,6 @@ import type { HandlerParts } from '../handler-parts.ts';
 import { holdEvents, holdResponse } from '../held-response.ts';
 import { fixedLimits } from '../limits.ts';
 import { cookieNames } from '../operation-cookie.ts';
-import { tooLarge } from '../request-bodies.ts';
 import type { RequestContext } from '../request-context.ts';
 import { hasBody } from '../request-head.ts';
 import { foreignCookies, requestHeaders, responseHeaders } from './forwarded-headers.ts';

@@ -1,5 +1,5 @@
 // The fields of Envoy's API v3 that gRPC clients need: gRFC A27 (discovery), A28 (routes) and A29 (TLS).
-import { encodeMessage, type MessageType, messageType as type } from '@flotilla/gateway/protobuf';
+import { encodeMessage, type MessageType, messageType as type } from '@flotilla/http/protobuf';
 
 const any = type('Any', { 1: ['typeUrl', 'string'], 2: ['value', 'bytes'] });
 const uint32 = type('UInt32Value', { 1: ['value', 'int32'] });

@@ -2,6 +2,8 @@ import { hash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Http2ServerRequest } from 'node:http2';
 import { createGunzip } from 'node:zlib';
+import { unsupported } from '@flotilla/http';
+import { FRAME_HEAD_BYTES, type GrpcCall } from '@flotilla/http/grpc';
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { limits } from '../limits.ts';
 import { type Signal, waitedHeader } from '../otlp/messages.ts';
@@ -11,12 +13,12 @@ import type { StoreThread } from './store-thread.ts';
 /** A request of OTLP, by HTTP or gRPC. */
 export interface Incoming {
 	readonly signal: Signal;
-	readonly format: 'json' | 'protobuf' | 'grpc';
+	readonly format: 'json' | 'protobuf';
 	readonly request: IncomingMessage | Http2ServerRequest;
+	/** Present if the request came by gRPC. */
+	readonly call?: GrpcCall;
 }
 
-/** The bytes before a message of gRPC: whether it is compressed, and its length. */
-export const frameHeadBytes = 5;
 /** A request counts as this much more than its body, so that empty ones are bounded too. */
 const requestBytes = 16_384;
 
@@ -79,7 +81,7 @@ export class Intake {
 }
 
 async function unpackedBody(
-	{ format, request }: Incoming,
+	{ request, call }: Incoming,
 	hold: (bytes: number) => void,
 ): Promise<Buffer> {
 	const read = async (chunks: AsyncIterable<Buffer>, bytesMax: number): Promise<Buffer> => {
@@ -98,22 +100,18 @@ async function unpackedBody(
 		}
 		return Buffer.concat(all);
 	};
-	const headBytes = format === 'grpc' ? frameHeadBytes : 0;
 	const sent = await read(
 		request.iterator({ destroyOnReturn: false }),
-		headBytes + limits.packedBytes,
+		(call === undefined ? 0 : FRAME_HEAD_BYTES) + limits.packedBytes,
 	);
-	const packed = sent.subarray(headBytes);
-	if (format === 'grpc' && (sent.length < headBytes || sent.readUInt32BE(1) !== packed.length)) {
-		throw new Error('it must have exactly one whole message');
-	}
-	const { headers } = request;
-	const encoding =
-		format === 'grpc' ? sent[0] && headers['grpc-encoding'] : headers['content-encoding'];
-	if (!encoding || encoding === 'identity') return packed;
-	if (encoding === 'gzip') return read(createGunzip().end(packed), limits.unpackedBytes);
-	throw new FlotillaError(
-		'FLOTILLA_CONTENT_TYPE_UNSUPPORTED',
-		'The only supported compression is gzip.',
-	);
+	const { message, isGzipped } = call?.onlyMessage(sent, limits.packedBytes) ?? {
+		message: sent,
+		isGzipped: hasGzipBody(request.headers),
+	};
+	return isGzipped ? read(createGunzip().end(message), limits.unpackedBytes) : message;
+}
+
+function hasGzipBody({ 'content-encoding': encoding }: IncomingHttpHeaders): boolean {
+	if (!encoding || encoding === 'identity') return false;
+	return encoding === 'gzip' || unsupported('The only supported compression is gzip.');
 }

@@ -1,15 +1,11 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import {
-	createServer as createHttp2Server,
-	type Http2ServerRequest,
-	type Http2ServerResponse,
-} from 'node:http2';
 import type { Socket } from 'node:net';
+import { type GrpcMethod, grpcServer, statusCodes } from '@flotilla/http/grpc';
 import { errorTable, FlotillaError } from 'flotilla';
 import { limits } from '../limits.ts';
 import { encode } from '../otlp/codec.ts';
 import type { Signal } from '../otlp/messages.ts';
-import { frameHeadBytes, Intake } from './intake.ts';
+import { Intake } from './intake.ts';
 import type { StoreThread } from './store-thread.ts';
 
 const httpPaths = new Map<unknown, Signal>([
@@ -17,7 +13,7 @@ const httpPaths = new Map<unknown, Signal>([
 	['/v1/logs', 'logs'],
 	['/v1/metrics', 'metrics'],
 ]);
-const grpcPaths = new Map<unknown, Signal>([
+const grpcPaths = new Map<string, Signal>([
 	['/opentelemetry.proto.collector.trace.v1.TraceService/Export', 'traces'],
 	['/opentelemetry.proto.collector.logs.v1.LogsService/Export', 'logs'],
 	['/opentelemetry.proto.collector.metrics.v1.MetricsService/Export', 'metrics'],
@@ -26,18 +22,6 @@ const formats = new Map<unknown, 'json' | 'protobuf'>([
 	['application/json', 'json'],
 	['application/x-protobuf', 'protobuf'],
 ]);
-/** Codes of gRPC by status of HTTP. Exporters repeat a request after 14, `UNAVAILABLE`. */
-const grpcCodes: Readonly<Record<number, number>> = {
-	400: 3,
-	401: 16,
-	403: 7,
-	404: 12,
-	413: 8,
-	415: 12,
-	429: 14,
-	503: 14,
-};
-const grpcInternal = 13;
 /** Exporters of metrics usually send once a minute. */
 const idleMs = 90_000;
 
@@ -60,12 +44,12 @@ export function receivers(thread: StoreThread, token: string | undefined): Recei
 	);
 	// Starts the timeouts of node:http.
 	http.emit('listening');
-	const grpc = createHttp2Server(
-		{ settings: { maxConcurrentStreams: 16 } },
-		(request, response) => void answerGrpc(intake, request, response),
-	);
-	// Without a listener, Node.js writes `100 Continue` even to a cancelled stream, which ends the process.
-	grpc.on('checkContinue', (request, response) => grpc.emit('request', request, response));
+	const grpc = grpcServer({
+		methods: new Map([...grpcPaths].map(([path, signal]) => [path, exportMethod(intake, signal)])),
+		acceptsGzip: true,
+		callsPerConnection: 16,
+		timeoutMs: limits.requestMs,
+	});
 	grpc.setTimeout(idleMs);
 	return {
 		http: (socket) => {
@@ -95,7 +79,7 @@ async function answerHttp(
 	const format = formats.get(headers['content-type']?.split(';')[0]?.trim().toLowerCase());
 	const refusal =
 		signal === undefined
-			? unknownPath(httpPaths)
+			? unknownPath()
 			: format === undefined
 				? new FlotillaError(
 						'FLOTILLA_CONTENT_TYPE_UNSUPPORTED',
@@ -112,36 +96,19 @@ async function answerHttp(
 	response.end(format === 'protobuf' ? encode('Status', status) : JSON.stringify(status));
 }
 
-async function answerGrpc(
-	intake: Intake,
-	request: Http2ServerRequest,
-	response: Http2ServerResponse,
-): Promise<void> {
-	const { url, stream } = request;
-	const late = setTimeout(() => stream.destroy(), limits.requestMs).unref();
-	stream.once('close', () => clearTimeout(late));
-	const signal = grpcPaths.get(url);
-	const refusal =
-		signal === undefined
-			? unknownPath(grpcPaths)
-			: await intake.take({ signal, format: 'grpc', request });
-	request.resume();
-	if (stream.destroyed || stream.closed) return;
-	response.writeHead(200, { 'content-type': 'application/grpc', 'grpc-accept-encoding': 'gzip' });
-	response.addTrailers(
-		refusal === undefined
-			? { 'grpc-status': 0 }
-			: {
-					'grpc-status': grpcCodes[errorTable[refusal.code].status] ?? grpcInternal,
-					'grpc-message': encodeURIComponent(refusal.message.toWellFormed()),
-				},
-	);
-	response.end(Buffer.alloc(refusal === undefined ? frameHeadBytes : 0));
+function exportMethod(intake: Intake, signal: Signal): GrpcMethod {
+	return async (call) => {
+		const error = await intake.take({ signal, format: 'protobuf', request: call.request, call });
+		if (error === undefined) call.send(new Uint8Array());
+		else if (errorTable[error.code].status !== 429) throw error;
+		// Exporters retry after UNAVAILABLE, but drop their data after RESOURCE_EXHAUSTED.
+		else call.end({ code: statusCodes.unavailable, message: error.message });
+	};
 }
 
-function unknownPath(paths: ReadonlyMap<unknown, Signal>): FlotillaError {
+function unknownPath(): FlotillaError {
 	return new FlotillaError(
 		'FLOTILLA_ROUTE_UNKNOWN',
-		`The collector has only ${[...paths.keys()].join(', ')}.`,
+		`The collector has only ${[...httpPaths.keys()].join(', ')}.`,
 	);
 }

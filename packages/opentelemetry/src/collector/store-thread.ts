@@ -15,6 +15,8 @@ export interface ThreadOptions extends Pick<StoreFile, 'readOnly' | 'webhook'> {
 }
 
 const entry = new URL(`../store/worker${extname(import.meta.filename)}`, import.meta.url);
+/** In a checkout, the thread imports the sources of other packages too. */
+const execArgv = entry.pathname.endsWith('.ts') ? ['--conditions=flotilla-src'] : [];
 
 /** Runs a store on a worker thread, so that no service waits for its disk. The next request replaces a thread that has ended. */
 export class StoreThread implements AsyncDisposable {
@@ -108,7 +110,7 @@ export class StoreThread implements AsyncDisposable {
 
 	#start(): Worker {
 		// Flags such as --import and --input-type are meant for the app.
-		const worker = new Worker(entry, { workerData: this.#file, execArgv: [] });
+		const worker = new Worker(entry, { workerData: this.#file, execArgv });
 		let reason = 'its thread has ended';
 		worker.on('message', (reply: Reply) => this.#settle(reply));
 		worker.on('error', (error: Error) => {

@@ -1,9 +1,12 @@
+import type { ScalarValues } from '@flotilla/http/protobuf';
+
 const keyValues = 'KeyValue[]';
+// A number holds the nanoseconds since 1970 to a quarter of a microsecond.
 const measured = {
-	startTimeUnixNano: [2, 'fixed64'],
-	timeUnixNano: [3, 'fixed64'],
+	startTimeUnixNano: [2, 'sfixed64'],
+	timeUnixNano: [3, 'sfixed64'],
 } as const;
-const counted = { ...measured, count: [4, 'fixed64'], sum: [5, 'double'] } as const;
+const counted = { ...measured, count: [4, 'sfixed64'], sum: [5, 'double'] } as const;
 
 /**
  * The fields of OTLP that Flotilla reads or writes: name in JSON, number in protobuf, type. Readers skip all others.
@@ -15,33 +18,33 @@ export const messages = {
 	ResourceSpans: { resource: [1, 'Resource'], scopeSpans: [2, 'ScopeSpans[]'] },
 	ScopeSpans: { spans: [2, 'Span[]'] },
 	Span: {
-		traceId: [1, 'id'],
-		spanId: [2, 'id'],
-		parentSpanId: [4, 'id'],
+		traceId: [1, 'hex'],
+		spanId: [2, 'hex'],
+		parentSpanId: [4, 'hex'],
 		name: [5, 'string'],
-		kind: [6, 'int'],
-		startTimeUnixNano: [7, 'fixed64'],
-		endTimeUnixNano: [8, 'fixed64'],
+		kind: [6, 'int64'],
+		startTimeUnixNano: [7, 'sfixed64'],
+		endTimeUnixNano: [8, 'sfixed64'],
 		attributes: [9, keyValues],
 		events: [11, 'Event[]'],
 		status: [15, 'Status'],
 	},
 	Event: { name: [2, 'string'], attributes: [3, keyValues] },
 	/** The `Status` of google.rpc, which is the body of a refusal, has its message in the same place. */
-	Status: { message: [2, 'string'], code: [3, 'int'] },
+	Status: { message: [2, 'string'], code: [3, 'int64'] },
 
 	logs: { resourceLogs: [1, 'ResourceLogs[]'] },
 	ResourceLogs: { resource: [1, 'Resource'], scopeLogs: [2, 'ScopeLogs[]'] },
 	ScopeLogs: { logRecords: [2, 'LogRecord[]'] },
 	LogRecord: {
-		timeUnixNano: [1, 'fixed64'],
-		severityNumber: [2, 'int'],
+		timeUnixNano: [1, 'sfixed64'],
+		severityNumber: [2, 'int64'],
 		severityText: [3, 'string'],
 		body: [5, 'AnyValue'],
 		attributes: [6, keyValues],
-		traceId: [9, 'id'],
-		spanId: [10, 'id'],
-		observedTimeUnixNano: [11, 'fixed64'],
+		traceId: [9, 'hex'],
+		spanId: [10, 'hex'],
+		observedTimeUnixNano: [11, 'sfixed64'],
 	},
 
 	metrics: { resourceMetrics: [1, 'ResourceMetrics[]'] },
@@ -58,24 +61,25 @@ export const messages = {
 	},
 	Sum: {
 		dataPoints: [1, 'NumberPoint[]'],
-		aggregationTemporality: [2, 'int'],
+		aggregationTemporality: [2, 'int64'],
 		isMonotonic: [3, 'bool'],
 	},
-	Histogram: { dataPoints: [1, 'HistogramPoint[]'], aggregationTemporality: [2, 'int'] },
+	Histogram: { dataPoints: [1, 'HistogramPoint[]'], aggregationTemporality: [2, 'int64'] },
 	ExponentialHistogram: {
 		dataPoints: [1, 'ExponentialPoint[]'],
-		aggregationTemporality: [2, 'int'],
+		aggregationTemporality: [2, 'int64'],
 	},
 	NumberPoint: {
 		...measured,
 		asDouble: [4, 'double'],
-		asInt: [6, 'fixed64'],
+		asInt: [6, 'sfixed64'],
 		attributes: [7, keyValues],
 	},
 	HistogramPoint: {
 		...counted,
-		bucketCounts: [6, 'packed'],
-		explicitBounds: [7, 'packed'],
+		// `bucketCounts` and `explicitBounds`, as the bytes of packed lists. Only the exporter uses them.
+		packedCounts: [6, 'bytes'],
+		packedBounds: [7, 'bytes'],
 		attributes: [9, keyValues],
 	},
 	ExponentialPoint: { ...counted, attributes: [1, keyValues] },
@@ -85,7 +89,7 @@ export const messages = {
 	AnyValue: {
 		stringValue: [1, 'string'],
 		boolValue: [2, 'bool'],
-		intValue: [3, 'int'],
+		intValue: [3, 'int64'],
 		doubleValue: [4, 'double'],
 		arrayValue: [5, 'ArrayValue'],
 		kvlistValue: [6, 'KeyValueList'],
@@ -96,19 +100,6 @@ export const messages = {
 
 export type MessageName = keyof typeof messages;
 export type Signal = 'traces' | 'logs' | 'metrics';
-
-export interface Scalars {
-	/** Hexadecimal digits. */
-	id: string;
-	string: string;
-	bool: boolean;
-	int: number;
-	double: number;
-	/** A number holds the nanoseconds since 1970 to a quarter of a microsecond. */
-	fixed64: number;
-	/** Numbers of 8 bytes each, which are only written. */
-	packed: Uint8Array;
-}
 
 /** A message as an object. In place of an inner message there may be a value of `Encoded`. */
 export type Message<Name extends MessageName, Encoded = never> = {
@@ -123,7 +114,7 @@ type Value<Type, Encoded> = Type extends `${infer Item extends MessageName}[]`
 	? readonly (Message<Item, Encoded> | Encoded)[]
 	: Type extends MessageName
 		? Message<Type, Encoded>
-		: Scalars[Type & keyof Scalars];
+		: ScalarValues[Type & keyof ScalarValues];
 
 /** Kinds of spans by their number; 0 is "unspecified". */
 export const spanKinds = [

@@ -142,7 +142,7 @@ function lineBytes({ timeMs, level, message, fields, traceId, spanId }: Line): U
 	});
 }
 
-const explicitBounds = new Uint8Array(Float64Array.from(bucketBoundsSeconds).buffer);
+const packedBounds = new Uint8Array(Float64Array.from(bucketBoundsSeconds).buffer);
 
 function metricBytes({ name, unit, help, kind, points }: Metric): Uint8Array {
 	const dataPoints = points.map(({ labels, startMs, timeMs, sum, count, buckets }) => ({
@@ -154,8 +154,8 @@ function metricBytes({ name, unit, help, kind, points }: Metric): Uint8Array {
 			: {
 					sum,
 					count,
-					explicitBounds,
-					bucketCounts: new Uint8Array(BigUint64Array.from(buckets, BigInt).buffer),
+					packedBounds,
+					packedCounts: new Uint8Array(BigUint64Array.from(buckets, BigInt).buffer),
 				}),
 	}));
 	const summed = { dataPoints, aggregationTemporality: temporality.cumulative };

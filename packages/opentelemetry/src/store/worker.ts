@@ -32,7 +32,9 @@ const methods = {
 		const { readRequest } = await import('../otlp/read-request.ts');
 		const batches = await Promise.try(readRequest, request).catch(({ message }: Error) => {
 			throw Object.assign(
-				new Error(`The collector has kept nothing of this OTLP request: ${message}.`),
+				new Error(
+					`The collector has kept nothing of this OTLP request: ${message.replace(/\.$/, '')}.`,
+				),
 				{
 					code: 'FLOTILLA_REQUEST_MALFORMED',
 				},

@@ -1,12 +1,16 @@
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { type FieldType, listValue, type MessageType, struct } from './message-type.ts';
+import { scalars } from './scalars.ts';
 
 /** The writer of the last small message: a new buffer costs more than encoding one. */
 let spare: BinaryWriter | undefined;
 const SPARE_BYTES = 65_536;
 
-/** Encodes an object whose JSON fits the type. Leaves out fields that the type does not have. */
-export function encodeMessage(type: MessageType, value: unknown): Uint8Array {
+/**
+ * Encodes an object that fits the type. Leaves out fields that the type does not have. A nested message may be given as
+ * its encoded bytes.
+ */
+export function encodeMessage(type: MessageType, value: unknown): Uint8Array<ArrayBuffer> {
 	const writer = spare ?? new BinaryWriter();
 	spare = undefined;
 	writeMessage(writer, type, value as Readonly<Record<string, unknown>>);
@@ -21,8 +25,9 @@ function writeMessage(
 	value: Readonly<Record<string, unknown>>,
 ): void {
 	for (const { number, name, type, shape } of fields.values()) {
-		const given = Object.hasOwn(value, name) ? value[name] : undefined;
+		const given = value[name];
 		if (given === undefined || (given === null && type !== 'value')) continue;
+		if (!Object.hasOwn(value, name)) continue;
 		if (shape === 'single') writeValue(writer, number, type, given);
 		else if (shape === 'list') {
 			for (const item of (given ?? []) as readonly unknown[])
@@ -39,33 +44,20 @@ function writeMessage(
 }
 
 function writeValue(writer: BinaryWriter, number: number, type: FieldType, value: unknown): void {
-	switch (type) {
-		case 'string':
-			writer.tag(number, WireType.LengthDelimited).string(value as string);
-			break;
-		case 'bytes':
-			writer.tag(number, WireType.LengthDelimited).bytes(value as Uint8Array);
-			break;
-		case 'bool':
-			writer.tag(number, WireType.Varint).bool(value as boolean);
-			break;
-		case 'int32':
-		case 'int64':
-			writer.tag(number, WireType.Varint).int64(value as number);
-			break;
-		case 'double':
-			writer.tag(number, WireType.Bit64).double(value as number);
-			break;
-		case 'value':
-			writer.tag(number, WireType.LengthDelimited).fork();
-			writeJson(writer, value);
-			writer.join();
-			break;
-		default:
-			writer.tag(number, WireType.LengthDelimited).fork();
-			writeMessage(writer, type, value as Readonly<Record<string, unknown>>);
-			writer.join();
+	if (typeof type === 'string' && type !== 'value') {
+		const scalar = scalars[type];
+		scalar.write(writer.tag(number, scalar.wire), value);
+		return;
 	}
+	writer.tag(number, WireType.LengthDelimited);
+	if (value instanceof Uint8Array) {
+		writer.bytes(value);
+		return;
+	}
+	writer.fork();
+	if (type === 'value') writeJson(writer, value);
+	else writeMessage(writer, type, value as Readonly<Record<string, unknown>>);
+	writer.join();
 }
 
 /** Writes the content of a `google.protobuf.Value`. */

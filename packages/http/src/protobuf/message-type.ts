@@ -23,16 +23,21 @@ export function absentValue({ absent, shape }: Field): unknown {
 	return absent === 'null' ? null : shape === 'map' ? {} : [];
 }
 
+/** The scalar types, and their values in an object. */
+export interface ScalarValues {
+	string: string;
+	bytes: Uint8Array;
+	/** `bytes` as hexadecimal digits, also in JSON, like the ids of OTLP. */
+	hex: string;
+	bool: boolean;
+	int32: number;
+	int64: number;
+	sfixed64: number;
+	double: number;
+}
+
 /** `value` is any JSON: `google.protobuf.Value`. */
-export type FieldType =
-	| 'string'
-	| 'bytes'
-	| 'bool'
-	| 'int32'
-	| 'int64'
-	| 'double'
-	| 'value'
-	| MessageType;
+export type FieldType = keyof ScalarValues | 'value' | MessageType;
 
 type GivenField = readonly [name: string, type: FieldType, shape?: Field['shape']];
 

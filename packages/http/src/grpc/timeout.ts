@@ -1,5 +1,5 @@
 import { FlotillaError } from 'flotilla';
-import { malformed } from '../refusals.ts';
+import { malformed } from '../rejections.ts';
 
 const unitsMs: Readonly<Record<string, number>> = {
 	H: 3_600_000,

@@ -1,0 +1,12 @@
+/**
+ * The server side of gRPC over HTTP/2: frames, statuses, trailers and deadlines.
+ *
+ * @module
+ * @see https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md
+ */
+
+export { GrpcCall, type GrpcCallOptions } from './grpc/call.ts';
+export { FRAME_HEAD_BYTES } from './grpc/frames.ts';
+export { type GrpcMethod, type GrpcServerOptions, grpcServer } from './grpc/server.ts';
+export { fitsTrailers, type GrpcStatus, statusCodeOf, statusCodes } from './grpc/status.ts';
+export { connectTimeoutMs } from './grpc/timeout.ts';

@@ -1,0 +1,64 @@
+import { FlotillaError } from 'flotilla';
+import { malformed, unsupported } from '../rejections.ts';
+
+/** The bytes before each message: whether it is compressed, and its length. */
+export const FRAME_HEAD_BYTES = 5;
+
+/** A message as it was sent. */
+export interface Frame {
+	readonly message: Buffer;
+	readonly isGzipped: boolean;
+}
+
+export interface FrameRules {
+	readonly bytesMax: number;
+	readonly allowsGzip: boolean;
+}
+
+/** A message with its frame. */
+export function framed(message: Uint8Array): Buffer {
+	const frame = Buffer.allocUnsafe(FRAME_HEAD_BYTES + message.length);
+	frame.writeUInt8(0, 0);
+	frame.writeUInt32BE(message.length, 1);
+	frame.set(message, FRAME_HEAD_BYTES);
+	return frame;
+}
+
+/** Returns the first frame in the bytes that have arrived; `undefined` if it is incomplete. */
+function firstFrame(bytes: Buffer, { bytesMax, allowsGzip }: FrameRules): Frame | undefined {
+	const flag = bytes[0] ?? 0;
+	const isGzipped = flag === 1 && allowsGzip;
+	if (flag !== 0 && !isGzipped) unsupported('The message is compressed in an unsupported way.');
+	if (bytes.length < FRAME_HEAD_BYTES) return undefined;
+	const length = bytes.readUInt32BE(1);
+	if (length > bytesMax) {
+		const message = `The message has more than ${bytesMax} bytes, which is the limit here.`;
+		throw new FlotillaError('FLOTILLA_BODY_TOO_LARGE', message);
+	}
+	const end = FRAME_HEAD_BYTES + length;
+	if (bytes.length < end) return undefined;
+	return { message: bytes.subarray(FRAME_HEAD_BYTES, end), isGzipped };
+}
+
+export function onlyFrame(bytes: Buffer, rules: FrameRules): Frame {
+	const frame = firstFrame(bytes, rules);
+	if (frame?.message.length === bytes.length - FRAME_HEAD_BYTES) return frame;
+	malformed('The request must have exactly one whole message.');
+}
+
+/** Yields uncompressed messages as they arrive. */
+export async function* messagesOf(
+	chunks: AsyncIterable<Buffer>,
+	bytesMax: number,
+): AsyncIterable<Buffer> {
+	const rules = { bytesMax, allowsGzip: false };
+	let bytes: Buffer = Buffer.alloc(0);
+	for await (const chunk of chunks) {
+		bytes = Buffer.concat([bytes, chunk]);
+		for (let frame = firstFrame(bytes, rules); frame; frame = firstFrame(bytes, rules)) {
+			yield frame.message;
+			bytes = bytes.subarray(FRAME_HEAD_BYTES + frame.message.length);
+		}
+	}
+	if (bytes.length > 0) malformed('The request ends within a message.');
+}

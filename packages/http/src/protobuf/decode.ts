@@ -1,0 +1,167 @@
+import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
+import { isFlotillaError } from 'flotilla';
+import {
+	absentValue,
+	type Field,
+	type FieldType,
+	listValue,
+	type MessageType,
+	messageType,
+	struct,
+} from './message-type.ts';
+import { DecodeBudget, type DecodeOptions, unreadable } from './options.ts';
+import { scalars, wireTypeOf } from './scalars.ts';
+
+/**
+ * Decodes a message to a plain object.
+ *
+ * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`: the bytes are not such a message, or exceed a limit.
+ */
+export function decodeMessage(
+	type: MessageType,
+	bytes: Uint8Array,
+	options: DecodeOptions,
+): unknown {
+	try {
+		return new Decoder(bytes, options).message(type, bytes.length, 1);
+	} catch (error) {
+		if (isFlotillaError(error)) throw error;
+		// The reader throws at the end of the bytes, and for invalid lengths, tags and UTF-8.
+		unreadable(`${type.name} is not encoded as Protocol Buffers`);
+	}
+}
+
+type Fields = Record<string, unknown>;
+
+const MAP_ENTRY = 'an entry of a map';
+
+/** The kinds of a `google.protobuf.Value`, by field number. */
+const valueKinds: Readonly<Record<number, FieldType>> = {
+	1: 'int32',
+	2: 'double',
+	3: 'string',
+	4: 'bool',
+	5: struct,
+	6: listValue,
+};
+
+class Decoder {
+	readonly #reader: BinaryReader;
+	readonly #budget: DecodeBudget;
+	readonly #isStrict: boolean;
+
+	constructor(bytes: Uint8Array, options: DecodeOptions) {
+		this.#reader = new BinaryReader(bytes);
+		this.#budget = new DecodeBudget(options);
+		this.#isStrict = !options.isTolerant;
+	}
+
+	/** Reads the fields up to the position `end`. */
+	message(type: MessageType, end: number, depth: number): Fields {
+		const reader = this.#reader;
+		this.#budget.countMessage(depth);
+		const value: Fields = {};
+		while (reader.pos < end) {
+			const [number, wire] = reader.tag();
+			const field = type.fields.get(number);
+			if (field !== undefined && accepts(field, wire)) {
+				// An entry of a map counts once, as in JSON.
+				if (type.name !== MAP_ENTRY) this.#budget.countEntry();
+				this.#field(value, field, wire, depth);
+			} else if (!this.#isStrict) reader.skip(wire, number);
+			else if (field === undefined) unreadable(`${type.name} has no field ${number}`);
+			else unreadable(`the field ${field.name} has the wrong wire type`);
+		}
+		if (reader.pos !== end) unreadable(`a field reaches beyond its ${type.name}`);
+		for (const field of type.fields.values()) {
+			if (field.absent === 'nothing' || Object.hasOwn(value, field.name)) continue;
+			value[field.name] = absentValue(field);
+		}
+		return value;
+	}
+
+	#field(value: Fields, { name, type, shape }: Field, wire: WireType, depth: number): void {
+		if (shape === 'single') {
+			if (this.#isStrict && Object.hasOwn(value, name)) {
+				unreadable(`it has the field ${name} twice`);
+			}
+			value[name] = this.#value(type, depth);
+		} else if (shape === 'list') {
+			if (!Object.hasOwn(value, name)) value[name] = [];
+			const items = value[name] as unknown[];
+			if (wire === wireTypeOf(type)) items.push(this.#value(type, depth));
+			else this.#packed(items, type, depth);
+		} else {
+			if (!Object.hasOwn(value, name)) value[name] = {};
+			this.#entry(value[name] as Fields, type, depth);
+		}
+	}
+
+	#packed(items: unknown[], type: FieldType, depth: number): void {
+		const end = this.#end();
+		while (this.#reader.pos < end) {
+			this.#budget.countEntry();
+			items.push(this.#value(type, depth));
+		}
+		if (this.#reader.pos !== end) unreadable('an item reaches beyond its list');
+	}
+
+	#entry(map: Fields, type: FieldType, depth: number): void {
+		const entry = messageType(MAP_ENTRY, { 1: ['key', 'string'], 2: ['value', type] });
+		const { key = '', value = defaultOf(type) } = this.message(entry, this.#end(), depth);
+		if (key === '__proto__' || (this.#isStrict && Object.hasOwn(map, key as string))) {
+			unreadable('a map has the same key twice, or __proto__');
+		}
+		map[key as string] = value;
+	}
+
+	#value(type: FieldType, depth: number): unknown {
+		if (typeof type === 'object') return this.message(type, this.#end(), depth + 1);
+		if (type === 'value') return this.#json(depth);
+		const value = scalars[type].read(this.#reader, this.#isStrict);
+		if (this.#isStrict && typeof value === 'number') {
+			if (!Number.isFinite(value)) unreadable('a number is not finite');
+			if (type !== 'double' && !Number.isSafeInteger(value)) {
+				unreadable('an integer exceeds 53 bits');
+			}
+		}
+		return value;
+	}
+
+	/** Reads a `google.protobuf.Value`. */
+	#json(depth: number): unknown {
+		const reason = 'a google.protobuf.Value must have exactly one known kind';
+		const end = this.#end();
+		if (this.#reader.pos === end) unreadable(reason);
+		const [number, wire] = this.#reader.tag();
+		const kind = valueKinds[number];
+		if (kind === undefined || wire !== wireTypeOf(kind)) unreadable(reason);
+		const value = this.#value(kind, depth);
+		if (this.#reader.pos !== end) unreadable(reason);
+		if (kind === struct) return (value as Fields).fields;
+		if (kind === listValue) return (value as Fields).values;
+		if (kind !== 'int32') return value;
+		return value === 0 ? null : unreadable(reason);
+	}
+
+	/** Reads a length, and returns the position at which its content ends. */
+	#end(): number {
+		const length = this.#reader.uint32();
+		return this.#reader.pos + length;
+	}
+}
+
+/** Lists of numbers and booleans may also be packed into one length-delimited field. */
+function accepts({ type, shape }: Field, wire: WireType): boolean {
+	if (shape !== 'single' && wire === WireType.LengthDelimited) return true;
+	return shape !== 'map' && wire === wireTypeOf(type);
+}
+
+/** A value of a map that its encoder left out, because it is the default of its type. */
+function defaultOf(type: FieldType): unknown {
+	if (typeof type === 'object') return {};
+	if (type === 'string' || type === 'hex') return '';
+	if (type === 'bytes') return new Uint8Array();
+	if (type === 'bool') return false;
+	return type === 'value' ? null : 0;
+}

@@ -223,7 +223,13 @@ test('a proxy speaks mutual TLS for a plain program, in both directions', async 
 	const liar = await mesh.member('payments');
 	const { httpsPort } = liar.plane.snapshot.instances[0] ?? {};
 	await liar.register({ serves: ['payments'], host: '127.0.0.1', httpsPort });
-	await until(async () => /^503 .*altnames/.test(await post(`${gateway}/payments/`)));
+	// This proxy has an open connection to that port, which was verified for another name.
+	await until(async () => {
+		await post(`${erp}/products/products.v1.Products/Quote`);
+		const response = await post(`${erp}/payments/`);
+		assert.match(response, /^503/);
+		return /altnames/.test(response);
+	});
 });
 
 /** Starts a proxy, in front of a program if there is a port. Returns its URL for calls out. */
@@ -289,6 +295,48 @@ test('a proxy passes over instances whose proxy or program is down, and repeats 
 	const responses = await Promise.all(Array.from({ length: 20 }, () => post('order')));
 	assert.deepEqual(new Set(responses), new Set(['200 order']));
 	assert.deepEqual([await post('lie'), calls], ['503 lie', 21]);
+});
+
+test('a proxy rejects requests that two servers may read differently, and reuses no connection to its app', async () => {
+	await using mesh = await TestMesh.open();
+	const seen: string[] = [];
+	const sockets = new Set<unknown>();
+	const port = await programIn(mesh, async (request, response) => {
+		sockets.add(request.socket);
+		seen.push(`${request.method} ${await text(request)}`);
+		response.end();
+	});
+	await proxyIn(mesh, 'erp', port);
+	const local = new URL(await proxyIn(mesh, 'gateway'));
+	const hidden = 'GET /admin HTTP/1.1\r\nHost: a\r\n\r\n';
+	const chunked = `Transfer-Encoding: chunked\r\n\r\n${hidden.length.toString(16)}\r\n${hidden}\r\n0\r\n\r\n`;
+	for (const [start, rest, status] of [
+		['GET /erp/a', chunked, 400],
+		['GET /erp/a/../admin', '\r\n', 400],
+		['GET /erp/a', 'Authorization: a\r\nAuthorization: b\r\n\r\n', 400],
+		['DELETE /erp/a', chunked, 200],
+		['GET /erp/a', '\r\n', 200],
+		['GET /erp/a', '\r\n', 200],
+	] as const) {
+		const socket = connect(Number(local.port), local.hostname);
+		socket.write(`${start} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n${rest}`);
+		assert.match(await text(socket), new RegExp(`^HTTP/1.1 ${status}`), start);
+	}
+	assert.deepEqual([seen, sockets.size], [[`DELETE ${hidden}`, 'GET ', 'GET '], 3]);
+});
+
+test('a streamed body reaches an app whole, or fails without effect if the app is down', async () => {
+	await using mesh = await TestMesh.open();
+	const program = createServer(async (request, response) => {
+		response.end(String((await text(request)).length));
+	});
+	await once(program.listen(loopback), 'listening');
+	await proxyIn(mesh, 'erp', (program.address() as AddressInfo).port);
+	const url = `${await proxyIn(mesh, 'gateway')}/erp/`;
+	const post = async () => (await fetch(url, { method: 'POST', body: 'x'.repeat(8e6) })).text();
+	assert.equal(await post(), '8000000');
+	await program[Symbol.asyncDispose]();
+	assert.partialDeepStrictEqual(JSON.parse(await post()), { status: 503, effect: 'none' });
 });
 
 test('one address cannot take all connections of a proxy', async () => {

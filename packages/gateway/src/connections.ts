@@ -1,5 +1,6 @@
 import type { Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { Shares } from '@flotilla/http';
 import type { Clock } from 'flotilla/engine';
 import { BackgroundTask } from 'flotilla/feature';
 import { RateLimiter } from 'flotilla/gateway';
@@ -10,7 +11,6 @@ import { Http2Sessions } from './http2/http2-sessions.ts';
 import { detectProtocol } from './http2/preface.ts';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
 import { linger } from './linger.ts';
-import { Shares } from './shares.ts';
 
 interface ConnectionsParts {
 	readonly fleet: Fleet;

@@ -1,3 +1,4 @@
+import { ambiguityOf, traversalOf } from '@flotilla/http';
 import findMyWay from 'find-my-way';
 import type { Contract } from 'flotilla';
 import type { GatewayOptions } from './gateway.ts';
@@ -6,7 +7,6 @@ import { resolveGatewayLimits } from './limits.ts';
 import { graphqlPath, ownPaths } from './own-routes.ts';
 import { loadPages } from './pages/page-folder.ts';
 import { PageRoutes } from './pages/page-routes.ts';
-import { ambiguityOf, traversalOf } from './proxy/ambiguous-path.ts';
 import type { ProxyRoute } from './proxy/proxy.ts';
 import { countedRates, rateInWords } from './rates/request-rate.ts';
 import type { Reachable } from './reachable.ts';

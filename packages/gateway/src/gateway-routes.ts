@@ -1,9 +1,8 @@
-import { malformed } from '@flotilla/http';
+import { ambiguityOf, malformed } from '@flotilla/http';
 import type { FastifyInstance } from 'fastify';
 import type { CustomRoute } from './custom-route.ts';
 import { CustomRouteHandler } from './custom-route-handler.ts';
 import type { HandlerParts } from './handler-parts.ts';
-import { ambiguityOf } from './proxy/ambiguous-path.ts';
 import type { ProxyRoute } from './proxy/proxy.ts';
 import { ProxyHandler } from './proxy/proxy-handler.ts';
 import type { Reachable } from './reachable.ts';

@@ -1,5 +1,6 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { isHandshake, malformedHead } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import { Connections } from './connections.ts';
@@ -11,12 +12,10 @@ import { withLastResponse } from './last-response.ts';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
 import type { GatewayListener } from './listener.ts';
 import { OperationPipeline } from './pipeline/operation-pipeline.ts';
-import { Upstreams } from './proxy/upstreams.ts';
-import { isHandshake } from './proxy/web-socket.ts';
+import { openForwarder } from './proxy/open-forwarder.ts';
 import { refuseConnection } from './refused-connection.ts';
 import { RequestBodies } from './request-bodies.ts';
 import { contextOf, HttpRequest, RequestContext, RequestDuration } from './request-context.ts';
-import { malformedHead } from './request-head.ts';
 import { JsonResponses } from './responses/json-responses.ts';
 
 export interface ServerOptions {
@@ -52,7 +51,7 @@ export class GatewayServer {
 			pipeline: new OperationPipeline({ ...options, ...rules }),
 			bodies: new RequestBodies(limits.bodiesBytes),
 			responses: new JsonResponses(),
-			upstreams: new Upstreams(fleet),
+			forwarder: openForwarder(fleet, limits),
 			isClosing: () => this.#closing,
 		};
 		this.#router = new GatewayRouter({ ...rules, ...this.#parts });
@@ -88,7 +87,7 @@ export class GatewayServer {
 		await listener.close();
 		this.#parts.pipeline.endStreams();
 		await this.connections.drain(this.#options.limits.drainMs);
-		await this.#parts.upstreams.close();
+		await this.#parts.forwarder[Symbol.asyncDispose]();
 		await this.#router.options.rates.close();
 		this.#options.tls?.close();
 		// Stops the checks of time limits. The server itself was not listening.

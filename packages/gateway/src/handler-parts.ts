@@ -1,9 +1,9 @@
+import type { Forwarder } from '@flotilla/http/proxy';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
 import type { CrossOrigin } from './cross-origin.ts';
 import type { GatewayLimits } from './limits.ts';
 import type { OperationPipeline } from './pipeline/operation-pipeline.ts';
-import type { Upstreams } from './proxy/upstreams.ts';
 import type { RequestBodies } from './request-bodies.ts';
 import type { JsonResponses } from './responses/json-responses.ts';
 import type { Transform } from './responses/transform.ts';
@@ -15,7 +15,7 @@ export interface LastingParts {
 	readonly pipeline: OperationPipeline;
 	readonly bodies: RequestBodies;
 	readonly responses: JsonResponses;
-	readonly upstreams: Upstreams;
+	readonly forwarder: Forwarder;
 	readonly isClosing: () => boolean;
 }
 

@@ -37,7 +37,6 @@ export type { Pages } from './pages/page-folder.ts';
 // Errors.
 export type { Problem } from './problem.ts';
 export type { HeaderChanges } from './proxy/forwarded-headers.ts';
-export { endToEndHeaders, forwardableHeaders } from './proxy/header-filter.ts';
 export { type ProxyOptions, type ProxyRoute, proxy } from './proxy/proxy.ts';
 export type { RequestRate } from './rates/request-rate.ts';
 // Responses.

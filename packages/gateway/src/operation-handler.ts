@@ -1,3 +1,4 @@
+import { hasBody, traversalOf } from '@flotilla/http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { FlotillaError } from 'flotilla';
 import { successStatus } from 'flotilla/gateway';
@@ -10,11 +11,10 @@ import { OperationCookie } from './operation-cookie.ts';
 import { type Admission, recordsAnswers } from './pipeline/operation-pipeline.ts';
 import { preferredWaitMs } from './prefer.ts';
 import { problemOf } from './problem.ts';
-import { traversalOf } from './proxy/ambiguous-path.ts';
 import { parseQuery } from './query-string.ts';
 import { rateHeaders } from './rates/rates.ts';
 import type { RequestContext } from './request-context.ts';
-import { checkContent, hasBody } from './request-head.ts';
+import { checkContent } from './request-head.ts';
 import { entityTag } from './responses/entity-tag.ts';
 import { type Transform, transformed } from './responses/transform.ts';
 import { checkResumption, resumableText } from './resumption.ts';

@@ -4,5 +4,8 @@
  * @module
  */
 
+export { ambiguityOf, traversalOf } from './ambiguous-path.ts';
 export { drained } from './drained.ts';
 export { malformed, tooLarge, unsupported } from './rejections.ts';
+export { hasBody, isHandshake, malformedHead } from './request-head.ts';
+export { Shares } from './shares.ts';

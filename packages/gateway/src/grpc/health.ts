@@ -4,13 +4,13 @@ import {
 	FieldDescriptorProto_Label as Label,
 	FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt';
+import { Shares } from '@flotilla/http';
 import { decodeMessage, encodeMessage, messageType } from '@flotilla/http/protobuf';
 import { type Contract, FlotillaError } from 'flotilla';
 import { BackgroundTask } from 'flotilla/feature';
 import type { Fleet, Health } from 'flotilla/run';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import type { GatewayRequest } from '../pipeline/operation-pipeline.ts';
-import { Shares } from '../shares.ts';
 import type { DescribedFile } from './descriptors.ts';
 
 export const healthService = 'grpc.health.v1.Health';

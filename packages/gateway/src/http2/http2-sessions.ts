@@ -10,12 +10,12 @@ import {
 	type ServerHttp2Session,
 } from 'node:http2';
 import type { Socket } from 'node:net';
+import { Shares } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
 import type { Clock, Timer } from 'flotilla/engine';
 import { RateLimiter } from 'flotilla/gateway';
 import type { ClientAddresses } from '../client-address.ts';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
-import { Shares } from '../shares.ts';
 
 /** A connection takes new requests for at most `connectionMs`, or for ever. */
 type SessionLimits = GatewayLimits & {

@@ -1,8 +1,8 @@
+import { Shares } from '@flotilla/http';
 import { FlotillaError, type Principal } from 'flotilla';
 import type { Clock, Timer } from 'flotilla/engine';
 import { identityOf } from 'flotilla/gateway';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
-import { Shares } from '../shares.ts';
 import { withTimeout } from '../with-timeout.ts';
 
 type StreamLimits = Pick<GatewayLimits, 'streams' | 'streamsPerPrincipal' | 'streamsPerAddress'>;

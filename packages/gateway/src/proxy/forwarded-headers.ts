@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
+import { forwardableHeaders, type HeaderFields } from '@flotilla/http/proxy';
 import type { Principal } from 'flotilla';
 import type { ForwardedFrom } from '../client-address.ts';
-import { endToEndHeaders, forwardableHeaders } from './header-filter.ts';
 
 /** The facts about a request that the gateway tells the foreign service. */
 export interface ForwardedClient {
@@ -22,7 +22,7 @@ export function requestHeaders(
 	given: IncomingHttpHeaders,
 	client: ForwardedClient,
 	{ add = {}, drop = [], keep = [] }: HeaderChanges = {},
-): Record<string, string | string[]> {
+): HeaderFields {
 	const { principal, from, ownCookies } = client;
 	const headers = forwardableHeaders(given, (name) =>
 		keep.some((one) => one.toLowerCase() === name),
@@ -72,31 +72,26 @@ export interface HeaderChanges {
 }
 
 /**
- * The headers of a response of a foreign service, for the client.
+ * Turns the end-to-end headers of an external service's response into those for the client.
  *
  * @param own The headers that the gateway sets itself.
  * @param locationOf Converts an address in `Location`.
  */
 export function responseHeaders(
-	given: IncomingHttpHeaders,
+	given: HeaderFields,
 	own: Readonly<Record<string, string>>,
 	locationOf: (location: string) => string,
-): Record<string, string | string[]> {
-	// The gateway answers preflights, so its rules for other origins are the ones that count.
-	const headers = endToEndHeaders(given, (name) => !name.startsWith('access-control-'));
+): HeaderFields {
+	const headers: HeaderFields = {};
+	for (const name in given) {
+		// The gateway responds to preflights, so its rules for other origins are the ones that count.
+		if (!name.startsWith('access-control-')) headers[name] = given[name] as string | string[];
+	}
 	const { vary, location } = headers;
 	Object.assign(headers, own);
 	if (vary !== undefined && own.vary !== undefined) headers.vary = [own.vary, vary].flat();
 	if (typeof location === 'string') headers.location = locationOf(location);
-	for (const name in headers) {
-		const value = headers[name];
-		// node:http2 throws on a second `ETag` or `Date`. Only cookies need lines of their own (RFC 9110, 5.3).
-		if (Array.isArray(value) && name !== 'set-cookie')
-			headers[name] = [...new Set(value)].join(', ');
-	}
-	// After a length, node:http refuses or changes a `Content-Disposition` that is not ASCII.
-	const { 'content-length': length, ...others } = headers;
-	return length === undefined ? headers : { ...others, 'content-length': length };
+	return headers;
 }
 
 /** Percent-encodes all but printable ASCII, `%` itself, and a space at either end, which HTTP would strip. */

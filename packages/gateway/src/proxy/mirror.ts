@@ -1,6 +1,6 @@
+import type { ForwardedRequest } from '@flotilla/http/proxy';
 import type { LastingParts } from '../handler-parts.ts';
 import { fixedLimits } from '../limits.ts';
-import type { ForwardedRequest } from './forwarding.ts';
 import type { ProxyRoute } from './proxy.ts';
 
 interface MirrorParts extends LastingParts {
@@ -25,7 +25,9 @@ export class Mirror {
 			return;
 		}
 		this.#underWay++;
-		this.#send(request, body)
+		const { forwarder, origin, route } = this.#parts;
+		forwarder
+			.copy({ ...request, origin, body: body ?? null }, route.timeoutMs)
 			.then(
 				() => this.#count('sent'),
 				() => this.#count('failed'),
@@ -47,18 +49,6 @@ export class Mirror {
 		}
 		if (bytes > fixedLimits.mirroredBytes) this.#count('dropped');
 		else this.copy(request, Buffer.concat(chunks));
-	}
-
-	async #send(request: ForwardedRequest, body: Buffer | undefined): Promise<void> {
-		const { upstreams, origin, route } = this.#parts;
-		const signal = AbortSignal.timeout(route.timeoutMs);
-		const response = await upstreams.agent.request({
-			...request,
-			origin,
-			signal,
-			body: body ?? null,
-		});
-		await response.body.dump();
 	}
 
 	#count(outcome: 'sent' | 'dropped' | 'failed'): void {

@@ -1,17 +1,13 @@
 import type { IncomingMessage } from 'node:http';
-import { Readable } from 'node:stream';
-import { tooLarge } from '@flotilla/http';
+import { hasBody, tooLarge } from '@flotilla/http';
+import { type ForwardedRequest, type HeaderFields, isUpstreamFailure } from '@flotilla/http/proxy';
 import type { FastifyReply } from 'fastify';
-import { isFlotillaError } from 'flotilla';
 import { refuseForged } from '../cross-origin.ts';
 import type { HandlerParts } from '../handler-parts.ts';
 import { holdEvents, holdResponse } from '../held-response.ts';
-import { fixedLimits } from '../limits.ts';
 import { cookieNames } from '../operation-cookie.ts';
 import type { RequestContext } from '../request-context.ts';
-import { hasBody } from '../request-head.ts';
 import { foreignCookies, requestHeaders, responseHeaders } from './forwarded-headers.ts';
-import { type ForwardedRequest, Forwarding } from './forwarding.ts';
 import { Mirror } from './mirror.ts';
 import type { ProxyRoute } from './proxy.ts';
 import { TargetTurns } from './target-turns.ts';
@@ -20,15 +16,6 @@ import { TargetTurns } from './target-turns.ts';
 interface Exchange {
 	readonly context: RequestContext;
 	readonly reply: FastifyReply;
-}
-
-/** One try of a request. */
-interface Try {
-	readonly origin: string;
-	readonly timeoutMs: number;
-	readonly connectMs: number | undefined;
-	/** The body, if all of it has arrived. */
-	readonly wholeBody: Buffer | undefined;
 }
 
 /** Passes the requests of one route on to a foreign service. */
@@ -51,52 +38,45 @@ export class ProxyHandler {
 	}
 
 	/** Passes an admitted request on. Resolves when the response begins. */
-	async serve(exchange: Exchange): Promise<void> {
-		const { request } = exchange.context;
+	async serve({ context, reply }: Exchange): Promise<void> {
+		const { request, response } = context;
+		const { forwarder, pipeline } = this.#parts;
+		const mirror = this.#mirror;
 		if (Number(request.headers['content-length']) > this.#bodyBytes)
 			throw tooLarge(this.#bodyBytes);
-		const endMs = this.#parts.fleet.host.clock.monotonicMs() + this.#route.timeoutMs;
-		const forwarded = this.#requestOf(exchange.context);
-		await this.#parts.upstreams.afterReads();
-		if (forwarded.upgrade !== null) await this.#admitWebSocket(exchange.context);
-		await this.#tryTargets(forwarded, exchange, endMs);
-	}
-
-	/** Tries one target after another while nothing has been sent. Only a read is sent a second time. */
-	async #tryTargets(forwarded: ForwardedRequest, exchange: Exchange, endMs: number): Promise<void> {
-		const { request } = exchange.context;
-		const { upstreams, fleet } = this.#parts;
-		const wholeBody = takeWholeBody(request);
-		const isComplete = wholeBody !== undefined || !hasBody(request);
-		if (isComplete && forwarded.upgrade === null) this.#mirror?.copy(forwarded, wholeBody);
-		let mayRepeat = isComplete && (request.method === 'GET' || request.method === 'HEAD');
-		let untried = this.#turns.origins;
-		for (;;) {
-			const origin = upstreams.choose(this.#turns, untried);
-			untried = untried.filter((other) => other !== origin);
-			const timeoutMs = Math.max(1, Math.ceil(endMs - fleet.host.clock.monotonicMs()));
-			const connectMs =
-				untried.length > 0 ? Math.min(fixedLimits.proxyConnectMs, timeoutMs / 2) : undefined;
-			try {
-				return await this.#forward(forwarded, exchange, {
-					origin,
-					timeoutMs,
-					connectMs,
-					wholeBody,
-				});
-			} catch (error) {
-				const isOfTarget =
-					isFlotillaError(error, 'FLOTILLA_UPSTREAM_FAILED') ||
-					isFlotillaError(error, 'FLOTILLA_OVERLOADED');
-				if (!isOfTarget) throw error;
-				if (error.effect !== 'none') {
-					if (!mayRepeat) throw error;
-					mayRepeat = false;
-					// The last target may just have closed an idle connection.
-					if (untried.length === 0 && !upstreams.waiting.isFull(origin)) untried = [origin];
-				}
-				if (untried.length === 0) throw error;
-			}
+		const head = this.#requestOf(context);
+		await forwarder.afterReads();
+		if (head.upgrade !== null) await this.#admitWebSocket(context);
+		const body = takeWholeBody(request);
+		const isComplete = body !== undefined || !hasBody(request);
+		if (isComplete && head.upgrade === null) mirror?.copy(head, body);
+		try {
+			await forwarder.forward({
+				request,
+				response,
+				head,
+				body,
+				bodyBytes: this.#bodyBytes,
+				tap: mirror && ((chunks) => mirror.copyWith(head, chunks)),
+				origins: this.#turns.origins,
+				choose: (candidates) => this.#turns.next(candidates),
+				timeoutMs: this.#route.timeoutMs,
+				retriesReads: true,
+				responseHeaders: (headers, origin) => this.#responseHeaders(headers, origin, context),
+				onResponse: (headers) => {
+					// Not earlier: if a header is invalid, the reply still has to report it.
+					reply.hijack();
+					holdEvents(headers['content-type'], context, pipeline);
+				},
+				onBroken: (reason) => {
+					context.problemCode = 'FLOTILLA_UPSTREAM_FAILED';
+					context.hiddenCause = reason;
+				},
+			});
+		} catch (error) {
+			// Only the log names the server behind the gateway.
+			if (isUpstreamFailure(error)) context.hiddenCause = (error as Error).message;
+			throw error;
 		}
 	}
 
@@ -124,50 +104,15 @@ export class ProxyHandler {
 		};
 	}
 
-	#forward(
-		forwarded: ForwardedRequest,
-		{ context, reply }: Exchange,
-		{ origin, timeoutMs, connectMs, wholeBody }: Try,
-	): Promise<void> {
-		const { fleet, limits, upstreams } = this.#parts;
-		const forwarding = new Forwarding({
-			origin,
-			timeoutMs,
-			connectMs,
-			context,
-			clock: fleet.host.clock,
-			limits,
-			upstreams,
-			respond: (status, headers) => {
-				const locationOf = (location: string): string => this.#locationOf(location, origin);
-				const passed = responseHeaders(headers, context.headers, locationOf);
-				passed['set-cookie'] &&= foreignCookies([passed['set-cookie']].flat(), this.#ownCookies);
-				if (context.admission?.principal !== undefined) {
-					// The service varies by X-Forwarded-User or -Tenant, which no cache in front of the gateway sees.
-					passed.vary = [passed.vary ?? [], 'authorization', 'x-api-key'].flat().join(', ');
-				}
-				context.response.writeHead(status, passed);
-				// An earlier try may have left the reason of its failure.
-				context.hiddenCause = undefined;
-				// If a header is invalid, the reply still has to tell it.
-				reply.hijack();
-				holdEvents(headers['content-type'], context, this.#parts.pipeline);
-			},
-		});
-		const body = wholeBody ?? this.#streamedBody(context, forwarding, forwarded);
-		const { method, path, headers, upgrade } = forwarded;
-		upstreams.agent.dispatch({ method, path, headers, upgrade, origin, body }, forwarding);
-		return forwarding.begun;
-	}
-
-	#streamedBody({ request }: RequestContext, forwarding: Forwarding, forwarded: ForwardedRequest) {
-		if (!hasBody(request)) return null;
-		const parts = forwarding.bodyOf(request, this.#bodyBytes);
-		const copied = this.#mirror?.copyWith(forwarded, parts) ?? parts;
-		const body = Readable.from(copied, { objectMode: false });
-		// `forwarding` gets the error of a request that is under way; afterwards it does not matter.
-		body.on('error', () => {});
-		return body;
+	#responseHeaders(given: HeaderFields, origin: string, context: RequestContext): HeaderFields {
+		const locationOf = (location: string): string => this.#locationOf(location, origin);
+		const headers = responseHeaders(given, context.headers, locationOf);
+		headers['set-cookie'] &&= foreignCookies([headers['set-cookie']].flat(), this.#ownCookies);
+		if (context.admission?.principal !== undefined) {
+			// The service varies by X-Forwarded-User or -Tenant, which no cache in front of the gateway sees.
+			headers.vary = [headers.vary ?? [], 'authorization', 'x-api-key'].flat().join(', ');
+		}
+		return headers;
 	}
 
 	/** The part of the path before `/*`, such as `/erp`. */

@@ -1,12 +1,14 @@
 import { once } from 'node:events';
 import * as http from 'node:http';
 import * as https from 'node:https';
-import type { AddressInfo, Socket } from 'node:net';
+import { type AddressInfo, isIPv6, type Socket } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
-import { forwardableHeaders } from '@flotilla/gateway';
-import { FlotillaError } from 'flotilla';
-import { bindError, defaultLimits, listeningTls, transportLimits } from 'flotilla/engine';
-import type { Address, TlsOptions } from 'flotilla/run';
+import { Shares } from '@flotilla/http';
+import { Forwarder, forwardableHeaders, isUpstreamFailure } from '@flotilla/http/proxy';
+import { FlotillaError, isFlotillaError } from 'flotilla';
+import { bindError, defaultLimits, listeningTls, nodeHost, transportLimits } from 'flotilla/engine';
+import type { Address, Endpoint, TlsOptions } from 'flotilla/run';
 import { clientsOf } from '../identity/certified-clients.ts';
 import { meshLimits } from '../limits.ts';
 import type { DataPlane } from '../member/data-plane.ts';
@@ -14,8 +16,7 @@ import { type JoinOptions, joinMesh } from '../member/join.ts';
 import { checkListed, endpointsIn, weighted } from '../member/registry.ts';
 import { decideVouched } from '../policy/decide.ts';
 import { gatewayName } from '../policy/policy.ts';
-import { Failover } from './failover.ts';
-import { connected, peerHeader, relay, send, unreachableHeader } from './relay.ts';
+import { forwarderOptions, peerHeader, relay, unreachableHeader, withoutMark } from './relay.ts';
 
 /** The options of a proxy. */
 export interface MeshProxyOptions extends JoinOptions {
@@ -42,13 +43,21 @@ export async function meshProxy(service: string, options: MeshProxyOptions): Pro
 	checkListed(listen.host, release);
 	await using opened = new AsyncDisposableStack();
 	const member = opened.use(await joinMesh({ ...options, services: [service] }));
+	const { plane } = member;
+	const shared = forwarderOptions(nodeHost().clock);
+	const toMesh = opened.use(
+		new Forwarder({ ...shared, reusesConnections: true, tls: clientTls(plane.tls) }),
+	);
+	plane.tls.onRenewal?.((renewed) => toMesh.renew(clientTls(renewed)));
 	const local = await bind(
-		outbound(member.plane, opened),
+		outbound(plane, toMesh),
 		{ host: '127.0.0.1', port: options.localPort },
 		opened,
 	);
 	if (to !== undefined) {
-		const httpsPort = await bind(inbound(member.plane, service, to), listen, opened);
+		const forwarder = opened.use(new Forwarder({ ...shared, reusesConnections: false }));
+		const server = inbound(plane, { service, origin: originOf('http', to), forwarder });
+		const httpsPort = await bind(server, listen, opened);
 		await member.register({ serves: [service], host: listen.host, httpsPort, release });
 		opened.defer(() => member.register(null));
 	}
@@ -59,12 +68,17 @@ export async function meshProxy(service: string, options: MeshProxyOptions): Pro
 	};
 }
 
-function inbound(plane: DataPlane, service: string, to: Address): http.Server {
+interface LocalServer {
+	readonly service: string;
+	readonly origin: string;
+	readonly forwarder: Forwarder;
+}
+
+function inbound(plane: DataPlane, { service, origin, forwarder }: LocalServer): http.Server {
 	const clientOf = clientsOf(plane);
 	const server = https.createServer(
 		{ ...listeningTls(plane.tls), handshakeTimeout: transportLimits.connectTimeoutMs },
-		relay(async (exchange) => {
-			const { request, response } = exchange;
+		relay(async (request, response) => {
 			const from = plane.callerAmong(
 				clientOf(request.socket as TLSSocket)?.services ?? [],
 				service,
@@ -80,19 +94,21 @@ function inbound(plane: DataPlane, service: string, to: Address): http.Server {
 				...forwardableHeaders(request.headers, () => mayClaim),
 				[peerHeader]: from,
 			};
-			// A connection for each request: a program that reads one wrongly cannot mix up two callers.
-			const outgoing = http.request({
-				...to,
-				method: request.method,
-				path: request.url,
-				headers,
-				agent: false,
-			});
-			await connected(outgoing, transportLimits.connectTimeoutMs).catch((error) => {
-				response.setHeader(unreachableHeader, 'true');
+			const { method = '', url: path = '' } = request;
+			try {
+				await forwarder.forward({
+					request,
+					response,
+					head: { method, path, headers, upgrade: null },
+					origins: [origin],
+					timeoutMs: meshLimits.proxyIdleMs,
+					responseHeaders: withoutMark,
+				});
+			} catch (error) {
+				const isUnsent = isFlotillaError(error) && error.effect === 'none';
+				if (isUnsent && isUpstreamFailure(error)) response.setHeader(unreachableHeader, 'true');
 				throw error;
-			});
-			return send(outgoing, exchange);
+			}
 		}),
 	);
 	plane.tls.onRenewal?.((renewed) => server.setSecureContext(listeningTls(renewed)));
@@ -101,51 +117,69 @@ function inbound(plane: DataPlane, service: string, to: Address): http.Server {
 
 /** Connecting needs no certificate, so one address gets only a part of the connections. */
 function limitingAddresses(): (socket: Socket) => void {
-	const open = new Map<string | undefined, Set<Socket>>();
+	const shares = new Shares(meshLimits.proxyConnections / 4);
 	return (socket) => {
-		const address = socket.remoteAddress;
-		const same = open.get(address) ?? new Set();
-		if (same.size >= meshLimits.proxyConnections / 4) return void socket.destroy();
-		open.set(address, same.add(socket));
-		socket.once('close', () => {
-			same.delete(socket);
-			if (same.size === 0) open.delete(address);
-		});
+		const address = socket.remoteAddress ?? '';
+		if (shares.take(address)) socket.once('close', () => shares.release(address));
+		else socket.destroy();
 	};
 }
 
-function outbound(plane: DataPlane, opened: AsyncDisposableStack): http.Server {
-	let agent = agentOf(plane.tls);
+function outbound(plane: DataPlane, forwarder: Forwarder): http.Server {
 	let endpoints = endpointsIn(plane.snapshot, 'httpsPort');
-	plane.tls.onRenewal?.((renewed) => {
-		agent = agentOf(renewed);
-	});
 	plane.onChange(() => {
 		endpoints = endpointsIn(plane.snapshot, 'httpsPort');
 	});
-	opened.defer(() => agent.destroy());
-	const failover = new Failover();
 	return http.createServer(
-		relay(async (exchange) => {
-			const { request } = exchange;
+		relay(async (request, response) => {
 			const refusal = refusalOfPages(request) ?? plane.self.lapse();
 			if (refusal !== undefined) throw refusal;
-			const [, service = '', rest = ''] = /^\/([^/?]*)\/?(.*)$/.exec(request.url ?? '') ?? [];
+			const { method = '', url = '' } = request;
+			const [, service = '', rest = ''] = /^\/([^/?]*)\/?(.*)$/.exec(url) ?? [];
 			const { policy } = plane.snapshot;
-			const servername = `${service}.${policy.domain}`;
-			const head = {
-				method: request.method,
-				path: `/${rest}`,
+			const instances = weighted(policy, service, endpoints.get(service) ?? []);
+			if (instances.length === 0) {
+				const message = `The mesh lists no instance of '${service}'. Call /SERVICE/PATH.`;
+				throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
+			}
+			const headers = {
 				// The proxy of the callee decides which claims it believes.
-				headers: { ...forwardableHeaders(request.headers, () => true), host: servername },
+				...forwardableHeaders(request.headers, () => true),
+				// Also the name that the certificate of the callee must have.
+				host: `${service}.${policy.domain}`,
 			};
-			return failover.forward(exchange, {
-				service,
-				endpoints: weighted(policy, service, endpoints.get(service) ?? []),
-				open: ({ host, port }) => https.request({ ...head, host, port, servername, agent }),
+			await forwarder.forward({
+				request,
+				response,
+				head: { method, path: `/${rest}`, headers, upgrade: null },
+				body: await smallBodyOf(request),
+				origins: shuffled(instances).map((instance) => originOf('https', instance)),
+				timeoutMs: meshLimits.proxyIdleMs,
+				failoverMs: meshLimits.proxyFailoverMs,
+				isUnreachable: (given) => given[unreachableHeader] !== undefined,
+				responseHeaders: withoutMark,
 			});
 		}),
 	);
+}
+
+/** Reads a body that is small enough to keep for another instance; `undefined` if it has to be streamed. */
+async function smallBodyOf(request: http.IncomingMessage): Promise<Buffer | undefined> {
+	const { 'content-length': length = 0, 'transfer-encoding': encoding } = request.headers;
+	if (encoding !== undefined || Number(length) > meshLimits.proxyKeptBytes) return undefined;
+	return buffer(request);
+}
+
+/** A random order by weight (Efraimidis and Spirakis, 2006). */
+function shuffled(endpoints: readonly Endpoint[]): Endpoint[] {
+	return endpoints
+		.map((endpoint) => ({ endpoint, key: Math.random() ** (1 / (endpoint.weight ?? 1)) }))
+		.sort((one, other) => other.key - one.key)
+		.map(({ endpoint }) => endpoint);
+}
+
+function originOf(scheme: 'http' | 'https', { host, port }: Address): string {
+	return `${scheme}://${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }
 
 /** A page in a browser on this machine must not call in the name of the program. */
@@ -158,17 +192,8 @@ function refusalOfPages({ headers }: http.IncomingMessage): FlotillaError | unde
 	);
 }
 
-/** Idle connections close before the server would close them. A resumed session would skip the check of the name. */
-function agentOf({ certificate: cert, privateKey: key, authority: ca }: TlsOptions): https.Agent {
-	return new https.Agent({
-		cert,
-		key,
-		ca,
-		rejectUnauthorized: true,
-		keepAlive: true,
-		timeout: 4_000,
-		maxCachedSessions: 0,
-	});
+function clientTls({ certificate: cert, privateKey: key, authority: ca }: TlsOptions) {
+	return { cert, key, ca };
 }
 
 async function bind(
@@ -176,6 +201,8 @@ async function bind(
 	address: Address,
 	opened: AsyncDisposableStack,
 ): Promise<number> {
+	// The size of the headers is limited instead: a maximum count would drop some silently.
+	server.maxHeadersCount = 0;
 	server.maxConnections = meshLimits.proxyConnections;
 	await once(server.listen(address), 'listening').catch((error) =>
 		Promise.reject(bindError(error, address)),

@@ -1,7 +1,8 @@
-import type { ClientRequest, IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { pipeline } from 'node:stream/promises';
-import { endToEndHeaders } from '@flotilla/gateway';
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
+import { ambiguityOf, malformed, malformedHead } from '@flotilla/http';
+import { type ForwarderOptions, type HeaderFields, isUpstreamFailure } from '@flotilla/http/proxy';
 import { errorTable, FlotillaError, isFlotillaError } from 'flotilla';
+import { type Clock, transportLimits } from 'flotilla/engine';
 import { meshLimits } from '../limits.ts';
 
 /** The header in which a program learns the calling service. */
@@ -10,91 +11,57 @@ export const peerHeader = 'flotilla-peer';
 /** Marks the response of a proxy that could not reach its program, so that the program has seen nothing. */
 export const unreachableHeader = 'flotilla-unreachable';
 
-/** A request to a proxy, and the response to it. */
-export interface Exchange {
-	readonly request: IncomingMessage;
-	readonly response: ServerResponse;
+/** Removes the mark, which only a proxy may set and only the next proxy needs. */
+export function withoutMark({ [unreachableHeader]: _, ...headers }: HeaderFields): HeaderFields {
+	return headers;
 }
 
-/** Passes back the response that `forward` gets for each request. Sends errors as problems (RFC 9457). */
-export function relay(forward: (exchange: Exchange) => Promise<IncomingMessage>): RequestListener {
+/** The options that both directions of a proxy share. */
+export function forwarderOptions(clock: Clock): Omit<ForwarderOptions, 'reusesConnections'> {
+	return {
+		clock,
+		connections: meshLimits.proxyConnections,
+		waiting: meshLimits.proxyConnections,
+		connectMs: transportLimits.connectTimeoutMs,
+		failoverConnectMs: transportLimits.connectTimeoutMs,
+		responseIdleMs: meshLimits.proxyIdleMs,
+		stallMs: meshLimits.proxyIdleMs,
+	};
+}
+
+/** Rejects requests that two servers could read differently, and forwards the others. Sends errors as problems (RFC 9457). */
+export function relay(
+	forward: (request: IncomingMessage, response: ServerResponse) => Promise<void>,
+): RequestListener {
 	return async (request, response) => {
 		try {
-			const answer = await forward({ request, response });
-			const headers = endToEndHeaders(answer.headers, (name) => name !== unreachableHeader);
-			await pipeline(answer, response.writeHead(answer.statusCode ?? 502, headers));
+			const problem = malformedHead(request) ?? ambiguityOf(request.url ?? '');
+			if (problem !== undefined) malformed(problem);
+			await forward(request, response);
 		} catch (error) {
-			refuse(response, error);
+			sendProblem(response, meshErrorOf(error));
 		}
 	};
 }
 
-/**
- * Sends the request of an exchange, and resolves when its response begins.
- *
- * @param outgoing A request on an established connection, so that a failure before it has no effect.
- * @param body The body, if it has been read already.
- */
-export function send(
-	outgoing: ClientRequest,
-	{ request, response }: Exchange,
-	body?: Buffer,
-): Promise<IncomingMessage> {
-	return new Promise((resolve, reject) => {
-		const cancel = (): void => void outgoing.destroy();
-		outgoing.once('response', resolve).on('error', reject);
-		outgoing.once('close', () => {
-			response.off('close', cancel);
-			reject(new Error('it closed the connection'));
-		});
-		if (response.destroyed) return cancel();
-		response.once('close', cancel);
-		outgoing.setTimeout(meshLimits.proxyIdleMs, () => outgoing.destroy(new Error('it was silent')));
-		// Node.js would send the body of a GET without a frame, where it could pass for another request.
-		if (request.headers['transfer-encoding']) outgoing.setHeader('transfer-encoding', 'chunked');
-		if (body === undefined) request.pipe(outgoing);
-		else outgoing.end(body);
-	});
+/** Callers get the same codes as for a call between two processes of the mesh. */
+function meshErrorOf(error: unknown): FlotillaError {
+	if (isFlotillaError(error) && !isUpstreamFailure(error)) return error;
+	const message = (error as Error).message.replace(/^FLOTILLA_\w+: /, '');
+	if (isFlotillaError(error) && error.effect === 'none') {
+		return new FlotillaError('FLOTILLA_UNAVAILABLE', message);
+	}
+	return new FlotillaError('FLOTILLA_CONNECTION_LOST', message, { effect: 'unknown' });
 }
 
-/** Resolves when the request has a connection. Rejects with `FLOTILLA_UNAVAILABLE`, and nothing was sent. */
-export function connected(request: ClientRequest, timeoutMs: number): Promise<ClientRequest> {
-	const timer = setTimeout(() => request.destroy(new Error('no connection in time')), timeoutMs);
-	return new Promise<ClientRequest>((resolve, reject) => {
-		request.on('error', ({ message }) => {
-			reject(
-				new FlotillaError('FLOTILLA_UNAVAILABLE', `${request.host} cannot be reached: ${message}.`),
-			);
-		});
-		request.once('socket', (socket) => {
-			if (!socket.connecting) resolve(request);
-			else
-				socket.once(request.protocol === 'https:' ? 'secureConnect' : 'connect', () =>
-					resolve(request),
-				);
-		});
-	}).finally(() => clearTimeout(timer));
-}
-
-function refuse(response: ServerResponse, error: unknown): void {
+function sendProblem(response: ServerResponse, { code, message, effect }: FlotillaError): void {
 	if (response.headersSent) {
 		response.destroy();
 		return;
 	}
-	const {
-		code,
-		message: detail,
-		effect,
-	} = isFlotillaError(error)
-		? error
-		: new FlotillaError(
-				'FLOTILLA_CONNECTION_LOST',
-				`The callee did not answer: ${(error as Error).message}.`,
-				{ effect: 'unknown' },
-			);
 	const { status } = errorTable[code];
 	// Closing with an unread body could reset the connection before the other proxy has read the mark.
 	if (!response.hasHeader(unreachableHeader)) response.setHeader('connection', 'close');
 	response.writeHead(status, { 'content-type': 'application/problem+json' });
-	response.end(JSON.stringify({ status, code, detail, effect }));
+	response.end(JSON.stringify({ status, code, detail: message, effect }));
 }

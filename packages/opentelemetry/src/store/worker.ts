@@ -31,14 +31,9 @@ const methods = {
 	async receive(request: OtlpRequest, waitedMs: number): Promise<void> {
 		const { readRequest } = await import('../otlp/read-request.ts');
 		const batches = await Promise.try(readRequest, request).catch(({ message }: Error) => {
-			throw Object.assign(
-				new Error(
-					`The collector has kept nothing of this OTLP request: ${message.replace(/\.$/, '')}.`,
-				),
-				{
-					code: 'FLOTILLA_REQUEST_MALFORMED',
-				},
-			);
+			const reason = message.replaceAll(/^FLOTILLA_\w+: |\.$/g, '');
+			const error = new Error(`The collector has kept nothing of this OTLP request: ${reason}.`);
+			throw Object.assign(error, { code: 'FLOTILLA_REQUEST_MALFORMED' });
 		});
 		store.write(batches, waitedMs);
 	},

@@ -1,5 +1,8 @@
 import type { IncomingHttpHeaders } from 'node:http';
 
+/** By name, in lower case. */
+export type HeaderFields = Record<string, string | string[]>;
+
 const HOP_BY_HOP =
 	/^(?:connection|expect|http2-settings|keep-alive|proxy(?:-.*)?|te|trailer|transfer-encoding|upgrade)$/;
 
@@ -33,9 +36,9 @@ const CLAIMS = new RegExp(
  */
 export function endToEndHeaders(
 	given: IncomingHttpHeaders,
-	isAllowed: (name: string) => boolean,
-): Record<string, string | string[]> {
-	const headers: Record<string, string | string[]> = {};
+	isAllowed: (name: string) => boolean = () => true,
+): HeaderFields {
+	const headers: HeaderFields = {};
 	const named = String(given.connection ?? '').toLowerCase();
 	const ofConnection = named === '' || named === 'keep-alive' ? [] : named.split(/\s*,\s*/);
 	for (const name of Object.keys(given)) {
@@ -48,7 +51,7 @@ export function endToEndHeaders(
 }
 
 /**
- * The headers of a request that a proxy may pass to a foreign service: the end-to-end headers whose names have only
+ * The headers of a request that a proxy may pass to an upstream server: the end-to-end headers whose names have only
  * letters, digits and `-`, and that claim no identity, address, method or path, as `X-Forwarded-User` does.
  *
  * @param isTrusted Whether the sender may make the claim with this name, which is in lower case.
@@ -56,9 +59,26 @@ export function endToEndHeaders(
 export function forwardableHeaders(
 	given: IncomingHttpHeaders,
 	isTrusted: (name: string) => boolean,
-): Record<string, string | string[]> {
+): HeaderFields {
 	return endToEndHeaders(
 		given,
 		(name) => UNAMBIGUOUS.test(name) && (!CLAIMS.test(name) || isTrusted(name)),
 	);
+}
+
+/** Brings the headers of a response into a form that node:http and node:http2 send unchanged. */
+export function writableHeaders({
+	'content-length': length,
+	...headers
+}: HeaderFields): HeaderFields {
+	for (const name in headers) {
+		const value = headers[name];
+		// node:http2 throws on a second `ETag` or `Date`. Only cookies need separate lines (RFC 9110, 5.3).
+		if (Array.isArray(value) && name !== 'set-cookie') {
+			headers[name] = [...new Set(value)].join(', ');
+		}
+	}
+	// After a length, node:http rejects or changes a `Content-Disposition` that is not ASCII.
+	if (length !== undefined) headers['content-length'] = length;
+	return headers;
 }

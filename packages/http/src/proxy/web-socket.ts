@@ -1,24 +1,12 @@
 import { hash } from 'node:crypto';
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { hasBody } from '../request-head.ts';
-
-/** Whether an offer to upgrade opens a WebSocket (RFC 6455, section 4.1). */
-export function isHandshake(request: IncomingMessage): boolean {
-	const { method, httpVersion, headers } = request;
-	return (
-		method === 'GET' &&
-		httpVersion === '1.1' &&
-		namesWebSocket(headers) &&
-		headers['sec-websocket-key'] !== undefined &&
-		!hasBody(request)
-	);
-}
+import { namesWebSocket } from '../request-head.ts';
 
 /**
  * Whether a response with 101 proves that the service speaks WebSocket from now on. A service that still speaks HTTP would
- * take requests through the tunnel that the gateway has never checked.
+ * take requests through the tunnel that the proxy has never checked.
  */
 export function acceptsHandshake(
 	request: IncomingHttpHeaders,
@@ -30,10 +18,6 @@ export function acceptsHandshake(
 		'base64',
 	);
 	return namesWebSocket(response) && response['sec-websocket-accept'] === proof;
-}
-
-function namesWebSocket({ upgrade }: IncomingHttpHeaders): boolean {
-	return String(upgrade).toLowerCase() === 'websocket';
 }
 
 /** Passes bytes both ways, as fast as each side reads, until a side leaves or no byte has moved for `idleMs`. */

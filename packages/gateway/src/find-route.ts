@@ -7,7 +7,7 @@ import { resolveGatewayLimits } from './limits.ts';
 import { graphqlPath, ownPaths } from './own-routes.ts';
 import { loadPages } from './pages/page-folder.ts';
 import { PageRoutes } from './pages/page-routes.ts';
-import type { ProxyRoute } from './proxy/proxy.ts';
+import type { ProxyRoute } from './proxy-route.ts';
 import { countedRates, rateInWords } from './rates/request-rate.ts';
 import type { Reachable } from './reachable.ts';
 import { AllowedMethods, routerPath, routesOf } from './routes.ts';

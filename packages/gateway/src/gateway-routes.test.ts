@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { route } from './custom-route.ts';
-import { proxy } from './proxy/proxy.ts';
 import { Upstream } from './proxy/testing-upstream.ts';
+import { proxy } from './proxy-route.ts';
 import { openTestGateway } from './testing-gateway.ts';
 
 const headers = { 'content-type': 'Text/Event-Stream; charset=utf-8' };

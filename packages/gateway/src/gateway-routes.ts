@@ -3,8 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import type { CustomRoute } from './custom-route.ts';
 import { CustomRouteHandler } from './custom-route-handler.ts';
 import type { HandlerParts } from './handler-parts.ts';
-import type { ProxyRoute } from './proxy/proxy.ts';
-import { ProxyHandler } from './proxy/proxy-handler.ts';
+import type { ProxyRoute } from './proxy-route.ts';
 import type { Reachable } from './reachable.ts';
 import { refuseOptions } from './refusals.ts';
 import { contextOf, type RequestContext } from './request-context.ts';
@@ -12,6 +11,8 @@ import { type AllowedMethods, routerPath } from './routes.ts';
 
 /** A route beside those of the contracts. */
 export type GatewayRoute = ProxyRoute | CustomRoute;
+
+type RouteDefinition = Parameters<FastifyInstance['route']>[0];
 
 /** The methods that a proxy route passes on. The gateway itself answers OPTIONS. */
 export const proxiedMethods: string[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
@@ -26,15 +27,17 @@ export async function addGatewayRoutes(
 	allowed: AllowedMethods,
 	parts: HandlerParts & { readonly routes: readonly GatewayRoute[] },
 ): Promise<void> {
+	const proxies: RouteDefinition[] = [];
+	for (const route of parts.routes) {
+		if (route.type === 'proxy') proxies.push(await loadProxy(route, parts));
+		else addCustom(route, app, parts);
+	}
 	await app.register((scope, _options, done) => {
 		scope.removeAllContentTypeParsers();
 		// The handler streams the body.
 		scope.addContentTypeParser('*', (_request, _body, parsed) => parsed(null));
 		try {
-			for (const route of parts.routes) {
-				if (route.type === 'proxy') addProxy(route, scope, parts);
-				else addCustom(route, app, parts);
-			}
+			for (const definition of proxies) addRoute(scope, definition);
 			done();
 		} catch (error) {
 			done(error as Error);
@@ -46,14 +49,16 @@ export async function addGatewayRoutes(
 	}
 }
 
-function addProxy(route: ProxyRoute, scope: FastifyInstance, parts: HandlerParts): void {
-	const handler = new ProxyHandler(route, parts);
-	addRoute(scope, {
+/** Loads the proxy only where a route needs it: undici alone has over 100 modules. */
+async function loadProxy(route: ProxyRoute, parts: HandlerParts): Promise<RouteDefinition> {
+	const { ProxyHandler } = await import('./proxy/proxy-handler.ts');
+	const handler = new ProxyHandler(route, { ...parts, forwarder: await parts.loadForwarder() });
+	return {
 		method: proxiedMethods,
 		url: route.address,
 		onRequest: (request) => admit(route, contextOf(request.raw), parts),
 		handler: (request, reply) => handler.serve({ context: contextOf(request.raw), reply }),
-	});
+	};
 }
 
 function addCustom(route: CustomRoute, app: FastifyInstance, parts: HandlerParts): void {
@@ -83,7 +88,7 @@ async function admit(
 	context.admission = await parts.pipeline.admit(reachable, context.gatewayRequest());
 }
 
-function addRoute(app: FastifyInstance, route: Parameters<FastifyInstance['route']>[0]): void {
+function addRoute(app: FastifyInstance, route: RouteDefinition): void {
 	try {
 		app.route(route);
 	} catch (cause) {

@@ -1,6 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { isHandshake, malformedHead } from '@flotilla/http';
+import type { Forwarder } from '@flotilla/http/proxy';
 import { FlotillaError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import { Connections } from './connections.ts';
@@ -12,7 +13,6 @@ import { withLastResponse } from './last-response.ts';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
 import type { GatewayListener } from './listener.ts';
 import { OperationPipeline } from './pipeline/operation-pipeline.ts';
-import { openForwarder } from './proxy/open-forwarder.ts';
 import { refuseConnection } from './refused-connection.ts';
 import { RequestBodies } from './request-bodies.ts';
 import { contextOf, HttpRequest, RequestContext, RequestDuration } from './request-context.ts';
@@ -38,6 +38,7 @@ export class GatewayServer {
 	readonly #duration: RequestDuration;
 	readonly #grpc: GrpcHandler | undefined;
 	#router: GatewayRouter;
+	#forwarder: Forwarder | undefined;
 	#closing = false;
 
 	/** @throws {FlotillaError} What `GatewayRouter` throws. */
@@ -51,7 +52,11 @@ export class GatewayServer {
 			pipeline: new OperationPipeline({ ...options, ...rules }),
 			bodies: new RequestBodies(limits.bodiesBytes),
 			responses: new JsonResponses(),
-			forwarder: openForwarder(fleet, limits),
+			loadForwarder: async () => {
+				const { openForwarder } = await import('./proxy/open-forwarder.ts');
+				this.#forwarder ??= openForwarder(fleet, limits);
+				return this.#forwarder;
+			},
 			isClosing: () => this.#closing,
 		};
 		this.#router = new GatewayRouter({ ...rules, ...this.#parts });
@@ -87,7 +92,7 @@ export class GatewayServer {
 		await listener.close();
 		this.#parts.pipeline.endStreams();
 		await this.connections.drain(this.#options.limits.drainMs);
-		await this.#parts.forwarder[Symbol.asyncDispose]();
+		await this.#forwarder?.[Symbol.asyncDispose]();
 		await this.#router.options.rates.close();
 		this.#options.tls?.close();
 		// Stops the checks of time limits. The server itself was not listening.

@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { directory } from '@flotilla/api-page';
 import { FlotillaError } from 'flotilla';
 import type { Databases, RateStore } from 'flotilla/engine';
 import type { ContractsLock } from 'flotilla/gateway';
@@ -11,7 +10,7 @@ import type { RouterRules } from './gateway-router.ts';
 import type { GatewayRoute } from './gateway-routes.ts';
 import { GatewayServer, type ServerOptions } from './gateway-server.ts';
 import { GatewayTls, type GatewayTlsOptions, type RenewedTls } from './gateway-tls.ts';
-import type { Link } from './graphql/link.ts';
+import type { Link } from './graphql-link.ts';
 import { type GatewayLimits, resolveGatewayLimits } from './limits.ts';
 import { type GatewayListener, listen } from './listener.ts';
 import { loadPages, type Pages } from './pages/page-folder.ts';
@@ -196,7 +195,7 @@ async function loadRules(
 		title: rules.title ?? fleet.name,
 		version: rules.version ?? '1.0.0',
 		description: rules.description,
-		pages: await Promise.all(pagesOf(fleet, rules).map(loadPages)),
+		pages: await Promise.all((await pagesOf(fleet, rules)).map(loadPages)),
 		crossOrigin: rules.cors && new CrossOrigin(rules.cors),
 		routes,
 		transforms: rules.transforms ?? [],
@@ -263,11 +262,15 @@ async function loadGraphql(
 	return (parts) => new GraphqlHandler(parts, schema);
 }
 
-function pagesOf(fleet: Fleet, { pages = [], docs }: GatewayOptions): readonly Pages[] {
+async function pagesOf(
+	fleet: Fleet,
+	{ pages = [], docs }: GatewayOptions,
+): Promise<readonly Pages[]> {
 	if (docs !== undefined && docs !== 'public' && docs !== false) {
 		refuseOptions(`docs is '${String(docs)}', but must be 'public' or false`);
 	}
 	if (docs === false) return pages;
+	const { directory } = await import('@flotilla/api-page');
 	// Packages contain the page. In a checkout it may not be built yet; the API is served anyway.
 	if (docs === undefined && !existsSync(directory)) {
 		fleet.telemetry.log('warn', 'the page at /docs is missing', { error: 'run npm run pages' });

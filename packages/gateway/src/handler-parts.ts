@@ -15,7 +15,8 @@ export interface LastingParts {
 	readonly pipeline: OperationPipeline;
 	readonly bodies: RequestBodies;
 	readonly responses: JsonResponses;
-	readonly forwarder: Forwarder;
+	/** Loads the proxy at the first call. All proxy routes share the result. */
+	readonly loadForwarder: () => Promise<Forwarder>;
 	readonly isClosing: () => boolean;
 }
 

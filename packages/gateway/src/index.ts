@@ -24,7 +24,7 @@ export { type Gateway, type GatewayOptions, type GatewayRules, gateway } from '.
 export type { GatewayRoute } from './gateway-routes.ts';
 export type { GatewayTlsOptions, RenewedTls } from './gateway-tls.ts';
 // GraphQL.
-export { type Link, link } from './graphql/link.ts';
+export { type Link, link } from './graphql-link.ts';
 // Limits.
 export {
 	fixedLimits,
@@ -37,7 +37,7 @@ export type { Pages } from './pages/page-folder.ts';
 // Errors.
 export type { Problem } from './problem.ts';
 export type { HeaderChanges } from './proxy/forwarded-headers.ts';
-export { type ProxyOptions, type ProxyRoute, proxy } from './proxy/proxy.ts';
+export { type ProxyOptions, type ProxyRoute, proxy } from './proxy-route.ts';
 export type { RequestRate } from './rates/request-rate.ts';
 // Responses.
 export {

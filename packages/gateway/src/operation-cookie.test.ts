@@ -10,8 +10,8 @@ import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { type Gateway, gateway } from './gateway.ts';
 import { OperationCookie } from './operation-cookie.ts';
-import { proxy } from './proxy/proxy.ts';
 import { Upstream } from './proxy/testing-upstream.ts';
+import { proxy } from './proxy-route.ts';
 import { routesOf } from './routes.ts';
 
 const Kept = z.object({ secret: z.string().optional(), seen: z.string().optional() });

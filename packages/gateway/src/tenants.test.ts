@@ -10,8 +10,8 @@ import { apiKeys } from './credentials/api-keys.ts';
 import { clientCertificates } from './credentials/client-certificates.ts';
 import { credentials, type Verified } from './credentials/verifier.ts';
 import { gateway } from './gateway.ts';
-import { proxy } from './proxy/proxy.ts';
 import { Upstream } from './proxy/testing-upstream.ts';
+import { proxy } from './proxy-route.ts';
 import { openTestGateway } from './testing-gateway.ts';
 
 const ada = { subject: 'ada', issuer: 'test', scopes: ['user'] };

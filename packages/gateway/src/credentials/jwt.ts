@@ -1,8 +1,6 @@
 import type { Principal } from 'flotilla';
-import { isFlotillaError } from 'flotilla';
 import { isTenant } from 'flotilla/gateway';
-import { errors, type JSONWebKeySet, type JWTPayload, jwtVerify } from 'jose';
-import { KeySet } from './key-set.ts';
+import type { JSONWebKeySet, JWTPayload } from 'jose';
 import { checkProviderUrl, providerKeys } from './provider-keys.ts';
 import { type Expiring, VerifiedTokens } from './verified-tokens.ts';
 import type { Verifier } from './verifier.ts';
@@ -93,7 +91,11 @@ export function jwt(options: JwtOptions): Verifier {
 	if (symmetric !== undefined) throw new TypeError(`The algorithm ${symmetric} is not asymmetric.`);
 	const granted = options.scopes === undefined ? undefined : new Set(options.scopes);
 	const tenants = options.tenants && new Set(options.tenants);
-	const keys = new KeySet(options.keys ?? (() => providerKeys(issuer)), clock);
+	const keys = options.keys ?? (() => providerKeys(issuer));
+	// Only a gateway that verifies tokens loads jose.
+	const checker = import('./token-checker.ts').then(({ tokenChecker }) =>
+		tokenChecker({ issuer, audience, algorithms, toleranceSeconds: tolerance, keys, clock }),
+	);
 	const verified = new VerifiedTokens(clock);
 	const holderOf = (payload: JWTPayload): Expiring | undefined => {
 		// Such as 1e309, which is infinite and would never expire.
@@ -107,24 +109,8 @@ export function jwt(options: JwtOptions): Verifier {
 	};
 	/** Examines a token, and returns its holder if it is genuine. */
 	const examine = async (token: string): Promise<CheckedToken | undefined> => {
-		if (!hasPlainHeader(token)) return undefined;
-		try {
-			const { payload } = await jwtVerify(token, keys.find, {
-				issuer,
-				...(audience === undefined ? {} : { audience }),
-				algorithms,
-				clockTolerance: tolerance,
-				currentDate: new Date(clock.wallMs()),
-				requiredClaims: ['exp', 'iss', 'sub'],
-			});
-			return { holder: holderOf(payload), hasExpired: false };
-		} catch (error) {
-			// Without keys, the token may still be valid. Any other error is the token's fault.
-			if (isFlotillaError(error)) throw error;
-			if (!(error instanceof errors.JWTExpired)) return undefined;
-			// The expiry is checked last, so everything else is right.
-			return { holder: holderOf(error.payload), hasExpired: true };
-		}
+		const genuine = await (await checker)(token);
+		return genuine && { holder: holderOf(genuine.payload), hasExpired: genuine.hasExpired };
 	};
 	const verify = async (token: string): Promise<Expiring | undefined> => {
 		const known = verified.find(token);
@@ -147,31 +133,6 @@ interface CheckedToken {
 }
 
 const systemClock = { wallMs: () => Date.now(), monotonicMs: () => performance.now() };
-
-/** Header members that would let the token choose its key or change its meaning. */
-const refusedMembers = ['jwk', 'jku', 'x5u', 'x5c', 'crit', 'b64', 'zip'] as const;
-const acceptedTypes = new Set<unknown>([undefined, 'jwt', 'at+jwt', 'application/at+jwt']);
-
-/** Whether the header has only expected members, and every part is canonical base64url. */
-function hasPlainHeader(token: string): boolean {
-	const parts = token.split('.');
-	if (parts.length !== 3 || !parts.every(isCanonical)) return false;
-	try {
-		const header = JSON.parse(Buffer.from(parts[0] ?? '', 'base64url').toString('utf8'));
-		if (typeof header !== 'object' || header === null) return false;
-		if (refusedMembers.some((member) => Object.hasOwn(header, member))) return false;
-		// Tokens of the same issuer for other purposes have another type (RFC 8725, section 3.11).
-		return acceptedTypes.has(
-			typeof header.typ === 'string' ? header.typ.toLowerCase() : header.typ,
-		);
-	} catch {
-		return false;
-	}
-}
-
-function isCanonical(part: string): boolean {
-	return part !== '' && Buffer.from(part, 'base64url').toString('base64url') === part;
-}
 
 function principalOf(
 	payload: JWTPayload,

@@ -8,7 +8,7 @@ import { nodeHost } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { type Gateway, gateway } from '../gateway.ts';
-import { link } from './link.ts';
+import { link } from '../graphql-link.ts';
 import { ask } from './testing-graphql.ts';
 
 const auth = 'public';

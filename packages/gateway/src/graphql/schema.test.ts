@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type Contract, contract, type Schema, stream } from 'flotilla';
 import { printSchema } from 'graphql';
 import { z } from 'zod';
-import { type Link, link } from './link.ts';
+import { type Link, link } from '../graphql-link.ts';
 import { graphqlSchema } from './schema.ts';
 
 const auth = 'public';

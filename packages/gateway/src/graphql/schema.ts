@@ -11,10 +11,10 @@ import {
 	validateSchema,
 } from 'graphql';
 import { deprecationInWords } from '../deprecation.ts';
+import type { Link } from '../graphql-link.ts';
 import { reachableOperations } from '../pipeline/operation-pipeline.ts';
 import { refuseOptions } from '../refusals.ts';
 import { inputOf } from './input.ts';
-import type { Link } from './link.ts';
 import type { RequestCalls } from './request-calls.ts';
 import { capitalised, SchemaTypes, type TypedValue } from './schema-types.ts';
 

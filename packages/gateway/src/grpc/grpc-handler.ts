@@ -149,7 +149,8 @@ export class GrpcHandler {
 			const body = await this.#receive(context, OWN_REQUEST_BYTES + FRAME_HEAD_BYTES);
 			const { message } = call.onlyMessage(body, OWN_REQUEST_BYTES);
 			if (path.endsWith('/Check')) call.send(await this.health.check(message));
-			else await this.health.watch(message, context.gatewayRequest(), (status) => call.send(status));
+			else
+				await this.health.watch(message, context.gatewayRequest(), (status) => call.send(status));
 			return true;
 		}
 		for await (const message of call.messages(OWN_REQUEST_BYTES)) {

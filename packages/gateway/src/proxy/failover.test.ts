@@ -4,8 +4,8 @@ import { type AddressInfo, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { transportLimits } from 'flotilla/engine';
+import { type ProxyOptions, proxy } from '../proxy-route.ts';
 import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
-import { type ProxyOptions, proxy } from './proxy.ts';
 import { Upstream } from './testing-upstream.ts';
 
 function echo(): Promise<Upstream> {

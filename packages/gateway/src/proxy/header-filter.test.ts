@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { test } from 'node:test';
+import { proxy } from '../proxy-route.ts';
 import { openTestGateway } from '../testing-gateway.ts';
-import { proxy } from './proxy.ts';
 import { Upstream } from './testing-upstream.ts';
 
 const forgedNames = ['x_forwarded_user', 'x-forwarded-tenant', 'x-user-id'];

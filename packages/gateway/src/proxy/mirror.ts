@@ -1,9 +1,10 @@
-import type { ForwardedRequest } from '@flotilla/http/proxy';
+import type { ForwardedRequest, Forwarder } from '@flotilla/http/proxy';
 import type { LastingParts } from '../handler-parts.ts';
 import { fixedLimits } from '../limits.ts';
-import type { ProxyRoute } from './proxy.ts';
+import type { ProxyRoute } from '../proxy-route.ts';
 
 interface MirrorParts extends LastingParts {
+	readonly forwarder: Forwarder;
 	readonly origin: string;
 	readonly route: ProxyRoute;
 }

@@ -1,15 +1,20 @@
 import type { IncomingMessage } from 'node:http';
 import { hasBody, tooLarge } from '@flotilla/http';
-import { type ForwardedRequest, type HeaderFields, isUpstreamFailure } from '@flotilla/http/proxy';
+import {
+	type ForwardedRequest,
+	type Forwarder,
+	type HeaderFields,
+	isUpstreamFailure,
+} from '@flotilla/http/proxy';
 import type { FastifyReply } from 'fastify';
 import { refuseForged } from '../cross-origin.ts';
 import type { HandlerParts } from '../handler-parts.ts';
 import { holdEvents, holdResponse } from '../held-response.ts';
 import { cookieNames } from '../operation-cookie.ts';
+import type { ProxyRoute } from '../proxy-route.ts';
 import type { RequestContext } from '../request-context.ts';
 import { foreignCookies, requestHeaders, responseHeaders } from './forwarded-headers.ts';
 import { Mirror } from './mirror.ts';
-import type { ProxyRoute } from './proxy.ts';
 import { TargetTurns } from './target-turns.ts';
 
 /** A request that was admitted, and the reply to it. */
@@ -18,16 +23,20 @@ interface Exchange {
 	readonly reply: FastifyReply;
 }
 
+interface ProxyParts extends HandlerParts {
+	readonly forwarder: Forwarder;
+}
+
 /** Passes the requests of one route on to a foreign service. */
 export class ProxyHandler {
 	readonly #route: ProxyRoute;
-	readonly #parts: HandlerParts;
+	readonly #parts: ProxyParts;
 	readonly #turns: TargetTurns;
 	readonly #mirror: Mirror | undefined;
 	readonly #bodyBytes: number;
 	readonly #ownCookies: ReadonlySet<string>;
 
-	constructor(route: ProxyRoute, parts: HandlerParts) {
+	constructor(route: ProxyRoute, parts: ProxyParts) {
 		const { mirror: origin } = route;
 		this.#route = route;
 		this.#parts = parts;

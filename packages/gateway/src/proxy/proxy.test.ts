@@ -5,8 +5,8 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { isFlotillaError } from 'flotilla';
 import { fixedLimits } from '../limits.ts';
+import { proxy } from '../proxy-route.ts';
 import { openTestGateway } from '../testing-gateway.ts';
-import { proxy } from './proxy.ts';
 import { Upstream } from './testing-upstream.ts';
 
 const user = { authorization: 'Bearer user-token-ada' };

@@ -5,8 +5,8 @@ import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import type { GatewayOptions } from '../gateway.ts';
+import { proxy } from '../proxy-route.ts';
 import { openTestGateway } from '../testing-gateway.ts';
-import { proxy } from './proxy.ts';
 import { Upstream } from './testing-upstream.ts';
 
 const ada = 'Authorization: Bearer user-token-ada\r\n';

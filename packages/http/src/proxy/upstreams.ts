@@ -1,5 +1,5 @@
-import { Ejections } from 'flotilla/gateway';
 import type { Clock } from 'flotilla/engine';
+import { Ejections } from 'flotilla/gateway';
 import { Shares } from '../shares.ts';
 
 /** The limits of a proxy, and its observers. */

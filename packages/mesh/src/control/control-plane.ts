@@ -1,4 +1,3 @@
-import { gateway, listen } from '@flotilla/gateway';
 import { app, type Contract, FlotillaError } from 'flotilla';
 import { type Administration, administer } from 'flotilla/admin';
 import { makeDataDirectory, nodeHost } from 'flotilla/engine';
@@ -52,6 +51,8 @@ export async function serveMesh(
 	const { dataDir, contracts, kubernetes, operations, adminToken, logLevel = 'info' } = options;
 	const certificateMs = checkedLife(options);
 	checkedServices(policy, contracts);
+	// Not at the top: agents and proxies import this package too, and need no gateway.
+	const { gateway, listen } = await import('@flotilla/gateway');
 	await using opened = new AsyncDisposableStack();
 	const listener = opened.use(
 		await listen({ ...options.listen, limits: { connections: limits.connections } }),

@@ -6,7 +6,6 @@ import type { ContractsLock } from 'flotilla/gateway';
 import { checkOptions, type Fleet, type RunOptions, run, staticRegistry } from 'flotilla/run';
 import { gatewayName } from '../policy/policy.ts';
 import type { DataPlane } from './data-plane.ts';
-import { serveGrpc } from './grpc-server.ts';
 import { type JoinOptions, joinMesh } from './join.ts';
 import { checkListed, isReachable, meshRegistry } from './registry.ts';
 
@@ -72,6 +71,8 @@ export async function runInMesh(app: App, { mesh, ...options }: MeshRunOptions):
 	if (address !== undefined && isReachable(address.host)) {
 		const { lock, grpcPort: port = 0 } = mesh;
 		const contracts = fleet.contracts.filter(({ name }) => here.includes(name));
+		// It loads the gateway, which a process that only calls others does not need.
+		const { serveGrpc } = await import('./grpc-server.ts');
 		grpc = await serveGrpc(fleet, {
 			plane,
 			contracts,

@@ -1,6 +1,6 @@
 import { FlotillaError } from 'flotilla';
-import { isOrigin } from '../cross-origin.ts';
-import type { HeaderChanges } from './forwarded-headers.ts';
+import { isOrigin } from './cross-origin.ts';
+import type { HeaderChanges } from './proxy/forwarded-headers.ts';
 
 /** How requests reach a foreign service. */
 export interface ProxyOptions {

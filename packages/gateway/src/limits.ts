@@ -269,7 +269,7 @@ export const fixedLimits = {
 	/** How long a request waits for a connection to a foreign service before it goes to another target, if there is one. At most half of its remaining time. */
 	proxyConnectMs: 2_000,
 	/** How long a foreign service may pause within a response before it counts as broken off. */
-	proxyBackoffMs: 300_000,
+	proxyIdleMs: 300_000,
 	/** Copies of requests for a mirror that are under way; further ones are dropped. */
 	mirroredRequests: 100,
 	/** Bytes of a body that a mirror gets; requests with a larger one are not copied. */

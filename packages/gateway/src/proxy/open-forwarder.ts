@@ -10,7 +10,7 @@ export function openForwarder({ host, telemetry }: Fleet, limits: GatewayLimits)
 		reusesConnections: true,
 		waiting: fixedLimits.proxyWaiting,
 		failoverConnectMs: fixedLimits.proxyConnectMs,
-		responseIdleMs: fixedLimits.proxyPauseMs,
+		responseIdleMs: fixedLimits.proxyIdleMs,
 		stallMs: limits.stallTimeoutMs,
 		tunnelIdleMs: limits.keepAliveTimeoutMs,
 		onEjected: (target, error) =>

@@ -1,12 +1,12 @@
-import { drained, malformed } from '@flotilla/http';
+import { drained, endToEndHeaders, malformed, writableHeaders } from '@flotilla/http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { isDeclaredError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import type { CustomRoute } from './custom-route.ts';
 import type { HandlerParts } from './handler-parts.ts';
 import { holdEvents } from './held-response.ts';
-import { responseHeaders } from './proxy/forwarded-headers.ts';
 import type { RequestContext } from './request-context.ts';
+import { responseHeaders } from './response-headers.ts';
 
 /** Serves a route with a function of the user: translates between HTTP and the types of `fetch`. */
 export class CustomRouteHandler {
@@ -64,10 +64,12 @@ export class CustomRouteHandler {
 			...(cookies.length > 0 && { 'set-cookie': cookies }),
 		};
 		reply.hijack();
-		response.writeHead(
-			answer.status,
-			responseHeaders(given, context.headers, (location) => location),
+		const headers = responseHeaders(
+			endToEndHeaders(given),
+			context.headers,
+			(location) => location,
 		);
+		response.writeHead(answer.status, writableHeaders(headers));
 		holdEvents(answer.headers.get('content-type'), context, this.#parts.pipeline);
 		if (request.method === 'HEAD') await answer.body?.cancel();
 		else if (answer.body !== null) await this.#stream(answer.body, context);

@@ -176,3 +176,14 @@ test('a request has neither the async context of the code that started the gatew
 	text += await connection.until('later saw');
 	assert.doesNotMatch(text, /saw (?!undefined)\w/);
 });
+
+test('the response of a route cannot set the headers of a connection', async () => {
+	const headers = { connection: 'x-hop', 'x-hop': '1', upgrade: 'h2c', 'x-own': '1' };
+	const routes = [route('GET /hop', { auth: 'public' }, () => new Response('a', { headers }))];
+	await using gateway = await openTestGateway({ routes });
+	const response = await gateway.fetch('/hop');
+	assert.deepEqual(
+		['x-hop', 'upgrade', 'x-own'].map((name) => response.headers.get(name)),
+		[null, null, '1'],
+	);
+});

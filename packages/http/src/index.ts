@@ -6,6 +6,12 @@
 
 export { ambiguityOf, traversalOf } from './ambiguous-path.ts';
 export { drained } from './drained.ts';
+export {
+	endToEndHeaders,
+	forwardableHeaders,
+	type HeaderFields,
+	writableHeaders,
+} from './header-filter.ts';
 export { malformed, tooLarge, unsupported } from './rejections.ts';
 export { hasBody, isHandshake, malformedHead } from './request-head.ts';
 export { Shares } from './shares.ts';

@@ -11,4 +11,3 @@ export {
 	type Forwarding,
 	isUpstreamFailure,
 } from './proxy/forwarding.ts';
-export { forwardableHeaders, type HeaderFields } from './proxy/header-filter.ts';

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { forwardableHeaders, type HeaderFields } from '@flotilla/http/proxy';
+import { forwardableHeaders, type HeaderFields } from '@flotilla/http';
 import type { Principal } from 'flotilla';
 import type { ForwardedFrom } from '../client-address.ts';
 
@@ -69,29 +69,6 @@ export interface HeaderChanges {
 	 * The service has to verify them. Names have only letters, digits and `-`, and do not begin with `X-Forwarded-`.
 	 */
 	readonly keep?: readonly string[];
-}
-
-/**
- * Turns the end-to-end headers of an external service's response into those for the client.
- *
- * @param own The headers that the gateway sets itself.
- * @param locationOf Converts an address in `Location`.
- */
-export function responseHeaders(
-	given: HeaderFields,
-	own: Readonly<Record<string, string>>,
-	locationOf: (location: string) => string,
-): HeaderFields {
-	const headers: HeaderFields = {};
-	for (const name in given) {
-		// The gateway responds to preflights, so its rules for other origins are the ones that count.
-		if (!name.startsWith('access-control-')) headers[name] = given[name] as string | string[];
-	}
-	const { vary, location } = headers;
-	Object.assign(headers, own);
-	if (vary !== undefined && own.vary !== undefined) headers.vary = [own.vary, vary].flat();
-	if (typeof location === 'string') headers.location = locationOf(location);
-	return headers;
 }
 
 /** Percent-encodes all but printable ASCII, `%` itself, and a space at either end, which HTTP would strip. */

@@ -1,11 +1,6 @@
 import type { IncomingMessage } from 'node:http';
-import { hasBody, tooLarge } from '@flotilla/http';
-import {
-	type ForwardedRequest,
-	type Forwarder,
-	type HeaderFields,
-	isUpstreamFailure,
-} from '@flotilla/http/proxy';
+import { type HeaderFields, hasBody, tooLarge } from '@flotilla/http';
+import { type ForwardedRequest, type Forwarder, isUpstreamFailure } from '@flotilla/http/proxy';
 import type { FastifyReply } from 'fastify';
 import { refuseForged } from '../cross-origin.ts';
 import type { HandlerParts } from '../handler-parts.ts';
@@ -13,7 +8,8 @@ import { holdEvents, holdResponse } from '../held-response.ts';
 import { cookieNames } from '../operation-cookie.ts';
 import type { ProxyRoute } from '../proxy-route.ts';
 import type { RequestContext } from '../request-context.ts';
-import { foreignCookies, requestHeaders, responseHeaders } from './forwarded-headers.ts';
+import { responseHeaders } from '../response-headers.ts';
+import { foreignCookies, requestHeaders } from './forwarded-headers.ts';
 import { Mirror } from './mirror.ts';
 import { TargetTurns } from './target-turns.ts';
 

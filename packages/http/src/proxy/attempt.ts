@@ -4,10 +4,10 @@ import { type Effect, type ErrorCode, FlotillaError, isFlotillaError } from 'flo
 import type { Timer } from 'flotilla/engine';
 import type { Dispatcher } from 'undici';
 import { drained } from '../drained.ts';
+import { endToEndHeaders, writableHeaders } from '../header-filter.ts';
 import { tooLarge } from '../rejections.ts';
 import { hasBody } from '../request-head.ts';
 import type { Forwarding } from './forwarding.ts';
-import { endToEndHeaders, writableHeaders } from './header-filter.ts';
 import type { Upstreams } from './upstreams.ts';
 import { acceptsHandshake, tunnel } from './web-socket.ts';
 

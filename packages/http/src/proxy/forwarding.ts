@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { isFlotillaError } from 'flotilla';
-import type { HeaderFields } from './header-filter.ts';
+import type { HeaderFields } from '../header-filter.ts';
 
 /** The head of a request to an upstream server. */
 export interface ForwardedRequest {

@@ -1,6 +1,6 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { ambiguityOf, malformed, malformedHead } from '@flotilla/http';
-import { type ForwarderOptions, type HeaderFields, isUpstreamFailure } from '@flotilla/http/proxy';
+import { ambiguityOf, type HeaderFields, malformed, malformedHead } from '@flotilla/http';
+import { type ForwarderOptions, isUpstreamFailure } from '@flotilla/http/proxy';
 import { errorTable, FlotillaError, isFlotillaError } from 'flotilla';
 import { type Clock, transportLimits } from 'flotilla/engine';
 import { meshLimits } from '../limits.ts';

@@ -91,10 +91,19 @@ test("the files of the project's image run, and the health check succeeds", asyn
 		await assert.rejects(must('npx flotilla sim', image, env), /--save-dev @flotilla\/cli/);
 		await using run = startInShell(`${[command, ...args].join(' ')} --port 0`, image, env);
 		const [, port = ''] = await run.says(/Health +http:\/\/[^:]+:(\d+)/);
+		const inPod = { ...env, FLOTILLA_DATA: join(image, '.flotilla/my-app') };
+		const launcher = join(image, 'node_modules/flotilla/bin/flotilla.js');
+		const processes = await must(`node ${launcher} admin processes list --json`, '/', inPod);
+		assert.deepEqual(JSON.parse(processes).serves, ['cards@1']);
+		assert.ok(!existsSync(join(inPod.FLOTILLA_DATA, 'telemetry')));
 		const healthy = { cwd: image, env: { ...env, FLOTILLA_PORT: port } };
 		await promisify(execFile)('node', [flag ?? '', check ?? ''], healthy);
 		assert.equal(await run.stop('SIGTERM'), 0);
 		await assert.rejects(promisify(execFile)('node', [flag ?? '', check ?? ''], healthy));
+		// The unit of systemd starts several processes this way.
+		await using up = startInShell(`node ${launcher} up --port 0`, image, env);
+		await up.says(/runs in 2 processes/);
+		assert.equal(await up.stop('SIGTERM'), 0);
 	} finally {
 		rmSync(image, { recursive: true, force: true });
 	}

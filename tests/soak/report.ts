@@ -1,5 +1,5 @@
 import { summaryOf } from '../../packages/cli/src/load/summary.ts';
-import { table } from '../../packages/cli/src/terminal/table.ts';
+import { table } from '../../packages/server/src/terminal/table.ts';
 import type { Calls } from './calls.ts';
 import type { Fleet } from './fleet.ts';
 import type { Usage } from './program.ts';

@@ -1,6 +1,12 @@
-import { addMigrate, addRun, createProgram, runCommand } from '@flotilla/server/cli';
+import {
+	addAdmin,
+	addMigrate,
+	addRun,
+	addUp,
+	createProgram,
+	runCommand,
+} from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import { addAdmin } from './admin/command.ts';
 import { addCall } from './call/command.ts';
 import { addCapacity } from './capacity/command.ts';
 import { addCollect } from './collect/command.ts';
@@ -25,7 +31,7 @@ import { addSagas } from './sagas/command.ts';
 import { addSim } from './sim/command.ts';
 import { addStatus } from './status/command.ts';
 import { addTransactions } from './transactions/command.ts';
-import { addUp } from './up/command.ts';
+import { upTools } from './up/tools.ts';
 import { addVerify } from './verify/command.ts';
 
 /**
@@ -50,7 +56,7 @@ export function commands(programArguments: readonly string[] = []): Command {
 		const { openConsoleOf } = await import('./console/serve.ts');
 		return openConsoleOf(server, false);
 	});
-	addUp(program);
+	addUp(program, upTools);
 	addCollect(program);
 	addStatus(program);
 	addConsoleCommands(program);

@@ -2,17 +2,24 @@
 // gateway. Not a stable interface.
 
 export { addressLines, type GatewayAddresses, gatewayAddresses } from './commands/addresses.ts';
+export { addAdmin } from './commands/admin.ts';
 export { main } from './commands/main.ts';
 export { addMigrate } from './commands/migrate.ts';
+export {
+	addPaging,
+	addressOption,
+	addTarget,
+	operatorCommand,
+} from './commands/operator-command.ts';
 export { createProgram, runCommand } from './commands/program.ts';
 export { addRun } from './commands/run.ts';
+export { addUp } from './commands/up.ts';
 export { addressOf } from './config/address.ts';
 export { fileVersion } from './config/file-version.ts';
 export { addFlags, configNamed, type Flags, flagsOf, partFlags } from './config/flags.ts';
-export { INSTANCES_MAX } from './config/options.ts';
 export { WatchedFiles } from './config/watched-files.ts';
 export { exitCodes } from './exit-codes.ts';
-export { isOwn, requireOwn } from './project/ownership.ts';
+export { requireOwn } from './project/ownership.ts';
 export {
 	appSourceOf,
 	findProject,
@@ -34,10 +41,16 @@ export {
 	readOwn,
 	readRunning,
 } from './serve/running-description.ts';
+export { collected, parseDuration, parseList, wholeNumber } from './terminal/arguments.ts';
+export { Interruption } from './terminal/interruption.ts';
 export { paint, paintError } from './terminal/paint.ts';
 export { printRows } from './terminal/print-rows.ts';
 export { printable, printableLines } from './terminal/printable.ts';
 export { duration, quantity, rate } from './terminal/quantity.ts';
 export { shellWord, shownPath } from './terminal/shown-path.ts';
 export { details, firstLine, table } from './terminal/table.ts';
+export { warn } from './terminal/warn.ts';
+export { AppChild, type Ended } from './up/child-process.ts';
+export { endAfterParent } from './up/orphan-watch.ts';
+export type { UpTools } from './up/up.ts';
 export { UsageError } from './usage-error.ts';

@@ -1,6 +1,6 @@
 // For @flotilla/cli: loads and starts the app of a project. Not a stable interface.
 
-export { runLimitsOf } from './config/limits.ts';
+export { runLimitsOf, stopTimeoutOf } from './config/limits.ts';
 export { contractsIn, hasBrand } from './project/app-module.ts';
 export { lockPath, parseLock, readLock } from './project/lock-file.ts';
 export { type OpenProject, openProject } from './project/open-project.ts';
@@ -16,11 +16,10 @@ export {
 } from './project/process-groups.ts';
 export { readSettings } from './project/project-settings.ts';
 export { type LoadedProject, runProject } from './project/run-project.ts';
-export { appDirOf, directoriesOf } from './serve/data-directory.ts';
-export { databaseOf } from './serve/database.ts';
+export { directoriesOf } from './serve/data-directory.ts';
 export { verifierOf } from './serve/gateway-rules.ts';
 export { registryOf } from './serve/part.ts';
-export { adviseOn } from './serve/port-in-use.ts';
-export { runId, telemetryFolder } from './serve/telemetry.ts';
+export { telemetryFolder } from './serve/telemetry.ts';
 export { CAN_SHARE_PORTS } from './serve/workers.ts';
 export { writeRunning } from './serve/write-running.ts';
+export { runMember } from './up/run-member.ts';

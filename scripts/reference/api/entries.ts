@@ -20,6 +20,7 @@ const WITHOUT_INTERFACE = new Set([
 	'@flotilla/http/grpc',
 	'@flotilla/http/protobuf',
 	'@flotilla/http/proxy',
+	'@flotilla/server/admin',
 	'@flotilla/server/cli',
 	'@flotilla/server/project',
 ]);

@@ -1,5 +1,4 @@
-import { paint, paintError } from '../terminal/paint.ts';
-import { printable, printableLines } from '../terminal/printable.ts';
+import { paint, paintError, printable, printableLines } from '@flotilla/server/cli';
 
 /** A problem document (RFC 9457). Any field may be missing. */
 export interface Problem {

@@ -1,4 +1,4 @@
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '@flotilla/server/cli';
 
 /** Larger responses are useless in a terminal. */
 const TEXT_BYTES_MAX = 67_108_864;

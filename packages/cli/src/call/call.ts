@@ -1,9 +1,5 @@
+import { duration, exitCodes, Interruption, printRows, UsageError } from '@flotilla/server/cli';
 import { serverEvents } from 'flotilla/client';
-import { exitCodes } from '../exit-codes.ts';
-import { Interruption } from '../terminal/interruption.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { duration } from '../terminal/quantity.ts';
-import { UsageError } from '../usage-error.ts';
 import { jsonText, type Problem, problemText } from './answer-view.ts';
 import { boundedText } from './bounded-text.ts';
 import { type DescribedOperation, findOperation, operationsOf } from './openapi-operations.ts';

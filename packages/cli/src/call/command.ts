@@ -1,5 +1,5 @@
+import { parseDuration } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import { parseDuration } from '../terminal/arguments.ts';
 import type { CallArguments } from './call.ts';
 
 /** `flotilla call`: calls an operation of a running app. */

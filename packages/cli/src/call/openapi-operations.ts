@@ -1,5 +1,5 @@
 import { type JsonObject, type Operation, readApi } from '@flotilla/api-page';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '@flotilla/server/cli';
 
 /** An operation of an OpenAPI document, and where each field of its input goes. */
 export interface DescribedOperation {

@@ -1,4 +1,4 @@
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '@flotilla/server/cli';
 import type { DescribedOperation } from './openapi-operations.ts';
 
 /** The arguments for `fetch`. */

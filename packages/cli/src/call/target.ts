@@ -6,9 +6,9 @@ import {
 	foldersIn,
 	type RunningProcess,
 	readRunning,
+	shownPath,
+	UsageError,
 } from '@flotilla/server/cli';
-import { shownPath } from '../terminal/shown-path.ts';
-import { UsageError } from '../usage-error.ts';
 
 const STANDARD_URL = 'http://127.0.0.1:8080';
 

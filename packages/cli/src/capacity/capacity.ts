@@ -1,13 +1,10 @@
-import { flagsOf } from '@flotilla/server/cli';
+import { exitCodes, flagsOf, printRows, UsageError } from '@flotilla/server/cli';
 import {
 	groupOf,
 	type OpenProject,
 	openProject,
 	type ProcessGroup,
 } from '@flotilla/server/project';
-import { exitCodes } from '../exit-codes.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { UsageError } from '../usage-error.ts';
 import { readMeasurement } from './from-file.ts';
 import { measurementOfTelemetry } from './from-telemetry.ts';
 import { keyOf, type Measurement, planCapacity } from './plan.ts';

@@ -1,5 +1,5 @@
+import { collected, parseDuration, wholeNumber } from '@flotilla/server/cli';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { collected, parseDuration, wholeNumber } from '../terminal/arguments.ts';
 import type { CapacityOptions } from './capacity.ts';
 import { RATE_MAX } from './plan.ts';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
+import { UsageError } from '@flotilla/server/cli';
 import type { Usage } from '../load/usage.ts';
-import { UsageError } from '../usage-error.ts';
 import type { Measurement } from './plan.ts';
 
 /** @throws {UsageError} The file is not one of `flotilla load --out`. */

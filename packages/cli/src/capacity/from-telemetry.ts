@@ -1,11 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { openStore, type Store } from '@flotilla/opentelemetry/collector';
-import type { OpenProject } from '@flotilla/server/project';
-import { telemetryFolder } from '@flotilla/server/project';
+import { shownPath, UsageError } from '@flotilla/server/cli';
+import { type OpenProject, telemetryFolder } from '@flotilla/server/project';
 import type { Usage } from '../load/usage.ts';
-import { shownPath } from '../terminal/shown-path.ts';
-import { UsageError } from '../usage-error.ts';
 import { keyOf, type Measurement, sum } from './plan.ts';
 
 interface Range {

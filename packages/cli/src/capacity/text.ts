@@ -1,5 +1,4 @@
-import { quantity, rate } from '../terminal/quantity.ts';
-import { table } from '../terminal/table.ts';
+import { quantity, rate, table } from '@flotilla/server/cli';
 import type { CapacityPlan, Question } from './plan.ts';
 
 const percent = (share: number): string => `${Math.round(share * 100)} %`;

@@ -1,8 +1,9 @@
 import { resolve } from 'node:path';
 import { openCollector } from '@flotilla/opentelemetry/collector';
+import { warn } from '@flotilla/server/cli';
 import { telemetryFolder } from '@flotilla/server/project';
 import { main } from 'flotilla/run';
-import { serveConsole, warn } from '../console/serve.ts';
+import { serveConsole } from '../console/serve.ts';
 import { isLoopback } from '../dev/developer.ts';
 
 export interface CollectRequest {

@@ -1,5 +1,5 @@
+import { wholeNumber } from '@flotilla/server/cli';
 import { type Command, Option } from 'commander';
-import { wholeNumber } from '../terminal/arguments.ts';
 import type { CollectRequest } from './collect.ts';
 
 /** `flotilla collect`: one collector for a fleet. */

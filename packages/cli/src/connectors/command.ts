@@ -1,5 +1,5 @@
+import { addPaging, operatorCommand } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import { addPaging, operatorCommand } from '../project/operator-command.ts';
 
 /** `flotilla connectors`: shows, retries or drops the messages that inbound connectors have rejected. */
 export function addConnectors(program: Command): void {

@@ -1,8 +1,12 @@
+import {
+	connectTo,
+	found,
+	type ListArguments,
+	printList,
+	type TargetArguments,
+} from '@flotilla/server/admin';
+import { firstLine, printRows, table } from '@flotilla/server/cli';
 import { adminClient, ConnectorsAdmin } from 'flotilla/admin';
-import { connectTo, type TargetArguments } from '../project/operations-port.ts';
-import { found, type ListArguments, printList } from '../terminal/print-page.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { firstLine, table } from '../terminal/table.ts';
 
 type Decide = (connector: string, cursor: string, options: TargetArguments) => Promise<void>;
 

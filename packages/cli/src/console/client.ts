@@ -1,10 +1,15 @@
 import { basename, join, resolve } from 'node:path';
 import { tokenFileOf } from '@flotilla/console';
 import { Console } from '@flotilla/console/contract';
-import { foldersIn, isOwnProcess, readOwn, upwards } from '@flotilla/server/cli';
+import {
+	foldersIn,
+	isOwnProcess,
+	printable,
+	readOwn,
+	UsageError,
+	upwards,
+} from '@flotilla/server/cli';
 import { type HttpClient, httpClient, isFlotillaError } from 'flotilla/client';
-import { printable } from '../terminal/printable.ts';
-import { UsageError } from '../usage-error.ts';
 
 /** Names a console; the one that runs here when both are absent. */
 export interface AskedConsole {

@@ -1,5 +1,5 @@
+import { parseDuration, wholeNumber } from '@flotilla/server/cli';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { parseDuration, wholeNumber } from '../terminal/arguments.ts';
 
 const ROWS_MAX = 10_000;
 

@@ -1,9 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import type { LogLine, Trace } from '@flotilla/opentelemetry/queries';
-import { printRows } from '../terminal/print-rows.ts';
-import { rate } from '../terminal/quantity.ts';
-import { firstLine, table } from '../terminal/table.ts';
-import { UsageError } from '../usage-error.ts';
+import { firstLine, printRows, rate, table, UsageError } from '@flotilla/server/cli';
 import { type AskedConsole, withConsole } from './client.ts';
 
 const PAGE_ROWS = 200;

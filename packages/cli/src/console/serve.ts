@@ -2,9 +2,9 @@ import { dirname } from 'node:path';
 import { type ConsoleOptions, openConsole } from '@flotilla/console';
 import type { Collector } from '@flotilla/opentelemetry/collector';
 import type { Server } from '@flotilla/server';
-import { paintError, printable } from '@flotilla/server/cli';
+import { findOperationsPorts, remoteEndpoint } from '@flotilla/server/admin';
+import { warn } from '@flotilla/server/cli';
 import { telemetryFolder } from '@flotilla/server/project';
-import { findOperationsPorts, remoteEndpoint } from '../project/operations-port.ts';
 
 interface ServedConsole extends Pick<ConsoleOptions, 'isDevelopment' | 'injectFault'> {
 	/** The data folder with the telemetry. */
@@ -39,11 +39,6 @@ export function openConsoleOf(
 	isDevelopment: boolean,
 ): AsyncDisposable | undefined {
 	return collector && serveConsole(collector, { data, processes: [data], isDevelopment });
-}
-
-/** Prints a warning of a collector, which may quote a sender. */
-export function warn(warning: string): void {
-	console.error(paintError('yellow', printable(warning)));
 }
 
 function runningOn(directory: string | undefined): readonly string[] {

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { findProject } from '@flotilla/server/cli';
+import { exitCodes, findProject } from '@flotilla/server/cli';
 import { readSettings } from '@flotilla/server/project';
 import type { Contract } from 'flotilla';
 import {
@@ -8,7 +8,6 @@ import {
 	jsonSchemaDocument,
 	openApiDocument,
 } from 'flotilla/gateway';
-import { exitCodes } from '../exit-codes.ts';
 import { findContracts } from './find-contracts.ts';
 import { firstDifference } from './first-difference.ts';
 import { writeText } from './write-text.ts';

@@ -1,12 +1,9 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { pathToFileURL } from 'node:url';
-import { appSourceOf, findProject } from '@flotilla/server/cli';
+import { appSourceOf, exitCodes, findProject, shownPath, UsageError } from '@flotilla/server/cli';
 import { contractsIn, hasBrand, readSettings } from '@flotilla/server/project';
 import type { App, Contract, Service } from 'flotilla';
 import { processChannel } from 'flotilla/run';
-import { exitCodes } from '../exit-codes.ts';
-import { shownPath } from '../terminal/shown-path.ts';
-import { UsageError } from '../usage-error.ts';
 
 export interface FoundContracts {
 	/** The name of the app; without an app, the names of the contracts. */

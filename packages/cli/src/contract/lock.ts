@@ -1,4 +1,5 @@
 import { text } from 'node:stream/consumers';
+import { exitCodes, paint, printRows, shownPath, table, UsageError } from '@flotilla/server/cli';
 import { lockPath, parseLock, readLock } from '@flotilla/server/project';
 import { lockAggregates } from 'flotilla/event-sourcing';
 import {
@@ -9,12 +10,6 @@ import {
 	type Party,
 	parties,
 } from 'flotilla/gateway';
-import { exitCodes } from '../exit-codes.ts';
-import { paint } from '../terminal/paint.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { shownPath } from '../terminal/shown-path.ts';
-import { table } from '../terminal/table.ts';
-import { UsageError } from '../usage-error.ts';
 import { type FoundContracts, findContracts } from './find-contracts.ts';
 import { firstDifference } from './first-difference.ts';
 import { writeLock } from './write-lock.ts';

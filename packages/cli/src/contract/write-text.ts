@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '@flotilla/server/cli';
 
 /** Writes a file, and its folder if necessary. */
 export function writeText(path: string, text: string): void {

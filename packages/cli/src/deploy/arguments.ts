@@ -1,6 +1,5 @@
 import { relative, sep } from 'node:path';
-import { type Project, packageFolderOf } from '@flotilla/server/cli';
-import { UsageError } from '../usage-error.ts';
+import { type Project, packageFolderOf, UsageError } from '@flotilla/server/cli';
 
 /** Shells, systemd, Compose, Kubernetes and GitHub each expand other characters, also between quotes. */
 const PLAIN_PATH = /^(?!-|\.\.\/)[\w@+./-]+$/;

@@ -1,14 +1,17 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { MeshPolicy } from '@flotilla/mesh';
-import { appSourceOf, configNamed, requireOwn } from '@flotilla/server/cli';
-import type { Storage } from '@flotilla/server/project';
-import { type OpenProject, openProject } from '@flotilla/server/project';
-import { exitCodes } from '../exit-codes.ts';
+import {
+	appSourceOf,
+	configNamed,
+	exitCodes,
+	printRows,
+	requireOwn,
+	table,
+	UsageError,
+} from '@flotilla/server/cli';
+import { type OpenProject, openProject, type Storage } from '@flotilla/server/project';
 import { loadPolicy } from '../mesh/load-policy.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { table } from '../terminal/table.ts';
-import { UsageError } from '../usage-error.ts';
 import { argumentsOf } from './arguments.ts';
 import { composeFiles } from './compose.ts';
 import { syncFiles } from './files.ts';

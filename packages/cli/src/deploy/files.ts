@@ -1,8 +1,8 @@
 import { existsSync, globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { UsageError } from '@flotilla/server/cli';
 import { stringify } from 'yaml';
 import { writeText } from '../contract/write-text.ts';
-import { UsageError } from '../usage-error.ts';
 
 /** Texts by their relative path. */
 export type Files = Readonly<Record<string, string>>;

@@ -1,16 +1,15 @@
-import type { OpenProject } from '@flotilla/server/project';
 import {
 	checkSqlite,
 	registryOf as configuredRegistry,
 	groupOf,
+	type OpenProject,
 	type ProcessGroup,
 	type Refuse,
-	runLimitsOf,
 	type Storage,
 	serveOf,
+	stopTimeoutOf,
 	WAYS_OUT,
 } from '@flotilla/server/project';
-import { resolveLimits, shutdownTimeoutMs } from 'flotilla/run';
 
 /** Everything that the files of a deployment are made from. It holds no secret. */
 export interface Release {
@@ -72,7 +71,7 @@ export function releaseOf(
 		groups,
 		elsewhere: Object.fromEntries(elsewhere),
 		trustedProxies,
-		stopSeconds: Math.ceil(shutdownTimeoutMs(resolveLimits(runLimitsOf(settings))) / 1_000),
+		stopSeconds: Math.ceil(stopTimeoutOf(settings) / 1_000),
 	};
 }
 

@@ -1,9 +1,8 @@
 import { dirname } from 'node:path';
 import { exampleOf, type JsonObject } from '@flotilla/api-page';
-import { upwards } from '@flotilla/server/cli';
+import { shellWord, shownPath, upwards } from '@flotilla/server/cli';
 import type { Contract } from 'flotilla';
 import { knownFields, type Operation } from 'flotilla/gateway';
-import { shellWord, shownPath } from '../terminal/shown-path.ts';
 
 /** Among this many operations, at least one can be called. */
 const TRIED_MAX = 100;

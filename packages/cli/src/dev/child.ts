@@ -1,7 +1,7 @@
 // The process that `flotilla dev` restarts at each change. It reports the files that it loads, so the
 // app's modules must be imported after the hooks are registered.
 
-import { endAfterParent } from '../process/orphan-watch.ts';
+import { endAfterParent } from '@flotilla/server/cli';
 import { reportLoadedFiles } from './loaded-files.ts';
 import type { DevMessage, DevRequest } from './messages.ts';
 

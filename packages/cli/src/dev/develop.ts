@@ -1,9 +1,15 @@
-import { addressLines, projectOf, WatchedFiles } from '@flotilla/server/cli';
+import {
+	AppChild,
+	addressLines,
+	type Ended,
+	Interruption,
+	paint,
+	paintError,
+	projectOf,
+	shownPath,
+	WatchedFiles,
+} from '@flotilla/server/cli';
 import { LogView } from 'flotilla/run';
-import { AppChild, type Ended } from '../process/child-process.ts';
-import { Interruption } from '../terminal/interruption.ts';
-import { paint, paintError } from '../terminal/paint.ts';
-import { shownPath } from '../terminal/shown-path.ts';
 import { type DevMessage, type DevRequest, DRAIN_MS, type RunningMessage } from './messages.ts';
 
 /** How many of the changed files a message names. */

@@ -1,5 +1,5 @@
+import { parseDuration, wholeNumber } from '@flotilla/server/cli';
 import { Argument, type Command } from 'commander';
-import { parseDuration, wholeNumber } from '../terminal/arguments.ts';
 import type { DrillOptions } from './drill.ts';
 
 const RATE_MAX = 1_000;

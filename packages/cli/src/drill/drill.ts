@@ -1,9 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
-import { exitCodes } from '../exit-codes.ts';
+import { type FleetProcess, processesOf } from '@flotilla/server/admin';
+import { exitCodes, UsageError } from '@flotilla/server/cli';
 import { callerOf } from '../load/caller.ts';
 import { steadyLoad } from '../load/steady-load.ts';
-import { type FleetProcess, processesOf } from '../up/fleet-process.ts';
-import { UsageError } from '../usage-error.ts';
 import { type FaultName, faults } from './faults.ts';
 import { outcomeOf } from './outcome.ts';
 import { phaseTable, picture, verdict } from './picture.ts';

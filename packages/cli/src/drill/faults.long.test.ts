@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
-import type { FleetProcess } from '../up/fleet-process.ts';
+import type { FleetProcess } from '@flotilla/server/admin';
 import { faults } from './faults.ts';
 
 function victimOf(t: TestContext): FleetProcess {

@@ -1,11 +1,14 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
-import { isOwnProcess } from '@flotilla/server/cli';
-import { connectToPorts, findOperationsPorts } from '../project/operations-port.ts';
+import {
+	connectToPorts,
+	type FleetProcess,
+	findOperationsPorts,
+	replace,
+} from '@flotilla/server/admin';
+import { isOwnProcess, UsageError } from '@flotilla/server/cli';
 import { CutAdmin, DelayAdmin, FAULT_TTL_MS } from '../up/drill-contracts.ts';
-import { type FleetProcess, replace } from '../up/fleet-process.ts';
-import { UsageError } from '../usage-error.ts';
 
 /** A slow process runs for a tenth of each period, like a container with a tenth of a processor. */
 const SLOW_RUNS_MS = 10;
@@ -25,7 +28,7 @@ type Fault = (
 
 export const faults: Readonly<Record<FaultName, Fault>> = {
 	kill: async ([first], _, signal) => {
-		await replace(first, 'SIGKILL', signal);
+		await replace(first, 'SIGKILL', { impatience: signal });
 	},
 	freeze: async ([first], forMs, signal) => {
 		await using _ = finallyRun('kill', '-CONT', `${first.processId}`);

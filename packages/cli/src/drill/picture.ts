@@ -1,7 +1,6 @@
+import { paint, table } from '@flotilla/server/cli';
 import type { Sample } from '../load/steady-load.ts';
-import { paint } from '../terminal/paint.ts';
 import { blocks } from '../terminal/progress.ts';
-import { table } from '../terminal/table.ts';
 import type { Outcome } from './outcome.ts';
 
 /** A longer drill has several seconds in each line. */

@@ -1,6 +1,5 @@
+import { addPaging, operatorCommand, wholeNumber } from '@flotilla/server/cli';
 import { type Command, Option } from 'commander';
-import { addPaging, operatorCommand } from '../project/operator-command.ts';
-import { wholeNumber } from '../terminal/arguments.ts';
 
 /** `flotilla events`: shows event logs, and retries or drops parked keys. */
 export function addEvents(program: Command): void {

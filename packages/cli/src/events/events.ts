@@ -1,26 +1,31 @@
 import { setTimeout } from 'node:timers/promises';
 import {
+	connectTo,
+	found,
+	type ListArguments,
+	printList,
+	printPage,
+	requireComplete,
+	type TargetArguments,
+} from '@flotilla/server/admin';
+import {
+	duration,
+	firstLine,
+	Interruption,
+	paint,
+	printable,
+	printRows,
+	quantity,
+	table,
+	UsageError,
+} from '@flotilla/server/cli';
+import {
 	type AdminPage,
 	adminClient,
 	allPages,
 	EventsAdmin,
 	type LoggedEvent,
 } from 'flotilla/admin';
-import { connectTo, type TargetArguments } from '../project/operations-port.ts';
-import { Interruption } from '../terminal/interruption.ts';
-import { paint } from '../terminal/paint.ts';
-import {
-	found,
-	type ListArguments,
-	printList,
-	printPage,
-	requireComplete,
-} from '../terminal/print-page.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { printable } from '../terminal/printable.ts';
-import { duration, quantity } from '../terminal/quantity.ts';
-import { firstLine, table } from '../terminal/table.ts';
-import { UsageError } from '../usage-error.ts';
 
 export { projections, rebuild } from './projections.ts';
 

@@ -1,11 +1,21 @@
 import { setTimeout } from 'node:timers/promises';
+import {
+	connectTo,
+	found,
+	type ListArguments,
+	printList,
+	type TargetArguments,
+} from '@flotilla/server/admin';
+import {
+	duration,
+	firstLine,
+	printRows,
+	quantity,
+	rate,
+	table,
+	UsageError,
+} from '@flotilla/server/cli';
 import { adminClient, allPages, type ProjectionProgress, ProjectionsAdmin } from 'flotilla/admin';
-import { connectTo, type TargetArguments } from '../project/operations-port.ts';
-import { found, type ListArguments, printList } from '../terminal/print-page.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { duration, quantity, rate } from '../terminal/quantity.ts';
-import { firstLine, table } from '../terminal/table.ts';
-import { UsageError } from '../usage-error.ts';
 
 const PROGRESS_EVERY_MS = 1_000;
 

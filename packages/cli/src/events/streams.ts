@@ -1,5 +1,7 @@
 import { open } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
+import { connectTo, found, requireComplete, type TargetArguments } from '@flotilla/server/admin';
+import { printRows, quantity, table, UsageError } from '@flotilla/server/cli';
 import {
 	type AggregateDetails,
 	AggregatesAdmin,
@@ -7,12 +9,6 @@ import {
 	allPages,
 	pages,
 } from 'flotilla/admin';
-import { connectTo, type TargetArguments } from '../project/operations-port.ts';
-import { found, requireComplete } from '../terminal/print-page.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { quantity } from '../terminal/quantity.ts';
-import { table } from '../terminal/table.ts';
-import { UsageError } from '../usage-error.ts';
 
 /** A batch of an import ends with the line that takes it beyond this many characters. */
 const BATCH_LENGTH = 131_072;

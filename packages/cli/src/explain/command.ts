@@ -1,7 +1,6 @@
+import { paint, UsageError } from '@flotilla/server/cli';
 import type { Command } from 'commander';
 import { type ErrorCode, errorTable } from 'flotilla';
-import { paint } from '../terminal/paint.ts';
-import { UsageError } from '../usage-error.ts';
 
 const allCodes = Object.keys(errorTable) as ErrorCode[];
 const effects = {

@@ -1,11 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { findProject } from '@flotilla/server/cli';
-import { exitCodes } from '../exit-codes.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { shownPath } from '../terminal/shown-path.ts';
-import { UsageError } from '../usage-error.ts';
+import { exitCodes, findProject, printRows, shownPath, UsageError } from '@flotilla/server/cli';
 
 export interface ImageOptions {
 	readonly tag: string;

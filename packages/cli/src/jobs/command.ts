@@ -1,5 +1,5 @@
+import { addPaging, operatorCommand } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import { addPaging, operatorCommand } from '../project/operator-command.ts';
 
 /** `flotilla jobs`: shows the jobs that have not ended, and decides about those that failed. */
 export function addJobs(program: Command): void {

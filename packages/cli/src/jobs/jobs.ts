@@ -1,9 +1,12 @@
+import {
+	connectTo,
+	found,
+	type ListArguments,
+	printList,
+	type TargetArguments,
+} from '@flotilla/server/admin';
+import { details, duration, firstLine, printRows, table } from '@flotilla/server/cli';
 import { adminClient, type JobDetails, type JobSummary, JobsAdmin } from 'flotilla/admin';
-import { connectTo, type TargetArguments } from '../project/operations-port.ts';
-import { found, type ListArguments, printList } from '../terminal/print-page.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { duration } from '../terminal/quantity.ts';
-import { details, firstLine, table } from '../terminal/table.ts';
 
 const DAY_MS = 86_400_000;
 

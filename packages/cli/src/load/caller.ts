@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
+import { UsageError } from '@flotilla/server/cli';
 import { describedOperation, readInput } from '../call/call.ts';
 import { type CallRequest, requestOf } from '../call/request.ts';
 import { findTarget, type TargetArguments } from '../call/target.ts';
-import { UsageError } from '../usage-error.ts';
 
 /** A call without a response fails after this time, which also bounds the calls under way. */
 const TIMEOUT_MS = 10_000;

@@ -1,5 +1,5 @@
+import { parseDuration, wholeNumber } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import { parseDuration, wholeNumber } from '../terminal/arguments.ts';
 import type { LoadOptions } from './load.ts';
 
 const RATE_MAX = 5_000;

@@ -1,11 +1,13 @@
 import { setTimeout } from 'node:timers/promises';
+import {
+	exitCodes,
+	Interruption,
+	printRows,
+	quantity,
+	table,
+	UsageError,
+} from '@flotilla/server/cli';
 import { writeText } from '../contract/write-text.ts';
-import { exitCodes } from '../exit-codes.ts';
-import { Interruption } from '../terminal/interruption.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { quantity } from '../terminal/quantity.ts';
-import { table } from '../terminal/table.ts';
-import { UsageError } from '../usage-error.ts';
 import { callerOf } from './caller.ts';
 import { type Sample, steadyLoad } from './steady-load.ts';
 import { failuresOf, type Summary, summaryOf } from './summary.ts';

@@ -1,6 +1,6 @@
+import { findOperationsPorts, type OperationsPort, statusOf } from '@flotilla/server/admin';
+import { UsageError } from '@flotilla/server/cli';
 import type { ProcessStatus } from 'flotilla/admin';
-import { findOperationsPorts, type OperationsPort, statusOf } from '../project/operations-port.ts';
-import { UsageError } from '../usage-error.ts';
 
 /** The mean use of resources by one process. */
 export interface Usage {

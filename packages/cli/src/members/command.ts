@@ -1,5 +1,5 @@
+import { addressOption } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import { addressOption } from '../project/operator-command.ts';
 
 /** `flotilla members`: shows and replaces the members that replicate the databases. */
 export function addMembers(program: Command): void {

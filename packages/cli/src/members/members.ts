@@ -1,4 +1,16 @@
-import { configNamed, type Flags, flagsOf, type Project, projectOf } from '@flotilla/server/cli';
+import { connectTo, found } from '@flotilla/server/admin';
+import {
+	configNamed,
+	exitCodes,
+	type Flags,
+	flagsOf,
+	type Project,
+	printable,
+	printRows,
+	projectOf,
+	table,
+	UsageError,
+} from '@flotilla/server/cli';
 import { readSettings } from '@flotilla/server/project';
 import { type AdminClient, adminClient, allPages, MembersAdmin } from 'flotilla/admin';
 import { nodeHost, withToken } from 'flotilla/engine';
@@ -10,13 +22,6 @@ import {
 	replaceMember,
 } from 'flotilla/replication';
 import { findContracts } from '../contract/find-contracts.ts';
-import { exitCodes } from '../exit-codes.ts';
-import { connectTo } from '../project/operations-port.ts';
-import { found } from '../terminal/print-page.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { printable } from '../terminal/printable.ts';
-import { table } from '../terminal/table.ts';
-import { UsageError } from '../usage-error.ts';
 
 type Options = {
 	readonly address?: string;

@@ -1,6 +1,5 @@
-import { addressOf } from '@flotilla/server/cli';
+import { addressOf, UsageError } from '@flotilla/server/cli';
 import type { Address } from 'flotilla/run';
-import { UsageError } from '../usage-error.ts';
 
 /** @throws {UsageError} The value of the option is no address. */
 export function addressIn(option: string, text: string): Address {

@@ -1,5 +1,5 @@
+import { addressOption } from '@flotilla/server/cli';
 import { Argument, type Command, Option } from 'commander';
-import { addressOption } from '../project/operator-command.ts';
 
 const DATA = ['--data <DIR>', 'the data folder of the control plane', '.flotilla/mesh'] as const;
 const RUNNING = [

@@ -1,7 +1,6 @@
 import { pathToFileURL } from 'node:url';
 import type { MeshPolicy } from '@flotilla/mesh';
-import { fileVersion, requireOwn } from '@flotilla/server/cli';
-import { UsageError } from '../usage-error.ts';
+import { fileVersion, requireOwn, UsageError } from '@flotilla/server/cli';
 
 /** Imports the present content of a `mesh.ts`. Errors of the module pass through. */
 export async function loadPolicy(file: string): Promise<MeshPolicy> {

@@ -1,9 +1,8 @@
 import { resolve } from 'node:path';
 import { type ControlPlane, type ExportOptions, exportMesh, serveMesh } from '@flotilla/mesh';
-import { fileVersion, WatchedFiles } from '@flotilla/server/cli';
+import { fileVersion, printRows, WatchedFiles } from '@flotilla/server/cli';
 import { main } from 'flotilla/run';
 import { findContracts } from '../contract/find-contracts.ts';
-import { printRows } from '../terminal/print-rows.ts';
 import { addressIn } from './address.ts';
 import { loadPolicy } from './load-policy.ts';
 

@@ -1,6 +1,5 @@
+import { paint, shellWord, shownPath } from '@flotilla/server/cli';
 import { type Command, Option } from 'commander';
-import { paint } from '../terminal/paint.ts';
-import { shellWord, shownPath } from '../terminal/shown-path.ts';
 import type { NewProject, ProjectOptions } from './create-project.ts';
 
 /** `flotilla new`: creates a small project. */

@@ -1,7 +1,6 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { shownPath } from '../terminal/shown-path.ts';
-import { UsageError } from '../usage-error.ts';
+import { shownPath, UsageError } from '@flotilla/server/cli';
 import { hasModernNode, npmInstall } from './machine.ts';
 import { manifestText, PLATFORM, POSTGRES } from './manifest.ts';
 import { type PlatformPackages, platformPackages } from './platform-packages.ts';

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '@flotilla/server/cli';
 import { installedTarballs } from './installed-tarballs.ts';
 import { PLATFORM, POSTGRES } from './manifest.ts';
 

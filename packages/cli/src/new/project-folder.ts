@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '@flotilla/server/cli';
 import { dependencyNames } from './manifest.ts';
 
 /** The folder of a new project, and its name. */

@@ -1,10 +1,7 @@
 import { findRoute } from '@flotilla/gateway';
-import { findProject } from '@flotilla/server/cli';
+import { details, exitCodes, findProject, UsageError } from '@flotilla/server/cli';
 import { readSettings } from '@flotilla/server/project';
 import { findContracts } from '../contract/find-contracts.ts';
-import { exitCodes } from '../exit-codes.ts';
-import { details } from '../terminal/table.ts';
-import { UsageError } from '../usage-error.ts';
 
 interface Asked {
 	/** In capitals. */

@@ -1,5 +1,5 @@
+import { addPaging, operatorCommand } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import { addPaging, operatorCommand } from '../project/operator-command.ts';
 
 /** `flotilla sagas`: shows how far sagas are, and decides about those that cannot go on. */
 export function addSagas(program: Command): void {

@@ -1,15 +1,18 @@
 import {
+	connectTo,
+	found,
+	type ListArguments,
+	printList,
+	type TargetArguments,
+} from '@flotilla/server/admin';
+import { details, duration, firstLine, printRows, table } from '@flotilla/server/cli';
+import {
 	adminClient,
 	type SagaDetails,
 	type SagaFilter,
 	type SagaSummary,
 	SagasAdmin,
 } from 'flotilla/admin';
-import { connectTo, type TargetArguments } from '../project/operations-port.ts';
-import { found, type ListArguments, printList } from '../terminal/print-page.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { duration } from '../terminal/quantity.ts';
-import { details, firstLine, table } from '../terminal/table.ts';
 
 const sagasOf = (options: TargetArguments) => adminClient(SagasAdmin, connectTo(options));
 

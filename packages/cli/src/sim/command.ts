@@ -1,5 +1,5 @@
+import { collected, parseDuration, parseList, wholeNumber } from '@flotilla/server/cli';
 import { type Command, Option } from 'commander';
-import { collected, parseDuration, parseList, wholeNumber } from '../terminal/arguments.ts';
 import type { SimArguments } from './request.ts';
 
 const SEEDS_MAX = 10_000_000;

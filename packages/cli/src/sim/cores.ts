@@ -1,7 +1,6 @@
 import { paxos, pbft, raft } from '@flotilla/protocols';
+import { exitCodes, UsageError } from '@flotilla/server/cli';
 import { type SequenceStep, simulateCores, toSvg } from '@flotilla/simulator';
-import { exitCodes } from '../exit-codes.ts';
-import { UsageError } from '../usage-error.ts';
 import { type SimArguments, seedsOf } from './request.ts';
 
 const PROTOCOLS = { raft, paxos, pbft };

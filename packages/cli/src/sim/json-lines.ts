@@ -1,5 +1,5 @@
+import { shownPath } from '@flotilla/server/cli';
 import type { BatchFinding, BatchResult, SeedRun, SimulationName } from '@flotilla/simulator';
-import { shownPath } from '../terminal/shown-path.ts';
 import { replayLine } from './replay-line.ts';
 import type { SimArguments, SimRequest } from './request.ts';
 import { type SavedFinding, saveFinding } from './saved-finding.ts';

@@ -1,5 +1,5 @@
+import { shellWord, shownPath } from '@flotilla/server/cli';
 import type { BatchFinding } from '@flotilla/simulator';
-import { shellWord, shownPath } from '../terminal/shown-path.ts';
 import type { SimArguments } from './request.ts';
 
 /** Returns the command that repeats the run of a finding, with all relevant options. */

@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
+import { UsageError } from '@flotilla/server/cli';
 import {
 	type BatchOptions,
 	type Regression,
@@ -8,7 +9,6 @@ import {
 	selectFaults,
 } from '@flotilla/simulator';
 import type { Limits } from 'flotilla/run';
-import { UsageError } from '../usage-error.ts';
 import { findSimulations } from './simulation-files.ts';
 
 /** The arguments of `flotilla sim`. */

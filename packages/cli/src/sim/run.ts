@@ -1,10 +1,7 @@
-import { projectAround } from '@flotilla/server/cli';
+import { exitCodes, Interruption, projectAround, UsageError } from '@flotilla/server/cli';
 import { readSettings, runLimitsOf } from '@flotilla/server/project';
 import { type BatchResult, runBatch } from '@flotilla/simulator';
 import { isFlotillaError } from 'flotilla';
-import { exitCodes } from '../exit-codes.ts';
-import { Interruption } from '../terminal/interruption.ts';
-import { UsageError } from '../usage-error.ts';
 import { showCap } from './cap/demo.ts';
 import { runCores } from './cores.ts';
 import { JsonLines } from './json-lines.ts';

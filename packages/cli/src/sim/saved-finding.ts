@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { shownPath } from '@flotilla/server/cli';
 import {
 	type BatchFinding,
 	saveRegression,
@@ -8,7 +9,6 @@ import {
 	toMermaid,
 	toSvg,
 } from '@flotilla/simulator';
-import { shownPath } from '../terminal/shown-path.ts';
 import type { SimRequest } from './request.ts';
 
 /** The files of a finding, with paths relative to the current folder. */

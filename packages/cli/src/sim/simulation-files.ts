@@ -1,9 +1,8 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { shownPath, UsageError } from '@flotilla/server/cli';
 import { type Regression, readRegression } from '@flotilla/simulator';
-import { shownPath } from '../terminal/shown-path.ts';
-import { UsageError } from '../usage-error.ts';
 
 const SIMULATION = /\.sim\.(ts|mts|js|mjs)$/;
 const SKIPPED = new Set(['node_modules', 'dist']);

@@ -1,3 +1,4 @@
+import { duration, paint, quantity, rate, shownPath } from '@flotilla/server/cli';
 import {
 	type BatchFinding,
 	type BatchResult,
@@ -6,10 +7,7 @@ import {
 	type SimulationName,
 } from '@flotilla/simulator';
 import { readableColumnsOf } from '../terminal/columns.ts';
-import { paint } from '../terminal/paint.ts';
 import { Progress, type ProgressState } from '../terminal/progress.ts';
-import { duration, quantity, rate } from '../terminal/quantity.ts';
-import { shownPath } from '../terminal/shown-path.ts';
 import { replayLine } from './replay-line.ts';
 import type { SimArguments, SimRequest } from './request.ts';
 import { type SavedFinding, saveFinding } from './saved-finding.ts';

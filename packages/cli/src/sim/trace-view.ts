@@ -1,7 +1,5 @@
+import { duration, paint, quantity, UsageError } from '@flotilla/server/cli';
 import type { BatchResult, SeedRun, SimulationName, TraceEntry } from '@flotilla/simulator';
-import { paint } from '../terminal/paint.ts';
-import { duration, quantity } from '../terminal/quantity.ts';
-import { UsageError } from '../usage-error.ts';
 import type { SimArguments } from './request.ts';
 import type { View } from './view.ts';
 

@@ -1,6 +1,6 @@
+import type { TargetArguments } from '@flotilla/server/admin';
+import { addTarget } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import type { TargetArguments } from '../project/operations-port.ts';
-import { addTarget } from '../project/operator-command.ts';
 
 /** `flotilla status`: shows the running processes and their ways to each other. */
 export function addStatus(program: Command): void {

@@ -1,3 +1,5 @@
+import { connectTo, reportFailures, type TargetArguments } from '@flotilla/server/admin';
+import { duration, printRows, quantity, table } from '@flotilla/server/cli';
 import {
 	adminClient,
 	allPages,
@@ -7,11 +9,6 @@ import {
 	type ProcessStatus,
 	type ReaderStatus,
 } from 'flotilla/admin';
-import { connectTo, type TargetArguments } from '../project/operations-port.ts';
-import { reportFailures } from '../terminal/print-page.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { duration, quantity } from '../terminal/quantity.ts';
-import { table } from '../terminal/table.ts';
 
 export async function status(options: TargetArguments): Promise<void> {
 	const app = connectTo(options);

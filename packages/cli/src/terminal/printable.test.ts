@@ -6,10 +6,10 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { printable } from '@flotilla/server/cli';
 import { contract } from 'flotilla';
 import { openApiDocument } from 'flotilla/gateway';
 import { flotilla, inFolder } from '../sim/testing-command.ts';
-import { printable } from './printable.ts';
 
 test('text of strangers can neither steer the terminal nor reverse a line', () => {
 	assert.equal(printable('ä\u001b[2J\u202eb\u2067'), 'ä\\u001b[2J\\u202eb\\u2067');

@@ -1,5 +1,5 @@
+import { addPaging, operatorCommand } from '@flotilla/server/cli';
 import { Argument, type Command } from 'commander';
-import { addPaging, operatorCommand } from '../project/operator-command.ts';
 
 /** `flotilla transactions`: shows prepared transactions of several services, and decides about them. */
 export function addTransactions(program: Command): void {

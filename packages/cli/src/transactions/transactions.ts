@@ -1,9 +1,12 @@
+import {
+	connectTo,
+	type ListArguments,
+	printList,
+	printPage,
+	type TargetArguments,
+} from '@flotilla/server/admin';
+import { duration, table, UsageError } from '@flotilla/server/cli';
 import { adminClient, type TransactionDecision, TransactionsAdmin } from 'flotilla/admin';
-import { connectTo, type TargetArguments } from '../project/operations-port.ts';
-import { type ListArguments, printList, printPage } from '../terminal/print-page.ts';
-import { duration } from '../terminal/quantity.ts';
-import { table } from '../terminal/table.ts';
-import { UsageError } from '../usage-error.ts';
 
 const transactionsOf = (options: TargetArguments) =>
 	adminClient(TransactionsAdmin, connectTo(options));

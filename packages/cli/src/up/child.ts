@@ -1,27 +1,7 @@
-// A process of `flotilla up`.
+// A process of `flotilla up` into which drills and the console can inject faults.
 
-import { gatewayAddresses, projectOf } from '@flotilla/server/cli';
-import { runProject } from '@flotilla/server/project';
-import { endAfterParent } from '../process/orphan-watch.ts';
+import { runMember } from '@flotilla/server/project';
 import { callDelay } from './call-delay.ts';
-import type { MemberMessage, MemberRequest } from './messages.ts';
 import { NetworkCut } from './network-cut.ts';
 
-const { path, flags, defaults, stopMs } = JSON.parse(process.argv[2] ?? '') as MemberRequest;
-endAfterParent(stopMs);
-const cut = new NetworkCut();
-await runProject({
-	project: projectOf(path, flags),
-	flags,
-	arguments: [],
-	start: async ({ settings, serve }) => {
-		const server = await serve(defaults, [cut.feature, callDelay]);
-		const { gateway, fleet, addresses } = server;
-		const message: MemberMessage = {
-			addresses,
-			...(gateway && { gateway: gatewayAddresses(gateway.url, fleet.contracts, settings) }),
-		};
-		if (process.connected) process.send?.(message);
-		return server;
-	},
-});
+await runMember([new NetworkCut().feature, callDelay]);

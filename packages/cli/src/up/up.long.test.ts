@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
-import { findOperationsPorts, statusOf } from '../project/operations-port.ts';
+import { findOperationsPorts, statusOf } from '@flotilla/server/admin';
 import { gone, RunningCommand } from '../run/testing-running-command.ts';
 import { flotilla, inFolder } from '../sim/testing-command.ts';
 import { PROCESSES } from './testing-processes.ts';

@@ -1,6 +1,6 @@
 import type { FormatName } from '@flotilla/checkers';
+import { wholeNumber } from '@flotilla/server/cli';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { wholeNumber } from '../terminal/arguments.ts';
 import type { VerifyArguments } from './verify.ts';
 
 const FORMATS: readonly FormatName[] = ['json', 'edn', 'jepsen-log'];

@@ -9,12 +9,8 @@ import {
 	verifiable,
 	verifyHistory,
 } from '@flotilla/checkers';
+import { exitCodes, paint, printRows, shownPath, UsageError } from '@flotilla/server/cli';
 import { writeText } from '../contract/write-text.ts';
-import { exitCodes } from '../exit-codes.ts';
-import { paint } from '../terminal/paint.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { shownPath } from '../terminal/shown-path.ts';
-import { UsageError } from '../usage-error.ts';
 
 /** The arguments of `flotilla verify`. */
 export interface VerifyArguments {

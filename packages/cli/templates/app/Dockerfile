@@ -5,7 +5,7 @@ FROM $BASE AS packages
 WORKDIR /app
 COPY package.json package-lock.json ./
 COPY vendor ./vendor
-# Leaves out @flotilla/cli and the simulator. `flotilla run` and `migrate` are in @flotilla/server.
+# Leaves out @flotilla/cli and the simulator. `flotilla run`, `migrate` and `admin` are in @flotilla/server.
 RUN npm ci --omit=dev
 # The base has a Node already. The one that npm may have brought takes 150 MB.
 RUN rm -rf node_modules/node-linux-* node_modules/.bin/node

@@ -1,6 +1,8 @@
+import { addAdmin } from './admin.ts';
 import { addMigrate } from './migrate.ts';
 import { createProgram, runCommand } from './program.ts';
 import { addRun } from './run.ts';
+import { addUp } from './up.ts';
 
 /**
  * Runs one of the commands that production needs. The launcher `flotilla` calls it where `@flotilla/cli`, which has
@@ -12,7 +14,9 @@ export function main(args: readonly string[]): Promise<void> {
 	return runCommand(args, (programArguments) => {
 		const program = createProgram();
 		addRun(program, programArguments);
+		addUp(program);
 		addMigrate(program);
+		addAdmin(program);
 		const hint = 'The commands for development need `npm install --save-dev @flotilla/cli`.';
 		return program.showHelpAfterError(hint).addHelpText('after', hint);
 	});

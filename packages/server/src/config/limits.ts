@@ -1,5 +1,11 @@
 import { type GatewayLimits, gatewayLimitTable } from '@flotilla/gateway/limits';
-import { type Limits, type LimitTable, limitTable } from 'flotilla/run';
+import {
+	type Limits,
+	type LimitTable,
+	limitTable,
+	resolveLimits,
+	shutdownTimeoutMs,
+} from 'flotilla/run';
 import type { Config } from './config.ts';
 
 /** Selects the configured limits that `run()` takes. */
@@ -10,6 +16,11 @@ export function runLimitsOf({ limits }: Config): Partial<Limits> {
 /** Selects the configured limits that `gateway()` takes. */
 export function gatewayLimitsOf({ limits }: Config): Partial<GatewayLimits> {
 	return within(gatewayLimitTable, limits);
+}
+
+/** How long a supervisor waits for a process to stop, in milliseconds. It follows `limits.drainMs`. */
+export function stopTimeoutOf(config: Config): number {
+	return shutdownTimeoutMs(resolveLimits(runLimitsOf(config)));
 }
 
 function within(table: LimitTable, limits: Config['limits'] = {}): Record<string, number> {

@@ -1,5 +1,5 @@
+import { exitCodes } from '@flotilla/server/cli';
 import { type SequenceStep, toSvg } from '@flotilla/simulator';
-import { exitCodes } from '../../exit-codes.ts';
 import type { SimArguments } from '../request.ts';
 import { type CapAnswer, runCap } from './scenario.ts';
 

@@ -1,5 +1,6 @@
-import { projectOf } from '@flotilla/server/cli';
-import { readSettings } from '@flotilla/server/project';
+import { stopTimeoutOf } from '../config/limits.ts';
+import { projectOf } from '../project/project.ts';
+import { readSettings } from '../project/project-settings.ts';
 import { processesOf, replace } from './fleet-process.ts';
 import type { MemberRequest } from './messages.ts';
 
@@ -14,9 +15,10 @@ export async function restart(
 	service: string,
 	{ path, flags }: Pick<MemberRequest, 'path' | 'flags'>,
 ): Promise<void> {
-	const { dataDir } = await readSettings(projectOf(path, flags), flags);
-	for (const one of await processesOf(service, dataDir)) {
-		const successor = await replace(one, 'SIGTERM');
+	const settings = await readSettings(projectOf(path, flags), flags);
+	const stopMs = stopTimeoutOf(settings);
+	for (const one of await processesOf(service, settings.dataDir)) {
+		const successor = await replace(one, 'SIGTERM', { stopMs });
 		console.log(`${service}: process ${successor} has replaced ${one.processId}`);
 	}
 }

@@ -1,7 +1,8 @@
-import { INSTANCES_MAX } from '@flotilla/server/cli';
-import type { OpenProject } from '@flotilla/server/project';
-import { CAN_SHARE_PORTS, checkSqlite, groupOf, type ProcessGroup } from '@flotilla/server/project';
 import { nearest } from 'flotilla/gateway';
+import { INSTANCES_MAX } from '../config/options.ts';
+import type { OpenProject } from '../project/open-project.ts';
+import { checkSqlite, groupOf, type ProcessGroup } from '../project/process-groups.ts';
+import { CAN_SHARE_PORTS } from '../serve/workers.ts';
 import { UsageError } from '../usage-error.ts';
 
 /** A process of `flotilla up`. */

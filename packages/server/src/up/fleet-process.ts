@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import type { ProcessStatus } from 'flotilla/admin';
-import { findOperationsPorts, type OperationsPort, statusOf } from '../project/operations-port.ts';
+import { findOperationsPorts, type OperationsPort, statusOf } from '../admin/operations-port.ts';
 import { UsageError } from '../usage-error.ts';
 
 const LOOK_EVERY_MS = 100;
@@ -48,16 +48,20 @@ export async function processesOf(
 /**
  * Ends a process and waits until `flotilla up`, which supervises it, has started its successor.
  *
+ * @param options.stopMs How much longer than a minute the process may need to stop.
  * @returns The id of the successor, which is ready and known to its callers.
  * @throws {UsageError} It is not ready in time.
  */
 export async function replace(
 	{ processId: before, data, fleet }: FleetProcess,
 	signal: 'SIGTERM' | 'SIGKILL',
-	impatience?: AbortSignal,
+	{
+		impatience,
+		stopMs = 0,
+	}: { readonly impatience?: AbortSignal | undefined; readonly stopMs?: number } = {},
 ): Promise<number> {
 	process.kill(before, signal);
-	const lateMs = performance.now() + LATE_MS;
+	const lateMs = performance.now() + stopMs + LATE_MS;
 	while (performance.now() < lateMs) {
 		await setTimeout(LOOK_EVERY_MS, undefined, { signal: impatience });
 		try {

@@ -1,5 +1,4 @@
 import { join, resolve } from 'node:path';
-import { foldersIn, isOwnProcess, readOwn, upwards } from '@flotilla/server/cli';
 import {
 	type AdminConnection,
 	type AdminEndpoint,
@@ -11,6 +10,8 @@ import {
 	ProcessesAdmin,
 	type ProcessStatus,
 } from 'flotilla/admin';
+import { upwards } from '../project/project.ts';
+import { foldersIn, isOwnProcess, readOwn } from '../serve/running-description.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 

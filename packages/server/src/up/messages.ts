@@ -1,6 +1,7 @@
-import type { Config } from '@flotilla/server';
-import type { Flags, GatewayAddresses } from '@flotilla/server/cli';
 import type { Address } from 'flotilla/run';
+import type { GatewayAddresses } from '../commands/addresses.ts';
+import type { Config } from '../config/config.ts';
+import type { Flags } from '../config/flags.ts';
 
 /** The request to a process of `flotilla up`, as JSON in its first argument. */
 export interface MemberRequest {

@@ -1,9 +1,9 @@
 import { type AdminCallOptions, type AdminPage, describeFailure, pages } from 'flotilla/admin';
 import { exitCodes } from '../exit-codes.ts';
-import type { TargetArguments } from '../project/operations-port.ts';
+import { printRows } from '../terminal/print-rows.ts';
+import { printable } from '../terminal/printable.ts';
 import { UsageError } from '../usage-error.ts';
-import { printRows } from './print-rows.ts';
-import { printable } from './printable.ts';
+import type { TargetArguments } from './operations-port.ts';
 
 /** The options of a command that prints a list. */
 export interface ListArguments extends TargetArguments {

@@ -1,5 +1,6 @@
-import { addFlags, flagsOf, partFlags } from '@flotilla/server/cli';
 import type { Command } from 'commander';
+import { addFlags, flagsOf, partFlags } from '../config/flags.ts';
+import type { UpTools } from '../up/up.ts';
 
 interface UpOptions extends Readonly<Record<string, unknown>> {
 	readonly instances?: string;
@@ -8,7 +9,7 @@ interface UpOptions extends Readonly<Record<string, unknown>> {
 }
 
 /** `flotilla up`: runs each service of an app in its own processes. */
-export function addUp(program: Command): void {
+export function addUp(program: Command, tools?: UpTools): void {
 	addFlags(
 		program
 			.command('up')
@@ -25,13 +26,13 @@ export function addUp(program: Command): void {
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string | undefined, options: UpOptions) => {
 			if (options.restart !== undefined) {
-				const { restart } = await import('./restart.ts');
+				const { restart } = await import('../up/restart.ts');
 				await restart(options.restart, { path, flags: flagsOf(options) });
 				return;
 			}
-			const { up } = await import('./up.ts');
+			const { up } = await import('../up/up.ts');
 			const { instances, json = false } = options;
-			process.exit(await up({ path, flags: flagsOf(options), instances, json }));
+			process.exit(await up({ path, flags: flagsOf(options), instances, json, tools }));
 		});
 }
 

@@ -1,10 +1,10 @@
 import { setTimeout as after } from 'node:timers/promises';
 import { Autoscaler, type Load, type ScalingDecision } from '@flotilla/protocols';
-import type { ProcessGroup } from '@flotilla/server/project';
 import { adminClient, allPages, EventsAdmin, type ReaderStatus } from 'flotilla/admin';
 import { nodeHost } from 'flotilla/engine';
 import { BackgroundTask } from 'flotilla/feature';
-import { connectToPorts, findOperationsPorts, statusOf } from '../project/operations-port.ts';
+import { connectToPorts, findOperationsPorts, statusOf } from '../admin/operations-port.ts';
+import type { ProcessGroup } from '../project/process-groups.ts';
 import type { Planned } from './plan.ts';
 import type { Processes } from './processes.ts';
 

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { LogView } from 'flotilla/run';
-import { AppChild } from '../process/child-process.ts';
+import { AppChild } from './child-process.ts';
 import type { MemberMessage, MemberRequest } from './messages.ts';
 import { Restarts } from './restarts.ts';
 
@@ -9,6 +9,7 @@ const LINES_KEPT = 20;
 
 export interface MemberOptions {
 	readonly name: string;
+	readonly entry: URL;
 	/** Returns what it is to run, each time. */
 	readonly request: () => MemberRequest;
 	/** Prints a line of its log, or about it. */
@@ -65,7 +66,7 @@ export class Member {
 	}
 
 	async #runOnce() {
-		const { request, print, onRunning } = this.#options;
+		const { entry, request, print, onRunning } = this.#options;
 		const log = new LogView((text) => {
 			const line = text.trimEnd();
 			this.#lines.push(line);
@@ -74,7 +75,7 @@ export class Member {
 		});
 		let hasRun = false;
 		this.#child = new AppChild<MemberMessage>({
-			entry: new URL('./child', import.meta.url),
+			entry,
 			request: request(),
 			onMessage: (message) => {
 				hasRun = true;

@@ -1,25 +1,19 @@
 import { join } from 'node:path';
 import type { Collector } from '@flotilla/opentelemetry/collector';
-import type { Settings } from '@flotilla/server';
-import type { Flags } from '@flotilla/server/cli';
-import { addressLines, type GatewayAddresses } from '@flotilla/server/cli';
-import {
-	appDirOf,
-	databaseOf,
-	openProject,
-	runId,
-	runLimitsOf,
-	serveOf,
-	telemetryFolder,
-} from '@flotilla/server/project';
 import type { App } from 'flotilla';
-import { resolveLimits, shutdownTimeoutMs } from 'flotilla/run';
-import { serveConsole, warn } from '../console/serve.ts';
-import { isLoopback } from '../dev/developer.ts';
-import { faults } from '../drill/faults.ts';
+import { addressLines, type GatewayAddresses } from '../commands/addresses.ts';
+import type { Settings } from '../config/config.ts';
+import type { Flags } from '../config/flags.ts';
+import { stopTimeoutOf } from '../config/limits.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { openProject } from '../project/open-project.ts';
+import { serveOf } from '../project/process-groups.ts';
+import { appDirOf } from '../serve/data-directory.ts';
+import { databaseOf } from '../serve/database.ts';
+import { runId, telemetryFolder } from '../serve/telemetry.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
+import { warn } from '../terminal/warn.ts';
 import { admitData, admitFleet } from './admission.ts';
 import { Autoscaling } from './autoscaling.ts';
 import type { MemberMessage } from './messages.ts';
@@ -33,6 +27,25 @@ export interface UpRequest {
 	/** `products=3,orders=2` */
 	readonly instances: string | undefined;
 	readonly json: boolean;
+	readonly tools: UpTools | undefined;
+}
+
+/** The additions of `@flotilla/cli`. Production has neither a console nor injected faults. */
+export interface UpTools {
+	/** The entry point of the processes, without its extension. */
+	readonly entry: URL;
+	readonly openConsole: (collector: Collector, fleet: FleetPlace) => Promise<AsyncDisposable>;
+}
+
+/** Where the processes of a fleet are. */
+export interface FleetPlace {
+	/** The directory that contains the data directories of all processes. */
+	readonly root: string;
+	/** The data directory with the telemetry. */
+	readonly data: string;
+	readonly processes: readonly string[];
+	/** The address of the gateway. */
+	readonly host: string;
 }
 
 /**
@@ -41,7 +54,7 @@ export interface UpRequest {
  * @returns The exit code, after a signal to stop.
  * @throws {UsageError} There is no such app, or the instances are impossible. Nothing was started.
  */
-export async function up({ path, flags, instances, json }: UpRequest): Promise<number> {
+export async function up({ path, flags, instances, json, tools }: UpRequest): Promise<number> {
 	const opened = await openProject(path, flags);
 	const { project, settings, app } = opened;
 	const plan = planOf(opened, instances, settings.database !== undefined);
@@ -68,18 +81,22 @@ export async function up({ path, flags, instances, json }: UpRequest): Promise<n
 			? join(root, `${app.name}-${name}`)
 			: join(settings.dataDir, name);
 	const fleetData = settings.dataDir ?? join(root, `${app.name}.fleet`);
-	await using collector = await fleetCollector(settings, fleetData);
-	await using served =
-		collector &&
-		serveConsole(collector, {
-			data: fleetData,
-			processes: plan.map(dataOf),
-			isDevelopment: isLoopback(settings.host),
-			injectFault: ({ kind, forMs, signal, ...victim }) =>
-				faults[kind]([{ ...victim, fleet: settings.dataDir ?? root }], forMs, signal),
-		});
-	const telemetry = isLocal(settings) ? (collector?.url ?? 'off') : flags.telemetry;
-	const stopMs = shutdownTimeoutMs(resolveLimits(runLimitsOf(settings)));
+	// The processes inherit the id.
+	runId();
+	const isLocal =
+		settings.telemetry === undefined
+			? tools !== undefined || settings.alertWebhook !== undefined
+			: settings.telemetry === 'local';
+	await using collector = isLocal ? await fleetCollector(settings, fleetData) : undefined;
+	const place = {
+		root: settings.dataDir ?? root,
+		data: fleetData,
+		processes: plan.map(dataOf),
+		host: settings.host,
+	};
+	await using served = collector && (await tools?.openConsole(collector, place));
+	const telemetry = isLocal ? (collector?.url ?? 'off') : flags.telemetry;
+	const stopMs = stopTimeoutOf(settings);
 	const always = plan.filter(({ isSpare }) => !isSpare);
 	const gateways = always.filter(({ group }) => group.hasGateway);
 	const [firstGateway, ...otherGateways] = gateways as [Planned, ...Planned[]];
@@ -97,6 +114,7 @@ export async function up({ path, flags, instances, json }: UpRequest): Promise<n
 	};
 	using scaling = new DisposableStack();
 	const processes = new Processes({
+		entry: tools?.entry ?? new URL('./child', import.meta.url),
 		plan,
 		registry,
 		requestOf: (planned) => {
@@ -122,7 +140,7 @@ export async function up({ path, flags, instances, json }: UpRequest): Promise<n
 			if (planned === firstGateway) for (const other of otherGateways) void processes.start(other);
 			if (planned.isSpare || !gateways.every((one) => started.has(one))) return;
 			const running = always.filter((one) => started.has(one));
-			const addresses = { ...message.gateway, consoleUrl: collector?.url };
+			const addresses = { ...message.gateway, consoleUrl: served && collector?.url };
 			greet(app, { running, missing: always.length - running.length, gateway: addresses }, json);
 			scaling.use(new Autoscaling({ plan, processes, dataOf }));
 		},
@@ -148,14 +166,8 @@ export async function up({ path, flags, instances, json }: UpRequest): Promise<n
 	return interruption.signal.aborted ? interruption.endCode : exitCodes.found;
 }
 
-function isLocal({ telemetry = 'local' }: Settings): boolean {
-	return telemetry === 'local';
-}
-
-/** Opens one collector for all processes, unless their telemetry goes elsewhere. */
+/** Opens one collector for all processes. */
 async function fleetCollector(settings: Settings, data: string): Promise<Collector | undefined> {
-	runId();
-	if (!isLocal(settings)) return undefined;
 	const { openCollector } = await import('@flotilla/opentelemetry/collector');
 	const options = {
 		directory: telemetryFolder(data),

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { addPaging, addTarget } from '../project/operator-command.ts';
-import type { AdminArguments } from './admin.ts';
+import type { AdminArguments } from '../admin/admin.ts';
+import { addPaging, addTarget } from './operator-command.ts';
 
 /** `flotilla admin`: lists and calls the admin operations of any feature. */
 export function addAdmin(program: Command): void {
@@ -18,7 +18,7 @@ export function addAdmin(program: Command): void {
 				input: string[],
 				options: AdminArguments,
 			) => {
-				const { call, describe } = await import('./admin.ts');
+				const { call, describe } = await import('../admin/admin.ts');
 				if (contract === undefined || name === undefined) await describe(contract, options);
 				else await call({ contract, name, input }, options);
 			},

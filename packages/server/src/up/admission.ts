@@ -1,11 +1,11 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Settings } from '@flotilla/server';
-import { isOwn } from '@flotilla/server/cli';
-import { adviseOn } from '@flotilla/server/project';
 import { type App, FlotillaError, isFlotillaError } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
 import { checkData, checkOptions, type RunOptions, staticRegistry } from 'flotilla/run';
+import type { Settings } from '../config/config.ts';
+import { isOwn } from '../project/ownership.ts';
+import { adviseOn } from '../serve/port-in-use.ts';
 
 /**
  * Refuses what would end every process again and again, before the first one starts. Then keeps other fleets of the

@@ -7,6 +7,8 @@ import type { RegistryFile } from './registry-file.ts';
 const COLOURS = ['cyan', 'magenta', 'yellow', 'green', 'blue', 'red'] as const;
 
 export interface ProcessesParts {
+	/** The entry point of the processes, without its extension. */
+	readonly entry: URL;
 	readonly plan: readonly Planned[];
 	/** Lists the running instances, unless they find each other by their database server. */
 	readonly registry: RegistryFile | undefined;
@@ -28,9 +30,10 @@ export class Processes {
 
 	/** Resolves when the process was stopped, or has ended too often. */
 	start(planned: Planned): Promise<void> {
-		const { registry, requestOf, onRunning, onEnded } = this.#parts;
+		const { entry, registry, requestOf, onRunning, onEnded } = this.#parts;
 		const member = new Member({
 			name: planned.name,
+			entry,
 			request: () => requestOf(planned),
 			print: (text) => this.print(planned, text),
 			onRunning: (message) => {

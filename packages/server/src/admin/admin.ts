@@ -8,15 +8,10 @@ import {
 	tableOfItems,
 } from 'flotilla/admin';
 import { nearest } from 'flotilla/gateway';
-import { connectTo } from '../project/operations-port.ts';
-import {
-	type ListArguments,
-	printList,
-	printPage,
-	reportFailures,
-} from '../terminal/print-page.ts';
 import { table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
+import { connectTo } from './operations-port.ts';
+import { type ListArguments, printList, printPage, reportFailures } from './print-page.ts';
 
 export interface AdminArguments extends ListArguments {
 	readonly instance?: string;

@@ -1,1 +1,0 @@
-export { paint, paintError } from '@flotilla/server/cli';

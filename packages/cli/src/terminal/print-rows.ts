@@ -1,1 +1,0 @@
-export { printRows } from '@flotilla/server/cli';

@@ -1,1 +1,0 @@
-export { duration, quantity, rate } from '@flotilla/server/cli';

@@ -1,1 +1,0 @@
-export { shellWord, shownPath } from '@flotilla/server/cli';

@@ -1,1 +1,0 @@
-export { details, firstLine, table } from '@flotilla/server/cli';

@@ -1,0 +1,20 @@
+// For @flotilla/cli: finds running processes and calls their operator API. Not a stable interface.
+
+export {
+	connectTo,
+	connectToPorts,
+	findOperationsPorts,
+	type OperationsPort,
+	remoteEndpoint,
+	statusOf,
+	type TargetArguments,
+} from './admin/operations-port.ts';
+export {
+	found,
+	type ListArguments,
+	printList,
+	printPage,
+	reportFailures,
+	requireComplete,
+} from './admin/print-page.ts';
+export { type FleetProcess, processesOf, replace } from './up/fleet-process.ts';

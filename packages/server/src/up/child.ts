@@ -1,0 +1,5 @@
+// A process of `flotilla up` in production.
+
+import { runMember } from './run-member.ts';
+
+await runMember([]);

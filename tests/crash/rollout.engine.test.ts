@@ -34,7 +34,7 @@ const filesFor = (database: object) => ({
 		import { customerTokens } from '${shop}/customer-tokens.ts';
 		export default {
 			port: 0, logLevel: 'warn', transport: { token: 'the token of this test' }, auth: { verifier: customerTokens },
-			database: postgres({ ...${JSON.stringify(database)}, layout: 'schema' }),
+			databases: postgres({ ...${JSON.stringify(database)}, layout: 'schema' }),
 			limits: { databaseConnections: 4 },
 		};`,
 });

@@ -21,7 +21,7 @@ await main(async ({ environment }) => {
 	const server = await serve({
 		app: smallShop({ checkout: environment.STORE_CHECKOUT === 'saga' ? 'saga' : 'events' }),
 		dataDir: environment.STORE_DATA,
-		database: url === undefined ? undefined : postgres({ url, layout: 'schema' }),
+		databases: url === undefined ? undefined : postgres({ url, layout: 'schema' }),
 		logLevel: 'warn',
 		port: addressOf('gateway').port,
 		auth: { verifier: (fleet) => verifierOf(fleet, environment.STORE_OPERATOR_TOKEN ?? '') },

@@ -18,7 +18,7 @@ export { readSettings } from './project/project-settings.ts';
 export { type LoadedProject, runProject } from './project/run-project.ts';
 export { directoriesOf } from './serve/data-directory.ts';
 export { verifierOf } from './serve/gateway-rules.ts';
-export { registryOf } from './serve/part.ts';
+export { isReplicated, registryOf } from './serve/part.ts';
 export { telemetryFolder } from './serve/telemetry.ts';
 export { CAN_SHARE_PORTS } from './serve/workers.ts';
 export { writeRunning } from './serve/write-running.ts';

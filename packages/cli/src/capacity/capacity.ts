@@ -38,7 +38,7 @@ export async function capacity(
 	const { rate, from, last = LAST_MS, coreHour, machines, json } = options;
 	const opened = await openProject(path, flagsOf({ ...options }));
 	const measurements = from?.map(readMeasurement) ?? [await measurementOfTelemetry(opened, last)];
-	const connections = options.connections ?? (opened.settings.database ? CONNECTIONS : undefined);
+	const connections = options.connections ?? (opened.settings.databases ? CONNECTIONS : undefined);
 	const groups = measuredGroups(opened, measurements);
 	const question = { rate, groups, measurements, machines, connections, coreHour };
 	const plan = planCapacity(question);

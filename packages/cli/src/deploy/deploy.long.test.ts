@@ -68,7 +68,7 @@ test('up and deploy refuse two instances on SQLite with the line of the file, an
 
 test('two runs make the same files, without secrets, and --check finds a change', () => {
 	const secrets =
-		"database: 'postgres://a:hunter2@db/a', transport: { token: 'hunter2-hunter2-hunter2' },";
+		"databases: 'postgres://a:hunter2@db/a', transport: { token: 'hunter2-hunter2-hunter2' },";
 	return inFolder(
 		{ 'flotilla.config.ts': CONFIG.replace('default {', `$& ${secrets}`) },
 		async (directory) => {

@@ -2,6 +2,7 @@ import {
 	checkSqlite,
 	registryOf as configuredRegistry,
 	groupOf,
+	isReplicated,
 	type OpenProject,
 	type ProcessGroup,
 	type Refuse,
@@ -43,11 +44,17 @@ export function releaseOf(
 	{ app, settings, groups: configured, refuse }: Omit<OpenProject, 'project'>,
 	given: Pick<Release, 'image' | 'arguments'> & { readonly storage: Storage | undefined },
 ): Release {
-	const { database, members, transport, mesh, cpus, trustedProxies = [] } = settings;
+	const { databases, members, transport, mesh, cpus, trustedProxies = [] } = settings;
+	if (typeof databases === 'object' && isReplicated(settings)) {
+		refuse(
+			[],
+			'Each pod needs its own member name. Remove `databases`, and add --storage replicated.',
+		);
+	}
 	const embedded = members === undefined ? 'sqlite' : 'replicated';
-	const storage = given.storage ?? (database === undefined ? embedded : 'postgres');
-	if (storage !== 'postgres' && database !== undefined) {
-		refuse([], `The setting \`database\` contradicts --storage ${storage}. Remove one of them.`);
+	const storage = given.storage ?? (databases === undefined ? embedded : 'postgres');
+	if (storage !== 'postgres' && databases !== undefined) {
+		refuse([], `The setting \`databases\` contradicts --storage ${storage}. Remove one of them.`);
 	}
 	if (app.name.endsWith('-'))
 		refuse([], `Kubernetes does not take the name '${app.name}'. Remove the last -.`);

@@ -106,7 +106,7 @@ test('production installs the server, and neither the command line nor the simul
 test('a project on PostgreSQL names its server and says how to start one', () => {
 	const files = projectFiles('a', { hasVendor: true, database: 'postgres' });
 	const config = files.get('flotilla.config.ts') ?? '';
-	assert.match(config, /^\tport: 8080,\n\t\/\/ .*\n\tdatabase: 'postgres:\/\/[^']+',$/m);
+	assert.match(config, /^\tport: 8080,\n\t\/\/ .*\n\tdatabases: 'postgres:\/\/[^']+',$/m);
 	const page = files.get('README.md') ?? '';
 	assert.match(page, /docker run .* postgres:\d+/);
 	assert.doesNotMatch(page, /The data is in/);

@@ -7,7 +7,7 @@ export type DatabaseKind = 'sqlite' | 'postgres';
 
 const PORT_SETTING = '\tport: 8080,\n';
 const SERVER = `	// A server for development. The variable FLOTILLA_DATABASE overrides it, and may have a password.
-	database: 'postgres://postgres@127.0.0.1:5432/postgres',
+	databases: 'postgres://postgres@127.0.0.1:5432/postgres',
 `;
 const ABOUT_FOLDER = /^The data is in `.*\n\n/m;
 const ABOUT_SERVER = `

@@ -159,7 +159,7 @@ test('whatever keeps an app from starting is one line and exit code 1, and nothi
 test('the file may set every option of PostgreSQL', async () => {
 	const config = `
 		import { postgres } from '@flotilla/postgres';
-		export default { database: postgres({ url: 'postgres://127.0.0.1:9/x', prefix: 'own_' }) };`;
+		export default { databases: postgres({ url: 'postgres://127.0.0.1:9/x', prefix: 'own_' }) };`;
 	await inFolder({ 'app.ts': GREETER, 'flotilla.config.ts': config }, async (directory) => {
 		// No server listens there. The message contains the name with the prefix.
 		refused(

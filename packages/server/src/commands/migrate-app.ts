@@ -9,7 +9,7 @@ import { runLimitsOf } from '../config/limits.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { openProject } from '../project/open-project.ts';
 import { appDirOf } from '../serve/data-directory.ts';
-import { databaseOf } from '../serve/database.ts';
+import { databasesOf } from '../serve/database.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { quantity } from '../terminal/quantity.ts';
 import { table } from '../terminal/table.ts';
@@ -27,7 +27,7 @@ export async function migrate(
 	{ check = false, json }: MigrateOptions,
 ): Promise<number> {
 	const { settings, app } = await openProject(path, flags);
-	const databases = await databaseOf(app, settings);
+	const databases = await databasesOf(app, settings);
 	if (databases !== undefined && !('open' in databases)) {
 		throw new UsageError(
 			'Replicated databases migrate when the first member of a new version starts. Nothing was changed.',

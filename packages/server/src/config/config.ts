@@ -37,8 +37,8 @@ export interface Config {
 	/** The data directory of the whole app, if several processes on this machine run parts of it. It holds the SQLite databases. `flotilla up` sets it. */
 	readonly appDir?: string | undefined;
 	/** A PostgreSQL server to use instead of embedded SQLite. Needs `@flotilla/postgres`; with a URL, the databases are named `APP_SERVICE`. Do not pass a password by flag, where other users can read it. Variable: `FLOTILLA_DATABASE`. */
-	readonly database?: string | NonNullable<RunOptions['databases']> | undefined;
-	/** The name of this process in a group that replicates its databases. Excludes `database`. Variable: `FLOTILLA_MEMBER`. */
+	readonly databases?: string | NonNullable<RunOptions['databases']> | undefined;
+	/** The name of this process in a group that replicates its databases. Excludes `databases`. Variable: `FLOTILLA_MEMBER`. */
 	readonly member?: string | undefined;
 	/** The 3, 5 or 7 members of that group. Their ports serve only members. Variable: `FLOTILLA_MEMBERS`. */
 	readonly members?: string | undefined;
@@ -122,7 +122,7 @@ export interface TlsConfig {
 export interface TransportConfig {
 	/** Where other processes reach the services of this one. Default: a free port of 127.0.0.1. Variable: `FLOTILLA_LISTEN`. */
 	readonly listen?: string | Address | undefined;
-	/** A JSON file with the instances of each service. It is watched, and looks like `{ "orders": [{ "host": "10.0.0.4", "port": 7400 }] }`. Default: processes find each other through the server of `database`. Variable: `FLOTILLA_REGISTRY`. */
+	/** A JSON file with the instances of each service. It is watched, and looks like `{ "orders": [{ "host": "10.0.0.4", "port": 7400 }] }`. Default: processes find each other through the server of `databases`. Variable: `FLOTILLA_REGISTRY`. */
 	readonly registry?: string | Registry | undefined;
 	/** The secret that all processes share. Across machines, it or `transport.tls` is required. Variable: `FLOTILLA_FLEET_TOKEN`. */
 	readonly token?: string | undefined;

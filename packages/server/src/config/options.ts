@@ -83,10 +83,15 @@ const storage: Options = {
 		description:
 			'The data directory of the whole app, if several processes on this machine run parts of it. It holds the SQLite databases. `flotilla up` sets it.',
 	},
-	database: {
+	databases: {
 		type: either(
 			string('a postgres:// URL', (text) => /^postgres(?:ql)?:\/\//.test(text)),
-			instance("NonNullable<RunOptions['databases']>", 'postgres({ url })', 'open', 'members'),
+			instance(
+				"NonNullable<RunOptions['databases']>",
+				'postgres({ url }) or replicated(...)',
+				'open',
+				'members',
+			),
 		),
 		description:
 			'A PostgreSQL server to use instead of embedded SQLite. Needs [`@flotilla/postgres`](../how-to/use-postgresql.md); with a URL, the databases are named `APP_SERVICE`. Do not pass a password by flag, where other users can read it.',
@@ -96,7 +101,7 @@ const storage: Options = {
 	member: {
 		type: string('a name'),
 		description:
-			'The name of this process in a group that [replicates its databases](../how-to/replicate-databases.md). Excludes `database`.',
+			'The name of this process in a group that [replicates its databases](../how-to/replicate-databases.md). Excludes `databases`.',
 		variable: 'FLOTILLA_MEMBER',
 		flag: '--member <NAME>',
 	},
@@ -298,7 +303,7 @@ const transport: Options = {
 	registry: {
 		type: either(path('the path of a file'), instance('Registry', 'dns({ ... })', 'instancesOf')),
 		description:
-			'A JSON file with the instances of each service. It is watched, and looks like `{ "orders": [{ "host": "10.0.0.4", "port": 7400 }] }`. Default: processes find each other through the server of `database`.',
+			'A JSON file with the instances of each service. It is watched, and looks like `{ "orders": [{ "host": "10.0.0.4", "port": 7400 }] }`. Default: processes find each other through the server of `databases`.',
 		variable: 'FLOTILLA_REGISTRY',
 		flag: '--registry <FILE>',
 	},

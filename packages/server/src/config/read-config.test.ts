@@ -36,7 +36,7 @@ function configFile(text: string): Disposable & { readonly file: string; readonl
 
 test('every option of run() and gateway() is a key of the configuration, with the same type', () => {
 	// Compiles only if that holds. `host` of run() is the simulator's; serve() binds the listener itself.
-	type Wanted = Omit<RunOptions, 'host' | 'limits' | 'transport' | 'databases'> &
+	type Wanted = Omit<RunOptions, 'host' | 'limits' | 'transport'> &
 		Omit<GatewayOptions, 'listener' | 'limits' | 'tls'>;
 	const keys = (key: keyof Wanted): keyof Config => key;
 	const values = (options: Wanted): Config => options;
@@ -128,7 +128,7 @@ test('an unknown key is rejected at any depth, with a suggestion', async () => {
 		[{ prot: 1 }, 'prot', 'port'],
 		[{ prot: undefined }, 'prot', 'port'],
 		[{ data: 'x' }, 'data', 'dataDir'],
-		[{ databases: 'x' }, 'databases', 'database'],
+		[{ database: 'x' }, 'database', 'databases'],
 		[{ fleetToken: 'x' }, 'fleetToken', 'transport.token'],
 		[{ bodyBytes: 1 }, 'bodyBytes', 'limits.bodyBytes'],
 		[{ limits: { bodyByte: 1 } }, 'limits.bodyByte', 'limits.bodyBytes'],
@@ -198,7 +198,7 @@ test('one error names every problem with its key, its source and the valid value
 	const message = await problemsOf(
 		{
 			cors: { origins: ['https://a.example/path'] },
-			database: 'postgres://db',
+			databases: 'postgres://db',
 			processes: { a: { instances: 0, busy: 60 }, b: { instances: [1, 101] } },
 		},
 		{
@@ -221,7 +221,7 @@ test('one error names every problem with its key, its source and the valid value
 		"'port' from --port: expected an integer from 0 to 65535.",
 		"'trustedProxies.1' from --trusted-proxies: expected an address or a subnet",
 		"The flag 'prot' is unknown",
-		"either 'members' or 'database'",
+		"either 'members' or 'databases'",
 	]) {
 		assert.ok(message.includes(part), `${part} is missing in: ${message}`);
 	}

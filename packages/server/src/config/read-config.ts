@@ -62,7 +62,7 @@ export function configFileOf({ file, environment, flags = {} }: ConfigSources): 
 	return typeof named === 'string' ? resolve(named) : fileURLToPath(named);
 }
 
-function conflictsOf({ database, member, members, protocol }: Settings): readonly string[] {
-	if (database === undefined || (member ?? members ?? protocol) === undefined) return [];
-	return ["Members store the data themselves. Set either 'members' or 'database'."];
+function conflictsOf({ databases, member, members, protocol }: Settings): readonly string[] {
+	if (databases === undefined || (member ?? members ?? protocol) === undefined) return [];
+	return ["Members store the data themselves. Set either 'members' or 'databases'."];
 }

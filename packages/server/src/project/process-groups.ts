@@ -27,7 +27,7 @@ export type Storage = 'sqlite' | 'postgres' | 'replicated';
 export type Refuse = (path: readonly string[], problem: string) => never;
 
 export const WAYS_OUT =
-	'Set `database` to a PostgreSQL server, or run the whole app on replicated databases.';
+	'Set `databases` to a PostgreSQL server, or run the whole app on replicated databases.';
 
 /** Fills in the defaults of a valid entry. */
 export function groupOf(app: App, name: string, config: ProcessConfig): ProcessGroup {

@@ -4,25 +4,25 @@ import type { RunOptions } from 'flotilla/run';
 import type { Settings } from '../config/config.ts';
 
 /** Creates the configured database engine, and imports only its code. Connects to nothing. */
-export async function databaseOf(
+export async function databasesOf(
 	{ name }: App,
-	{ database, member = '', members = '', protocol, projectDir }: Settings,
+	{ databases, member = '', members = '', protocol, projectDir }: Settings,
 ): Promise<RunOptions['databases']> {
 	if (member || members || protocol) {
 		const { replicated } = await import('flotilla/replication');
 		return replicated({ member, members, protocol });
 	}
-	if (typeof database !== 'string') return database;
+	if (typeof databases !== 'string') return databases;
 	try {
 		const { postgres } = await import('@flotilla/postgres');
-		return postgres({ url: database, prefix: `${name.replaceAll('-', '_')}_` });
+		return postgres({ url: databases, prefix: `${name.replaceAll('-', '_')}_` });
 	} catch (cause) {
 		if ((cause as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw cause;
 		// `flotilla new` puts the package there, because no registry has it yet.
 		const [tarball] = globSync('vendor/flotilla-postgres-*.tgz', { cwd: projectDir });
 		const source = tarball === undefined ? '@flotilla/postgres' : `./${tarball}`;
 		const message =
-			"The setting 'database' wants the package @flotilla/postgres, which is not installed. " +
+			"The setting 'databases' wants the package @flotilla/postgres, which is not installed. " +
 			`Run \`npm install ${source}\`.`;
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message, { cause });
 	}

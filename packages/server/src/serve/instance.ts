@@ -7,7 +7,7 @@ import type { Settings } from '../config/config.ts';
 import { gatewayLimitsOf, runLimitsOf } from '../config/limits.ts';
 import { lockPath, readLock, requireLocked } from '../project/lock-file.ts';
 import { directoriesOf } from './data-directory.ts';
-import { databaseOf } from './database.ts';
+import { databasesOf } from './database.ts';
 import { defined } from './defined.ts';
 import { followConfiguration } from './follow-configuration.ts';
 import { gatewayRulesOf } from './gateway-rules.ts';
@@ -38,7 +38,7 @@ export interface Server extends AsyncDisposable {
 export async function startInstance(launch: Launch): Promise<Server> {
 	const { app, settings } = launch;
 	requireLocked(app, settings.projectDir);
-	const database = await databaseOf(app, settings);
+	const databases = await databasesOf(app, settings);
 	await using opened = new AsyncDisposableStack();
 	const listener = hasGateway(settings) ? opened.use(await bind(settings)) : undefined;
 	const directories = directoriesOf(app, settings);
@@ -46,7 +46,7 @@ export async function startInstance(launch: Launch): Promise<Server> {
 	const telemetry = await telemetryOf(settings, dataDir);
 	const options = {
 		...directories,
-		...defined({ databases: database, telemetry: telemetry?.feature }),
+		...defined({ databases, telemetry: telemetry?.feature }),
 	};
 	const fleet = opened.use(await runServices(launch, options));
 	const gateway = listener && opened.use(await openGateway(settings, fleet, listener));

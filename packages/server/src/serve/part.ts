@@ -8,12 +8,18 @@ export function hasGateway({ serve }: Settings): boolean {
 	return serve === undefined || serve.length === 0;
 }
 
+/** Whether this process is a member of a group that replicates its databases. */
+export function isReplicated({ member, members, databases }: Settings): boolean {
+	return (
+		(member ?? members) !== undefined || (typeof databases === 'object' && 'members' in databases)
+	);
+}
+
 /** Returns `undefined` for a process that runs the whole app alone. */
 export function transportOf(settings: Settings): TransportOptions | undefined {
-	const { serve, member, mesh, database, transport = {} } = settings;
+	const { serve, mesh, transport = {} } = settings;
 	const { listen = '127.0.0.1:0', registry, ...others } = transport;
-	const isMember = member !== undefined || (typeof database === 'object' && 'members' in database);
-	if (!isMember && (registry ?? serve ?? mesh?.url) === undefined) return undefined;
+	if (!isReplicated(settings) && (registry ?? serve ?? mesh?.url) === undefined) return undefined;
 	return {
 		...defined(others),
 		...defined({

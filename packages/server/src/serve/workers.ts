@@ -11,7 +11,7 @@ import { appDirOf } from './data-directory.ts';
 import { defined } from './defined.ts';
 import { closingWith, type Server } from './instance.ts';
 import type { Launch } from './launch.ts';
-import { hasGateway } from './part.ts';
+import { hasGateway, isReplicated } from './part.ts';
 
 /** Whether the kernel spreads the connections of one port over its listeners. */
 export const CAN_SHARE_PORTS: boolean = process.platform === 'linux';
@@ -24,19 +24,18 @@ export interface WorkerRequest {
 
 /** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: this configuration cannot run in several threads. */
 export function checkWorkers({ app, settings, config }: Launch): void {
-	const { cpus, serve, member, mesh, database, reusePort, transport } = settings;
+	const { cpus, serve, mesh, databases, reusePort, transport } = settings;
 	const reject = (problem: string): never => {
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', `'cpus' is ${cpus}. ${problem}`);
 	};
 	if (hasGateway(settings) && !CAN_SHARE_PORTS)
 		reject('Only Linux lets several gateways share a port. Set it to 1.');
 	if (reusePort === false) reject("The threads share a port. Remove 'reusePort'.");
-	if (member !== undefined || (typeof database === 'object' && 'members' in database))
-		reject('A member has one copy of the data. Set it to 1.');
+	if (isReplicated(settings)) reject('A member has one copy of the data. Set it to 1.');
 	if (mesh?.url !== undefined) reject('A join token admits one instance to a mesh. Set it to 1.');
 	if (transport?.instance !== undefined)
 		reject("Each thread needs its own name. Remove 'transport.instance'.");
-	if (database === undefined) {
+	if (databases === undefined) {
 		const group = groupOf(app, app.name, { cpus, ...(serve && { serve }) });
 		checkSqlite(group, (_, problem) => reject(problem));
 	}

@@ -5,6 +5,7 @@ import { nodeHost } from 'flotilla/engine';
 import { checkData, checkOptions, type RunOptions, staticRegistry } from 'flotilla/run';
 import type { Settings } from '../config/config.ts';
 import { isOwn } from '../project/ownership.ts';
+import { isReplicated } from '../serve/part.ts';
 import { adviseOn } from '../serve/port-in-use.ts';
 
 /**
@@ -18,6 +19,11 @@ export async function admitFleet(app: App, settings: Settings, directory: string
 	if (settings.mesh?.url !== undefined) {
 		const message =
 			'`flotilla up` cannot join a mesh, because each process needs its own join token. Start each with `flotilla run --serve`, or remove the setting `mesh.url` (FLOTILLA_MESH).';
+		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+	}
+	if (isReplicated(settings)) {
+		const message =
+			'`flotilla up` cannot run replicated databases. Start each member with `flotilla run --member`.';
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
 	const { network, disk } = nodeHost();

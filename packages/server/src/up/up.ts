@@ -9,7 +9,7 @@ import { exitCodes } from '../exit-codes.ts';
 import { openProject } from '../project/open-project.ts';
 import { serveOf } from '../project/process-groups.ts';
 import { appDirOf } from '../serve/data-directory.ts';
-import { databaseOf } from '../serve/database.ts';
+import { databasesOf } from '../serve/database.ts';
 import { runId, telemetryFolder } from '../serve/telemetry.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
@@ -57,18 +57,18 @@ export interface FleetPlace {
 export async function up({ path, flags, instances, json, tools }: UpRequest): Promise<number> {
 	const opened = await openProject(path, flags);
 	const { project, settings, app } = opened;
-	const plan = planOf(opened, instances, settings.database !== undefined);
+	const plan = planOf(opened, instances, settings.databases !== undefined);
 	const root = join(project.directory, '.flotilla');
 	const appDir = appDirOf(app, settings);
 	// Refuses a malformed URL, and connects to nothing.
-	const databases = await databaseOf(app, settings);
+	const databases = await databasesOf(app, settings);
 	await admitFleet(app, settings, settings.dataDir ?? root);
 	await admitData(app, appDir, databases);
 	using interruption = new Interruption();
 	// On a database server, processes that others start can join. A configured registry then lists only the services
 	// of other programs, if there are any.
 	const hasRegistry =
-		settings.database !== undefined &&
+		settings.databases !== undefined &&
 		(settings.transport?.registry === undefined || app.external.length > 0);
 	using registry = hasRegistry
 		? undefined

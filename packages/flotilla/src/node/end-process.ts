@@ -4,18 +4,25 @@ import { constants } from 'node:os';
 export interface Flushable {
 	/** Resolves when all data is written, or after a timeout. */
 	flush(): Promise<void>;
+	/** Writes the rest when the process exits by another way than `endProcess`. */
+	flushSync(): void;
 }
 
 const unwritten = new Set<Flushable>();
 
 /** Makes `endProcess` wait for the holder, within limits. */
 export function holdEnd(holder: Flushable): void {
+	if (unwritten.size === 0) process.prependListener('exit', flushAtExit);
 	unwritten.add(holder);
+}
+
+function flushAtExit(): void {
+	for (const holder of unwritten) holder.flushSync();
 }
 
 /** Releases the holder after it has written everything. Idempotent. */
 export function releaseEnd(holder: Flushable): void {
-	unwritten.delete(holder);
+	if (unwritten.delete(holder) && unwritten.size === 0) process.off('exit', flushAtExit);
 }
 
 /**

@@ -105,6 +105,15 @@ test('no field makes it throw', async () => {
 	for (const line of lines) assert.equal(JSON.parse(line).message, 'Order placed');
 });
 
+test('the field `err` shows an error with its causes', async () => {
+	const err = Object.assign(new RangeError('too far', { cause: new Error('no fuel') }), {
+		code: 7,
+	});
+	const [line = ''] = await written((logs) => logs.write({ ...record, fields: { err } }));
+	const expected = { type: 'RangeError', message: 'too far: no fuel', stack: err.stack, code: 7 };
+	assert.deepEqual(JSON.parse(line).err, expected);
+});
+
 test('a record that is too long keeps its beginning and the short fields', async () => {
 	const huge = {
 		...record,

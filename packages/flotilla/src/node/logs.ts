@@ -1,7 +1,8 @@
 import { isatty } from 'node:tty';
-import { type DestinationStream, destination, type Logger, pino } from 'pino';
+import sonicBoom, { type SonicBoom } from 'sonic-boom';
 import type { LogLevel, LogRecord, LogSink } from '../host/logs.ts';
 import { holdEnd, releaseEnd } from './end-process.ts';
+import { jsonLine } from './json-line.ts';
 import { nodeLimits } from './limits.ts';
 import { readableLine } from './log-line.ts';
 import { shortenRecord } from './shorten-record.ts';
@@ -22,20 +23,20 @@ export interface NodeLogsOptions {
 }
 
 /**
- * One JSON object a line, written by pino: `level`, `time` (RFC 3339), `message`, then the fields. On a
+ * One JSON object a line: `level`, `time` (RFC 3339), `message`, then the fields. On a
  * terminal, the same in readable lines.
  * Writing happens beside the event loop, and the rest at the exit of the process.
  */
 export class NodeLogs implements LogSink {
 	readonly #rank: number;
-	readonly #pino: Logger;
-	readonly #destination: ReturnType<typeof destination>;
+	readonly #destination: SonicBoom;
 	/** Whether the log goes to a terminal, where people read it. */
 	readonly #isTerminal: boolean;
-	#record: LogRecord | undefined;
 	#unwrittenBytes = 0;
 	#dropped = 0;
 	#broken = false;
+	/** Whether the reader has closed its pipe, which is final. */
+	#isPipeClosed = false;
 	/** Whether a flush timed out and nothing has been written since. */
 	#stalled = false;
 	readonly #flushes = new Set<() => void>();
@@ -43,32 +44,24 @@ export class NodeLogs implements LogSink {
 	constructor({ fileDescriptor = 2, level = 'info' }: NodeLogsOptions = {}) {
 		this.#rank = rank[level];
 		this.#isTerminal = isatty(fileDescriptor);
-		this.#destination = destination({ dest: fileDescriptor, sync: false });
+		this.#destination = new sonicBoom.SonicBoom({ fd: fileDescriptor, sync: false });
 		this.#destination.on('write', (bytes: number) => this.#onWritten(bytes));
-		this.#destination.on('error', () => this.#onBroken());
-		const stream: DestinationStream = { write: (line) => this.#send(line) };
-		const options = {
-			level,
-			base: null,
-			messageKey: 'message',
-			timestamp: () => `,"time":"${timestamp(this.#record?.timeMs)}"`,
-			formatters: { level: (label: string) => ({ level: label }) },
-		};
-		this.#pino = pino(options, stream);
+		this.#destination.on('error', (error: NodeJS.ErrnoException) => this.#onBroken(error));
 	}
 
 	write(record: LogRecord): void {
-		if (rank[record.level] < this.#rank) return;
-		this.#record = record;
+		if (rank[record.level] < this.#rank || this.#isPipeClosed) return;
 		try {
-			// Passed as a field, the message comes before the others, where people look for it.
-			this.#pino[record.level]({ message: record.message, ...renamed(record.fields) });
+			this.#send({ ...record, fields: renamed(record.fields) });
 		} catch {
 			// Reading a field threw an error. Log the message without the fields.
-			this.#record = { ...record, fields: {} };
-			this.#pino[record.level]({ message: record.message, fields_unreadable: true });
+			this.#send({ ...record, fields: { fields_unreadable: true } });
 		}
-		this.#record = undefined;
+	}
+
+	/** Blocks until the rest is written. For the exit of the process, when the event loop has ended. */
+	flushSync(): void {
+		this.#destination.flushSync();
 	}
 
 	flush(): Promise<void> {
@@ -89,28 +82,23 @@ export class NodeLogs implements LogSink {
 		});
 	}
 
-	#send(line: string): void {
+	#send(record: LogRecord): void {
+		const { level, message, fields } = record;
+		const time = timestamp(record.timeMs);
+		const line = jsonLine({ level, time, message }, fields);
 		// JSON escapes the other control characters. These could steer a terminal that shows the log.
 		let text = line.replaceAll(/[\u007f-\u009f]/g, escaped);
 		let bytes = Buffer.byteLength(text);
-		if (bytes > nodeLimits.logLineBytes && this.#record !== undefined) {
-			const record = { ...this.#record, fields: renamed(this.#record.fields) };
-			text = shortenRecord(record, timestamp(record.timeMs), bytes);
-		}
+		if (bytes > nodeLimits.logLineBytes) text = shortenRecord(record, time, bytes);
 		if (this.#isTerminal) text = `${readableLine(JSON.parse(text))}\n`;
 		bytes = Buffer.byteLength(text);
 		if (this.#unwrittenBytes + bytes > nodeLimits.logBufferBytes) {
 			this.#dropped += 1;
 			return;
 		}
-		try {
-			this.#destination.write(text);
-			this.#unwrittenBytes += bytes;
-			if (!this.#broken) holdEnd(this);
-		} catch {
-			// pino has closed the destination, because the process is about to exit.
-			this.#dropped += 1;
-		}
+		this.#destination.write(text);
+		this.#unwrittenBytes += bytes;
+		if (!this.#broken) holdEnd(this);
 	}
 
 	#onWritten(bytes: number): void {
@@ -136,7 +124,8 @@ export class NodeLogs implements LogSink {
 		});
 	}
 
-	#onBroken(): void {
+	#onBroken({ code }: NodeJS.ErrnoException): void {
+		this.#isPipeClosed = code === 'EPIPE';
 		this.#broken = true;
 		releaseEnd(this);
 		this.#endFlushes();

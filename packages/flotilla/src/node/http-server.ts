@@ -1,8 +1,8 @@
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Address } from '../host/network.ts';
+import { bind } from './bind.ts';
 import { nodeLimits } from './limits.ts';
-import { bind } from './listener.ts';
 
 /** A request of an operator. */
 export interface HttpRequest {

@@ -1,10 +1,8 @@
-import { once } from 'node:events';
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from 'node:tls';
-import type { ErrorCode } from '../errors/error-table.ts';
-import { FlotillaError } from '../errors/flotilla-error.ts';
 import { hostLimits } from '../host/limits.ts';
-import type { Address, ByteStream, Listener, ListenOptions } from '../host/network.ts';
+import type { ByteStream, Listener, ListenOptions } from '../host/network.ts';
+import { bind } from './bind.ts';
 import { SocketStream } from './byte-stream.ts';
 import { peerIdentity } from './peer-identity.ts';
 import { remoteAddress } from './remote-address.ts';
@@ -73,24 +71,6 @@ function boundHandshakes(server: TlsServer): TlsServer {
 	});
 	server.on('secureConnection', (socket) => begun.delete(nameOf(socket)));
 	return server.on('tlsClientError', (_, socket) => socket.destroy());
-}
-
-/** @throws {FlotillaError} `FLOTILLA_ADDRESS_IN_USE` or `FLOTILLA_ADDRESS_UNAVAILABLE` */
-export async function bind(server: Server, { host, port }: Address): Promise<void> {
-	const listening = once(server.listen({ host, port, exclusive: true }), 'listening');
-	await listening.catch((error) => Promise.reject(bindError(error, { host, port })));
-	// For example too many open files. This costs one connection, but must not end the process.
-	server.on('error', ignore);
-}
-
-/** Converts the error of a server that could not bind its address. */
-export function bindError(error: NodeJS.ErrnoException, { host, port }: Address): FlotillaError {
-	const code: ErrorCode =
-		error.code === 'EADDRINUSE' ? 'FLOTILLA_ADDRESS_IN_USE' : 'FLOTILLA_ADDRESS_UNAVAILABLE';
-	return new FlotillaError(code, `Could not listen on ${host}:${port}: ${error.message}.`, {
-		details: { host, port },
-		cause: error,
-	});
 }
 
 function ignore(): void {}

@@ -1,15 +1,15 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import type { EmbeddedDatabases } from '../database/sqlite/sqlite-database.ts';
 import type { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { LogLevel } from '../host/logs.ts';
+import type { Network } from '../host/network.ts';
 import { NodeClock } from './clock.ts';
-import { connect } from './connect.ts';
 import { NodeCryptography } from './cryptography.ts';
-import { NodeDatabases } from './databases.ts';
+import type { NodeDatabases } from './databases.ts';
 import { NodeDisk } from './disk.ts';
 import { endProcess } from './end-process.ts';
-import { listen } from './listener.ts';
 import { NodeLogs } from './logs.ts';
 import { nodeRandom } from './random.ts';
 
@@ -40,13 +40,36 @@ export function nodeHost(options: NodeHostOptions = {}): Host {
 		clock,
 		random,
 		crypto: new NodeCryptography(),
-		network: { listen, connect },
+		network: networkOnDemand(),
 		disk: new NodeDisk(diskFailed),
-		databases: new NodeDatabases(clock, random, diskFailed),
+		databases: sqliteOnDemand(clock, random, diskFailed),
 		logs,
 		end,
 		environment: process.env,
 		...userDirectory(),
+	};
+}
+
+/** Loads TCP and TLS with the first listener or connection. A process that runs alone has none. */
+function networkOnDemand(): Network {
+	let loading: Promise<Network> | undefined;
+	const load = () => {
+		loading ??= import('./network.ts').then(({ nodeNetwork }) => nodeNetwork);
+		return loading;
+	};
+	return {
+		listen: async (options, accept) => (await load()).listen(options, accept),
+		connect: async (options) => (await load()).connect(options),
+	};
+}
+
+/** Loads SQLite with the first embedded database. Apps without a database, or on a database server, have none. */
+function sqliteOnDemand(...parts: ConstructorParameters<typeof NodeDatabases>): EmbeddedDatabases {
+	const load = async () => new (await import('./databases.ts')).NodeDatabases(...parts);
+	return {
+		check: async (name, options) => (await load()).check(name, options),
+		open: async (name, options) => (await load()).open(name, options),
+		openFile: async (name, options) => (await load()).openFile(name, options),
 	};
 }
 

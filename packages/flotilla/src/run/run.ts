@@ -13,9 +13,7 @@ import { Telemetry } from '../telemetry/telemetry.ts';
 import { checkPolicies } from '../transport/discovery/policy.ts';
 import { planOf } from './features.ts';
 import type { Fleet } from './fleet.ts';
-import { withToken } from './fleet-token.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
-import { checkRegistry, openRegistry } from './open-registry.ts';
 import { resolveLimits } from './resolve-limits.ts';
 import { checkOptionNames, type RunOptions } from './run-options.ts';
 import { RunningFleet } from './running-fleet.ts';
@@ -41,12 +39,12 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 }
 
 async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> {
-	const { services, settings, rerunShare, limits } = await checked(app, options, host);
+	const { services, settings, rerunShare, limits, networking } = await checked(app, options, host);
 	const { policies = {}, middleware } = options;
 	const [group, engine] = isDatabaseGroup(options.databases)
 		? [options.databases]
 		: [undefined, options.databases];
-	const transport = await withToken(
+	const transport = await networking?.withToken(
 		group ? group.transportOf(options.transport) : options.transport,
 		host,
 		app.name,
@@ -82,7 +80,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		});
 		close = () => closeDatabases(databases, { directory, member });
 		const isMixed = !isEmbedded && app.external.length > 0;
-		const registry = await openRegistry(member ? undefined : transport, isMixed, {
+		const registry = await networking?.openRegistry(member ? undefined : transport, isMixed, {
 			databases: server,
 			directory,
 			host,
@@ -106,6 +104,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			services,
 			settings,
 			transport,
+			networking,
 			registry,
 			member,
 			policies,
@@ -163,8 +162,10 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	const limits = resolveLimits(options.limits);
 	const services = servedServices(app, options);
 	if (options.transport === undefined) checkNeeds(app.name, services);
-	if (!isDatabaseGroup(options.databases))
-		checkRegistry(options.transport, options.databases === undefined);
+	const isGroup = isDatabaseGroup(options.databases);
+	const networking =
+		isGroup || options.transport !== undefined ? await import('./networking.ts') : undefined;
+	if (!isGroup) networking?.checkRegistry(options.transport, options.databases === undefined);
 	if (options.middleware !== undefined && typeof options.middleware !== 'function') {
 		throw new FlotillaError(
 			'FLOTILLA_CONFIGURATION',
@@ -176,7 +177,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	const names = contractsOf(app).map(({ name }) => name);
 	checkPolicies(options.policies ?? {}, names);
 	const settings = await readSettings(app, services, options.settings, host);
-	return { services, settings, rerunShare, limits };
+	return { services, settings, rerunShare, limits, networking };
 }
 
 function observersOf({ host, telemetry }: RunOptions): readonly FeatureFactory[] {

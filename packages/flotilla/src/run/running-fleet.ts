@@ -1,10 +1,7 @@
 import type { AdminPage, AdminRequest } from '../admin/request.ts';
 import type { AdminServer } from '../admin/server.ts';
 import { CallPipeline } from '../call/call-pipeline.ts';
-import { callHandler } from '../call/call-request.ts';
-import { CallServer } from '../call/call-server.ts';
 import { createClient } from '../call/client.ts';
-import { remoteHandler } from '../call/remote-call.ts';
 import { Seen } from '../context/consistency.ts';
 import type { Client } from '../contract/client.ts';
 import type { Operation } from '../contract/compile-operations.ts';
@@ -21,20 +18,20 @@ import { type App, addressesServed, contractsOf, contractsServed } from '../serv
 import type { GroupMember } from '../service/database-group.ts';
 import type { FeatureFactory, FeatureInstance } from '../service/feature.ts';
 import { missingTransactionMembers } from '../service/feature-members.ts';
-import { loggerOf, startService } from '../service/running-service.ts';
+import { startService } from '../service/running-service.ts';
 import type { Service } from '../service/service.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { DatabaseRegistry } from '../transport/discovery/database-registry.ts';
 import { Peers, type TransportOptions } from '../transport/discovery/peers.ts';
 import type { Policy } from '../transport/discovery/policy.ts';
 import { checkingPeer, type PeerHandler } from '../transport/handlers.ts';
-import type { IncomingRequest } from '../transport/incoming-request.ts';
 import { Quarantine } from '../work/quarantine.ts';
 import { UnitOfWork } from '../work/unit-of-work.ts';
 import type { DataFolder } from './data-folder.ts';
 import { createFeatures } from './features.ts';
 import type { CallOrigin, Fleet, Health } from './fleet.ts';
 import { HealthCheck } from './health.ts';
+import type * as Networking from './networking.ts';
 import { closeDatabases } from './open-databases.ts';
 import { OperationsPort, type OperationsPortParts } from './operations-port.ts';
 
@@ -45,6 +42,8 @@ interface RunningFleetParts {
 	/** The settings of services, by name of the service. */
 	readonly settings: ReadonlyMap<string, unknown>;
 	readonly transport: TransportOptions | undefined;
+	/** Present with a `transport`. */
+	readonly networking: typeof Networking | undefined;
 	readonly broker: Broker | undefined;
 	readonly adminToken: string | undefined;
 	readonly isSimulated: boolean;
@@ -108,13 +107,15 @@ export class RunningFleet implements Fleet {
 		this.#calls = new CallPipeline({ host, telemetry, limits, mesh: transport?.mesh });
 		this.#registry = parts.registry;
 		this.#member = parts.member;
+		const { networking } = parts;
 		const registry = eitherRegistry(transport?.registry, parts.registry ?? parts.member?.roster);
 		this.#peers = new Peers({
 			host,
 			telemetry,
 			policies,
 			limits,
-			transport: registry && { ...transport, registry },
+			transport: registry &&
+				networking && { ...transport, registry, connections: networking.connections },
 			instance: transport?.instance ?? directory.instance,
 			serves: addressesServed(services),
 		});
@@ -127,7 +128,7 @@ export class RunningFleet implements Fleet {
 			directory: directory.path,
 			limits,
 		});
-		this.#serveCalls();
+		networking?.connectCalls(this.#calls, this.#peers, parts);
 		this.#quarantine = new Quarantine(host.clock);
 		const units = new Map(services.flatMap((service) => this.#unitOf(service)));
 		const calls = this.#calls;
@@ -248,20 +249,6 @@ export class RunningFleet implements Fleet {
 
 	[Symbol.asyncDispose](): Promise<void> {
 		return this.close();
-	}
-
-	/** Answers calls of other instances, and sends them the calls of services that do not run here. */
-	#serveCalls(): void {
-		const server = new CallServer(this.#calls);
-		const call = (body: Uint8Array, request: IncomingRequest): void => server.call(body, request);
-		this.#peers.handleRequests(callHandler, checkingPeer(call));
-		const { instances } = this.#peers;
-		if (instances === undefined) return;
-		this.#calls.callElsewhere((operation) => ({
-			operation,
-			run: remoteHandler(this.host, instances, operation),
-			logger: loggerOf(this.telemetry, operation.service),
-		}));
 	}
 
 	/** Serves the admin operations that other processes forward. Returns the function that loads the operator API. */

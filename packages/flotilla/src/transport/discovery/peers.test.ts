@@ -13,6 +13,7 @@ import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
 import { frameKind, textOf } from '../frame.ts';
 import { listenRaw, type RawListener, type RawPeer, rawToken } from '../testing-raw-peer.ts';
+import { connections } from './connections.ts';
 import { Peers } from './peers.ts';
 
 /** A process that calls others, with a manual clock, and raw connections in place of the others. */
@@ -38,7 +39,7 @@ function peersOf(
 	const host: Host = { ...nodeHost(), clock, logs };
 	const telemetry = new Telemetry({ clock, logs });
 	const listen = { host: '127.0.0.1', port: 0 };
-	const transport = { registry, listen, token: rawToken };
+	const transport = { registry, listen, token: rawToken, connections };
 	const peers = new Peers({
 		host,
 		telemetry,

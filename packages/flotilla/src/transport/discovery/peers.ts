@@ -17,8 +17,9 @@ import {
 } from '../handlers.ts';
 import { IncomingRequest, type ResponseSink } from '../incoming-request.ts';
 import type { Mesh } from '../mesh.ts';
-import { TransportServer } from '../server.ts';
-import { Instances } from './instances.ts';
+import type { TransportServer } from '../server.ts';
+import type { Connections } from './connections.ts';
+import type { Instances } from './instances.ts';
 import type { Policy } from './policy.ts';
 
 /** How a process connects to the others of its fleet. */
@@ -61,7 +62,9 @@ export interface PeersParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	/** `undefined` when this process is alone. */
-	readonly transport: (TransportOptions & { readonly registry: Registry }) | undefined;
+	readonly transport:
+		| (TransportOptions & { readonly registry: Registry; readonly connections: Connections })
+		| undefined;
 	/** The name of this instance. */
 	readonly instance: string;
 	/** The services of this process, with their major versions: `orders@1`. */
@@ -91,7 +94,7 @@ export class Peers {
 		const { host, telemetry, transport, instance, serves, policies, limits } = parts;
 		if (transport === undefined) return;
 		const { registry, token, tls, mesh, zone } = transport;
-		this.instances = new Instances({
+		this.instances = transport.connections.outgoing({
 			host,
 			telemetry,
 			registry,
@@ -152,7 +155,7 @@ export class Peers {
 		const { host, telemetry, transport, instance, serves } = this.#parts;
 		if (transport?.listen === undefined) return;
 		const { listen, token, tls, mesh } = transport;
-		this.#server = await TransportServer.listen({
+		this.#server = await transport.connections.listen({
 			host,
 			listen,
 			token,

@@ -6,6 +6,7 @@ import {
 	allPages,
 	EventsAdmin,
 	JobsAdmin,
+	LeasesAdmin,
 	LocksAdmin,
 	ProcessesAdmin,
 	ReplicationAdmin,
@@ -58,25 +59,27 @@ export async function readWork(app: AdminConnection): Promise<Work> {
 	const events = adminClient(EventsAdmin, app);
 	const listJobs = adminClient(JobsAdmin, app).list;
 	const listSagas = adminClient(SagasAdmin, app).list;
-	const [processes, readers, parked, jobs, sagas, transactions, locks, groups] = await Promise.all([
-		lists.all('processes', (page) => adminClient(ProcessesAdmin, app).list({}, page)),
-		lists.all('subscribers', (page) => events.readers({}, page)),
-		lists.first('parked keys', (page) => events.parked({}, page)),
-		lists.first(
-			'jobs',
-			(page) => listJobs({ failing: true }, page),
-			(page) => listJobs({ failing: false }, page),
-		),
-		lists.first(
-			'sagas',
-			(page) => listSagas({ failing: true }, page),
-			(page) => listSagas({ failing: false, open: true }, page),
-			(page) => listSagas({ open: false }, page),
-		),
-		lists.first('transactions', (page) => adminClient(TransactionsAdmin, app).list({}, page)),
-		lists.first('locks', (page) => adminClient(LocksAdmin, app).list({}, page)),
-		lists.all('members', (page) => adminClient(ReplicationAdmin, app).status({}, page)),
-	]);
+	const [processes, readers, parked, jobs, sagas, transactions, locks, leases, groups] =
+		await Promise.all([
+			lists.all('processes', (page) => adminClient(ProcessesAdmin, app).list({}, page)),
+			lists.all('subscribers', (page) => events.readers({}, page)),
+			lists.first('parked keys', (page) => events.parked({}, page)),
+			lists.first(
+				'jobs',
+				(page) => listJobs({ failing: true }, page),
+				(page) => listJobs({ failing: false }, page),
+			),
+			lists.first(
+				'sagas',
+				(page) => listSagas({ failing: true }, page),
+				(page) => listSagas({ failing: false, open: true }, page),
+				(page) => listSagas({ open: false }, page),
+			),
+			lists.first('transactions', (page) => adminClient(TransactionsAdmin, app).list({}, page)),
+			lists.first('locks', (page) => adminClient(LocksAdmin, app).list({}, page)),
+			lists.first('leases', (page) => adminClient(LeasesAdmin, app).list({}, page)),
+			lists.all('members', (page) => adminClient(ReplicationAdmin, app).status({}, page)),
+		]);
 	return {
 		asked: processes.length,
 		unreachable: [...lists.unreachable],
@@ -86,7 +89,16 @@ export async function readWork(app: AdminConnection): Promise<Work> {
 		jobs: distinct(jobs).toSorted(byFailures),
 		sagas: distinct(sagas),
 		transactions,
-		locks,
+		locks: [
+			...locks,
+			...leases.map(({ service, name, instance, ttlMs }) => ({
+				service,
+				name,
+				kind: 'task',
+				holder: { instance, token: 0, ttlMs },
+				waiters: [],
+			})),
+		],
 		groups: [...groups],
 	};
 }

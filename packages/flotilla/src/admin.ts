@@ -38,6 +38,7 @@ export {
 	adminContract,
 } from './admin/contract.ts';
 export { type AdminEndpoint, type LocalPort, localEndpoints } from './admin/http-route.ts';
+export { type LeaseStatus, LeasesAdmin } from './admin/lease-contract.ts';
 export { type OperationDescription, OperationsAdmin } from './admin/operations-contract.ts';
 export type { Listing, Pager, SortKey } from './admin/page.ts';
 export { type LinkStatus, ProcessesAdmin, type ProcessStatus } from './admin/process-contract.ts';

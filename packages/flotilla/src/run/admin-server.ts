@@ -6,10 +6,11 @@ import type { Database } from '../host/database.ts';
 import type { FeatureParts } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
 import { neighbourRoutes } from './neighbour-routes.ts';
+import { administerLeases } from './lease-status.ts';
 import { administerProcess } from './process-status.ts';
 
 export interface AdminParts
-	extends Pick<FeatureParts, 'app' | 'services' | 'host' | 'telemetry' | 'peers'> {
+	extends Pick<FeatureParts, 'app' | 'services' | 'host' | 'telemetry' | 'peers' | 'limits'> {
 	/** By name of the service. */
 	readonly databases: ReadonlyMap<string, Database>;
 	readonly loaders: readonly AdminLoader[];
@@ -31,6 +32,10 @@ export function loadAdminServer(parts: AdminParts): Promise<AdminServer> {
 		services: namesOf(services),
 		expected: namesOf(peers.instances === undefined ? services : app.services),
 		neighbours: async () => (isSimulated ? [] : neighbourRoutes(host.disk, app.name, place)),
-		loaders: [() => administerProcess(parts, parts), ...loaders],
+		loaders: [
+			() => administerProcess(parts, parts),
+			() => administerLeases(parts.databases, parts.limits.leaseMs),
+			...loaders,
+		],
 	});
 }

@@ -2,10 +2,10 @@ import { z } from 'zod';
 import { type AdminContract, type AdminOperation, adminContract } from '../../admin/contract.ts';
 import { NoInput, objectOf, type SchemaOf } from '../../admin/schemas.ts';
 
-/** A lock that is held, an election, or a lease of the platform. */
+/** A lock that is held, or an election. */
 export interface LockStatus {
 	readonly name: string;
-	/** `lock`, `election`, or `task` for a lease of the platform, which has the token 0 and no waiters. */
+	/** `lock` or `election`. */
 	readonly kind: string;
 	readonly holder: { readonly instance: string; readonly token: number; readonly ttlMs: number };
 	/** In the order of their turns. */
@@ -28,7 +28,7 @@ export const LocksAdmin: AdminContract<{
 	scope: 'service',
 	queries: {
 		list: {
-			description: 'List the locks, elections and leases, with their holders and waiters.',
+			description: 'List the locks and elections, with their holders and waiters.',
 			input: NoInput,
 			output: LockStatus,
 		},

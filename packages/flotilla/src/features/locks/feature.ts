@@ -92,7 +92,7 @@ class Coordination implements FeatureInstance {
 
 	async admin(): Promise<Administration> {
 		const { administerLocks } = await import('./administration.ts');
-		return administerLocks(this.#locks, this.#parts.units);
+		return administerLocks(this.#locks);
 	}
 
 	async start(): Promise<void> {

@@ -43,8 +43,9 @@ export function groupOf(app: App, name: string, config: ProcessConfig): ProcessG
 		cpus,
 		services: own.map(({ contract }) => contract.name),
 		databases: own.filter(({ migrations }) => migrations).map(({ contract }) => contract.name),
-		// A service declares them when it starts, which needs its secrets.
-		crdts: config.crdts ?? own.some(({ implement }) => /\bcrdt\(/.test(String(implement))),
+		crdts:
+			config.crdts ??
+			own.some(({ uses }) => [...app.features, ...uses].some(({ name }) => name === 'crdts')),
 		hasGateway: serve === undefined || serve.length === 0,
 		memoryMiB: config.memoryMiB ?? 512 * cpus,
 	};

@@ -1,0 +1,12 @@
+import { replicated } from 'flotilla/replication';
+import { freeAddresses } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
+import { releaseTests } from './testing-releases.ts';
+
+releaseTests('replicated', async () => {
+	const members = await freeAddresses(['a', 'b', 'c']);
+	const transport = { token: 'a secret of the tests' };
+	return Object.keys(members).map((member) => ({
+		transport,
+		databases: replicated({ member, members }),
+	}));
+});

@@ -13,7 +13,7 @@ export const errorTable = {
 		remedy: contractInvalid.remedy as string,
 	},
 	FLOTILLA_SERVICE_INVALID: {
-		when: 'A service does not implement its contract, or an app lacks a service that another needs.',
+		when: 'A service does not implement its contract or lacks a feature, or an app lacks a service that another needs.',
 		effect: 'none',
 		status: 500,
 		remedy: 'Correct the service or the app as the message says.',

@@ -45,8 +45,8 @@ for (const [name, skip, command, ...args] of [
 		const { nodes, edges } = await store.map({});
 		assert.equal(nodes.find((node) => node.name === 'foreign')?.kind, 'external');
 		assert.deepEqual(edges.map(({ from, to, calls }) => `${from} ${to} ${calls}`).sort(), [
-			'gateway stock 1',
 			'foreign gateway 1',
+			'gateway stock 1',
 		]);
 		assert.partialDeepStrictEqual(await store.trace({ traceId }), {
 			spans: [

@@ -119,7 +119,7 @@ test('a process that is unreachable hides no other, and is reported', async () =
 	app.folders.push(away, app.data);
 	const { readers } = await found(
 		() => app.api.work({}),
-		(work) => work.unreachable.join() === away && work,
+		(work) => work.unreachable.join() === 'away' && work,
 	);
 	assert.equal(readers.filter(({ reader }) => reader === 'hotels').length, 1);
 	const result = await app.api.try.decideJob({

@@ -116,7 +116,7 @@ test('the pages about a whole fleet', { skip: noBrowser }, async (t) => {
 		await page.waitForURL(/fromMs=\d+&toMs=\d+/);
 	});
 
-	await t.test('Mesh shows the calls that were allowed, were refused, and would be', async () => {
+	await t.test('Mesh shows the calls that were allowed, were denied, and would be', async () => {
 		await using mesh = await TestMesh.open();
 		await mesh.run('products');
 		await mesh.run('orders');
@@ -130,7 +130,7 @@ test('the pages about a whole fleet', { skip: noBrowser }, async (t) => {
 			await outcome(ask());
 		}
 		await page.goto(`${own.url}/#/mesh`);
-		await row(/^orders \d+ refused \d+ would be refused \d+ allowed no rule$/);
+		await row(/^orders \d+ denied \d+ would be denied \d+ allowed no rule$/);
 		await row(/^erp quote, where$/);
 		await row(/^products\S* products 3 /);
 		await check(tab, 'mesh');

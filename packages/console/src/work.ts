@@ -1,6 +1,8 @@
+import { basename, isAbsolute } from 'node:path';
 import {
 	type AdminCallOptions,
 	type AdminConnection,
+	type AdminFailure,
 	type AdminPage,
 	adminClient,
 	allPages,
@@ -43,9 +45,7 @@ export class Lists {
 	async #read<Item>(name: string, query: Query<Item>, options: AdminCallOptions) {
 		try {
 			const page = await query(options);
-			for (const { process, services } of page.failures) {
-				this.unreachable.add(services.join(', ') || (process ?? name));
-			}
+			for (const failure of page.failures) this.unreachable.add(placeOf(failure));
 			return page;
 		} catch {
 			this.unreachable.add(name);
@@ -107,6 +107,13 @@ export async function readWork(app: AdminConnection): Promise<Work> {
 export const nowhere: AdminConnection = {
 	admin: async () => ({ items: [], hasMore: false, cursor: '', failures: [], isComplete: true }),
 };
+
+/** A local process has the name of its data directory, as on the other pages. */
+function placeOf({ process, services }: AdminFailure): string {
+	if (process === undefined) return services.join(', ');
+	if (isAbsolute(process)) return basename(process);
+	return services.length === 0 ? process : `${services.join(', ')} (${process})`;
+}
 
 function byFailures(a: { readonly attempts: number }, b: { readonly attempts: number }): number {
 	return b.attempts - a.attempts;

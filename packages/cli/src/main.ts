@@ -1,5 +1,5 @@
 import {
-	addAdmin,
+	addOperatorCommands,
 	addMigrate,
 	addRun,
 	addUp,
@@ -11,26 +11,20 @@ import { addCall } from './call/command.ts';
 import { addCapacity } from './capacity/command.ts';
 import { addCollect } from './collect/command.ts';
 import { addCompletion } from './completion/command.ts';
-import { addConnectors } from './connectors/command.ts';
 import { addConsoleCommands } from './console/command.ts';
 import { addContract } from './contract/command.ts';
 import { addDeploy } from './deploy/command.ts';
 import { addDev } from './dev/command.ts';
 import { addDrill } from './drill/command.ts';
-import { addEvents } from './events/command.ts';
 import { addExplain } from './explain/command.ts';
 import { addImage } from './image/command.ts';
-import { addJobs } from './jobs/command.ts';
 import { addLoad } from './load/command.ts';
 import { addMaelstrom } from './maelstrom/command.ts';
 import { addMembers } from './members/command.ts';
 import { addMesh } from './mesh/command.ts';
 import { addNew } from './new/command.ts';
 import { addRoute } from './route/command.ts';
-import { addSagas } from './sagas/command.ts';
 import { addSim } from './sim/command.ts';
-import { addStatus } from './status/command.ts';
-import { addTransactions } from './transactions/command.ts';
 import { upTools } from './up/tools.ts';
 import { addVerify } from './verify/command.ts';
 
@@ -58,7 +52,6 @@ export function commands(programArguments: readonly string[] = []): Command {
 	});
 	addUp(program, upTools);
 	addCollect(program);
-	addStatus(program);
 	addConsoleCommands(program);
 	addDrill(program);
 	addLoad(program);
@@ -69,13 +62,8 @@ export function commands(programArguments: readonly string[] = []): Command {
 	addMesh(program);
 	addCall(program);
 	addRoute(program);
-	addEvents(program);
-	addConnectors(program);
-	addJobs(program);
-	addSagas(program);
-	addTransactions(program);
 	addMembers(program);
-	addAdmin(program);
+	addOperatorCommands(program);
 	addContract(program);
 	addSim(program);
 	addVerify(program);

@@ -9,12 +9,5 @@ export {
 	statusOf,
 	type TargetArguments,
 } from './admin/operations-port.ts';
-export {
-	found,
-	type ListArguments,
-	printList,
-	printPage,
-	reportFailures,
-	requireComplete,
-} from './admin/print-page.ts';
+export { found } from './admin/print-page.ts';
 export { type FleetProcess, processesOf, replace } from './up/fleet-process.ts';

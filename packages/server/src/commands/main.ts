@@ -1,4 +1,4 @@
-import { addAdmin } from './admin.ts';
+import { addOperatorCommands } from './operator-commands.ts';
 import { addMigrate } from './migrate.ts';
 import { createProgram, runCommand } from './program.ts';
 import { addRun } from './run.ts';
@@ -13,10 +13,12 @@ import { addUp } from './up.ts';
 export function main(args: readonly string[]): Promise<void> {
 	return runCommand(args, (programArguments) => {
 		const program = createProgram();
+		program.commandsGroup('Run and deploy:');
 		addRun(program, programArguments);
 		addUp(program);
 		addMigrate(program);
-		addAdmin(program);
+		program.commandsGroup('Operate a running app:');
+		addOperatorCommands(program);
 		const hint = 'The commands for development need `npm install --save-dev @flotilla/cli`.';
 		return program.showHelpAfterError(hint).addHelpText('after', hint);
 	});

@@ -1,7 +1,11 @@
 import { open } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
-import { connectTo, found, requireComplete, type TargetArguments } from '@flotilla/server/admin';
-import { printRows, quantity, table, UsageError } from '@flotilla/server/cli';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { found, requireComplete } from './print-page.ts';
+import { printRows } from '../terminal/print-rows.ts';
+import { quantity } from '../terminal/quantity.ts';
+import { table } from '../terminal/table.ts';
+import { UsageError } from '../usage-error.ts';
 import {
 	type AggregateDetails,
 	AggregatesAdmin,

@@ -1,11 +1,8 @@
-import {
-	connectTo,
-	found,
-	type ListArguments,
-	printList,
-	type TargetArguments,
-} from '@flotilla/server/admin';
-import { details, duration, firstLine, printRows, table } from '@flotilla/server/cli';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { found, type ListArguments, printList } from './print-page.ts';
+import { details, firstLine, table } from '../terminal/table.ts';
+import { duration } from '../terminal/quantity.ts';
+import { printRows } from '../terminal/print-rows.ts';
 import {
 	adminClient,
 	type SagaDetails,

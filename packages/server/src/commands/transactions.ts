@@ -1,10 +1,10 @@
-import { addPaging, operatorCommand } from '@flotilla/server/cli';
+import { addPaging, operatorCommand } from './operator-command.ts';
 import { Argument, type Command } from 'commander';
 
 /** `flotilla transactions`: shows prepared transactions of several services, and decides about them. */
 export function addTransactions(program: Command): void {
 	const about = 'Shows transactions of several services that are in doubt, and ends them';
-	const add = operatorCommand(program, 'transactions', about, () => import('./transactions.ts'));
+	const add = operatorCommand(program, 'transactions', about, () => import('../admin/transactions.ts'));
 	const outcome = new Argument('<OUTCOME>', 'the outcome if no coordinator answers');
 	addPaging(add('list', 'Lists the prepared transactions that wait for their coordinator'));
 	add(

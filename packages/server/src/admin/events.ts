@@ -1,24 +1,13 @@
 import { setTimeout } from 'node:timers/promises';
-import {
-	connectTo,
-	found,
-	type ListArguments,
-	printList,
-	printPage,
-	requireComplete,
-	type TargetArguments,
-} from '@flotilla/server/admin';
-import {
-	duration,
-	firstLine,
-	Interruption,
-	paint,
-	printable,
-	printRows,
-	quantity,
-	table,
-	UsageError,
-} from '@flotilla/server/cli';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { found, type ListArguments, printList, printPage, requireComplete } from './print-page.ts';
+import { duration, quantity } from '../terminal/quantity.ts';
+import { firstLine, table } from '../terminal/table.ts';
+import { Interruption } from '../terminal/interruption.ts';
+import { paint } from '../terminal/paint.ts';
+import { printable } from '../terminal/printable.ts';
+import { printRows } from '../terminal/print-rows.ts';
+import { UsageError } from '../usage-error.ts';
 import {
 	type AdminPage,
 	adminClient,

@@ -1,10 +1,10 @@
-import { addPaging, operatorCommand } from '@flotilla/server/cli';
+import { addPaging, operatorCommand } from './operator-command.ts';
 import type { Command } from 'commander';
 
 /** `flotilla jobs`: shows the jobs that have not ended, and decides about those that failed. */
 export function addJobs(program: Command): void {
 	const about = 'Shows which commands wait to run, and decides about those that failed';
-	const add = operatorCommand(program, 'jobs', about, () => import('./jobs.ts'));
+	const add = operatorCommand(program, 'jobs', about, () => import('../admin/jobs.ts'));
 	const job = ['<ID>', 'the id of the job'] as const;
 	const id = '0197-…';
 	addPaging(add('list', 'Lists the jobs, those that need a decision first')).option(

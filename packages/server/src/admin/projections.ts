@@ -1,20 +1,10 @@
 import { setTimeout } from 'node:timers/promises';
-import {
-	connectTo,
-	found,
-	type ListArguments,
-	printList,
-	type TargetArguments,
-} from '@flotilla/server/admin';
-import {
-	duration,
-	firstLine,
-	printRows,
-	quantity,
-	rate,
-	table,
-	UsageError,
-} from '@flotilla/server/cli';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { found, type ListArguments, printList } from './print-page.ts';
+import { duration, quantity, rate } from '../terminal/quantity.ts';
+import { firstLine, table } from '../terminal/table.ts';
+import { printRows } from '../terminal/print-rows.ts';
+import { UsageError } from '../usage-error.ts';
 import { adminClient, allPages, type ProjectionProgress, ProjectionsAdmin } from 'flotilla/admin';
 
 const PROGRESS_EVERY_MS = 1_000;

@@ -1,10 +1,10 @@
-import { addPaging, operatorCommand } from '@flotilla/server/cli';
+import { addPaging, operatorCommand } from './operator-command.ts';
 import type { Command } from 'commander';
 
 /** `flotilla sagas`: shows how far sagas are, and decides about those that cannot go on. */
 export function addSagas(program: Command): void {
 	const about = 'Shows how far sagas are, and decides about those that cannot go on';
-	const add = operatorCommand(program, 'sagas', about, () => import('./sagas.ts'));
+	const add = operatorCommand(program, 'sagas', about, () => import('../admin/sagas.ts'));
 	const saga = ['<ID>', 'the id of the saga'] as const;
 	const id = '5e0c…';
 	addPaging(add('list', 'Lists the sagas, those that need a decision first'))

@@ -1,11 +1,8 @@
-import {
-	connectTo,
-	type ListArguments,
-	printList,
-	printPage,
-	type TargetArguments,
-} from '@flotilla/server/admin';
-import { duration, table, UsageError } from '@flotilla/server/cli';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { type ListArguments, printList, printPage } from './print-page.ts';
+import { duration } from '../terminal/quantity.ts';
+import { table } from '../terminal/table.ts';
+import { UsageError } from '../usage-error.ts';
 import { adminClient, type TransactionDecision, TransactionsAdmin } from 'flotilla/admin';
 
 const transactionsOf = (options: TargetArguments) =>

@@ -1,11 +1,7 @@
-import {
-	connectTo,
-	found,
-	type ListArguments,
-	printList,
-	type TargetArguments,
-} from '@flotilla/server/admin';
-import { firstLine, printRows, table } from '@flotilla/server/cli';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { found, type ListArguments, printList } from './print-page.ts';
+import { firstLine, table } from '../terminal/table.ts';
+import { printRows } from '../terminal/print-rows.ts';
 import { adminClient, ConnectorsAdmin } from 'flotilla/admin';
 
 type Decide = (connector: string, cursor: string, options: TargetArguments) => Promise<void>;

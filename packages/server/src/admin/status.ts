@@ -1,5 +1,8 @@
-import { connectTo, reportFailures, type TargetArguments } from '@flotilla/server/admin';
-import { duration, printRows, quantity, table } from '@flotilla/server/cli';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { reportFailures } from './print-page.ts';
+import { duration, quantity } from '../terminal/quantity.ts';
+import { printRows } from '../terminal/print-rows.ts';
+import { table } from '../terminal/table.ts';
 import {
 	adminClient,
 	allPages,

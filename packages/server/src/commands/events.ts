@@ -1,12 +1,13 @@
-import { addPaging, operatorCommand, wholeNumber } from '@flotilla/server/cli';
+import { addPaging, operatorCommand } from './operator-command.ts';
+import { wholeNumber } from '../terminal/arguments.ts';
 import { type Command, Option } from 'commander';
 
 /** `flotilla events`: shows event logs, and retries or drops parked keys. */
 export function addEvents(program: Command): void {
 	const about = 'Lists undelivered events by reader; retries or drops parked keys';
 	const add = operatorCommand(program, 'events', about, async () => ({
-		...(await import('./events.ts')),
-		...(await import('./streams.ts')),
+		...(await import('../admin/events.ts')),
+		...(await import('../admin/streams.ts')),
 	}));
 	const count = new Option('--count <N>', 'how many of each log').default(20);
 	const reader = ['<READER>', 'the subscribing service'] as const;

@@ -59,6 +59,16 @@ test('every command tells examples, and those that scripts read have --json', ()
 	}
 });
 
+test('the help lists every command in one of five groups, with a description of one line', () => {
+	const program = commands();
+	const all = program.createHelp().visibleCommands(program);
+	assert.equal(new Set(all.map((command) => command.helpGroup())).size, 5);
+	for (const command of all) {
+		assert.notEqual(command.helpGroup(), '', command.name());
+		assert.match(command.description(), /^[A-Z].{9,79}$/, command.name());
+	}
+});
+
 test('every command line in the documents and in the help is one that the parser accepts', async () => {
 	const texts = [
 		...globSync(['*.md', '{docs,examples,packages,benchmarks}/**/*.md'], {

@@ -1,6 +1,6 @@
 import {
-	addOperatorCommands,
 	addMigrate,
+	addOperatorCommands,
 	addRun,
 	addUp,
 	createProgram,
@@ -44,32 +44,42 @@ export async function main(args: readonly string[]): Promise<void> {
  */
 export function commands(programArguments: readonly string[] = []): Command {
 	const program = createProgram();
+
+	program.commandsGroup('Develop:');
 	addNew(program);
 	addDev(program, programArguments);
+	addCall(program);
+	addRoute(program);
+	addContract(program);
+	addExplain(program);
+	addCompletion(program);
+
+	program.commandsGroup('Test:');
+	addSim(program);
+	addLoad(program);
+	addDrill(program);
+	addVerify(program);
+	addMaelstrom(program);
+
+	program.commandsGroup('Run and deploy:');
 	addRun(program, programArguments, async (server) => {
 		const { openConsoleOf } = await import('./console/serve.ts');
 		return openConsoleOf(server, false);
 	});
 	addUp(program, upTools);
-	addCollect(program);
-	addConsoleCommands(program);
-	addDrill(program);
-	addLoad(program);
-	addCapacity(program);
+	addMigrate(program);
 	addImage(program);
 	addDeploy(program);
-	addMigrate(program);
+	addCapacity(program);
 	addMesh(program);
-	addCall(program);
-	addRoute(program);
-	addMembers(program);
+
+	program.commandsGroup('Operate a running app:');
 	addOperatorCommands(program);
-	addContract(program);
-	addSim(program);
-	addVerify(program);
-	addMaelstrom(program);
-	addExplain(program);
-	addCompletion(program);
+	addMembers(program);
+
+	program.commandsGroup('Observe:');
+	addConsoleCommands(program);
+	addCollect(program);
 	return program;
 }
 

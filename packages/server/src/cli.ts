@@ -2,10 +2,10 @@
 // gateway. Not a stable interface.
 
 export { addressLines, type GatewayAddresses, gatewayAddresses } from './commands/addresses.ts';
-export { addOperatorCommands } from './commands/operator-commands.ts';
 export { main } from './commands/main.ts';
 export { addMigrate } from './commands/migrate.ts';
 export { addressOption } from './commands/operator-command.ts';
+export { addOperatorCommands } from './commands/operator-commands.ts';
 export { createProgram, runCommand } from './commands/program.ts';
 export { addRun } from './commands/run.ts';
 export { addUp } from './commands/up.ts';

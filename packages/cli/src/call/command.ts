@@ -6,11 +6,11 @@ import type { CallArguments } from './call.ts';
 export function addCall(program: Command): void {
 	program
 		.command('call')
-		.description('Calls an operation of a running app through its gateway')
+		.description('Call an operation of a running app')
 		.argument('<OPERATION>', 'SERVICE.OPERATION, such as orders.place')
-		.argument('[JSON]', 'the input, a JSON object; - reads it from standard input')
-		.option('--url <URL>', 'the address of the app (default: the app that runs here)')
-		.option('--data <DIR>', 'the data folder of the app, where its address is')
+		.argument('[JSON]', 'the input as a JSON object, or - to read it from standard input')
+		.option('--url <URL>', 'the URL of the gateway (default: the app running in this directory)')
+		.option('--data <DIR>', 'the data directory of a local app')
 		.option('--token <TOKEN>', 'a bearer token (default: the developer token)')
 		.option('--idempotency-key <KEY>', 'a retry with the same key gets the first response')
 		.option(
@@ -18,7 +18,7 @@ export function addCall(program: Command): void {
 			'how long to wait for the response or stream, such as 5s',
 			parseDuration,
 		)
-		.option('--json', 'JSON: the response or the problem, on one line')
+		.option('--json', 'print the response or error as one line of JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (operation: string, json: string | undefined, options: CallArguments) => {
 			const { call } = await import('./call.ts');

@@ -7,23 +7,23 @@ import { RATE_MAX } from './plan.ts';
 export function addCapacity(program: Command): void {
 	program
 		.command('capacity')
-		.description('Tells the processes, cores and money that a rate needs, and what gives out first')
-		.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts')
-		.requiredOption('--rate <NUMBER>', 'requests a second', wholeNumber(1, RATE_MAX))
+		.description('Estimate instances, CPU and cost for a request rate, and name the bottleneck')
+		.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts')
+		.requiredOption('--rate <NUMBER>', 'requests per second', wholeNumber(1, RATE_MAX))
 		.addOption(
 			new Option(
 				'--from <FILE>',
-				'a file of `flotilla load --out`; may be repeated (default: the telemetry)',
+				'a result of `flotilla load --out`; repeatable (default: stored telemetry)',
 			)
 				.argParser(collected)
 				.conflicts(['last', 'data']),
 		)
-		.option('--last <DURATION>', 'how much of the telemetry counts (default: 15m)', parseDuration)
-		.option('--data <DIR>', 'the data folder with the telemetry')
-		.option('--core-hour <PRICE>', 'the price of a core for an hour, such as 0.04', parsePrice)
+		.option('--last <DURATION>', 'the period of telemetry to use (default: 15m)', parseDuration)
+		.option('--data <DIR>', 'the data directory with the telemetry')
+		.option('--core-hour <PRICE>', 'the price per core-hour, such as 0.04', parsePrice)
 		.option(
 			'--machines <NUMBER>',
-			'the machines that share the processes',
+			'the number of machines to spread the processes over',
 			wholeNumber(1, 10_000),
 			3,
 		)
@@ -32,8 +32,8 @@ export function addCapacity(program: Command): void {
 			'max_connections of PostgreSQL (default: 100, if it is configured)',
 			wholeNumber(1, 100_000),
 		)
-		.option('--config <FILE>', 'the configuration, instead of flotilla.config.ts')
-		.option('--json', 'JSON: one object with the plan')
+		.option('--config <FILE>', 'the configuration file (default: flotilla.config.ts)')
+		.option('--json', 'print the plan as JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string | undefined, options: CapacityOptions) => {
 			const { capacity } = await import('./capacity.ts');

@@ -6,18 +6,25 @@ import type { CollectRequest } from './collect.ts';
 export function addCollect(program: Command): void {
 	program
 		.command('collect')
-		.description('Receives and keeps the telemetry of a fleet, and serves its console')
-		.option('--data <DIR>', 'the folder that keeps the data', '.flotilla/collector')
-		.option('--host <ADDRESS>', 'the address that it listens on', '127.0.0.1')
-		.option('--port <PORT>', 'for OTLP and the console; 0 for any', wholeNumber(0, 65_535), 4318)
+		.description('Collect traces, logs and metrics, and serve the web console')
+		.option('--data <DIR>', 'the directory in which to store telemetry', '.flotilla/collector')
+		.option('--host <ADDRESS>', 'the address to listen on', '127.0.0.1')
+		.option(
+			'--port <PORT>',
+			'the port for OTLP and the console; 0 picks a free one',
+			wholeNumber(0, 65_535),
+			4318,
+		)
 		.option(
 			'--processes <DIR>',
-			'the data folder of a process or a fleet whose work it shows (default: all that run here)',
+			'the data directory of the app whose work the console shows (default: the apps running in this directory)',
 		)
 		.addOption(
-			new Option('--alert-webhook <URL>', 'gets each alert as JSON').env('FLOTILLA_ALERT_WEBHOOK'),
+			new Option('--alert-webhook <URL>', 'a URL that receives each alert as JSON').env(
+				'FLOTILLA_ALERT_WEBHOOK',
+			),
 		)
-		.option('--json', 'JSON: one object with the address')
+		.option('--json', 'print the address as JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (request: CollectRequest) => {
 			const { collect } = await import('./collect.ts');

@@ -7,8 +7,8 @@ import { completionScripts, SHELLS, type Shell } from './scripts.ts';
 export function addCompletion(program: Command): void {
 	program
 		.command('completion')
-		.description('Prints a script by which a shell completes commands, options and names')
-		.addArgument(new Argument('<SHELL>', 'which shell').choices(SHELLS))
+		.description('Print a shell completion script')
+		.addArgument(new Argument('<SHELL>', 'the shell').choices(SHELLS))
 		.addHelpText('after', EXAMPLES)
 		.action((shell: Shell) => console.log(completionScripts[shell]));
 	program

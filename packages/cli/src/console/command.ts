@@ -22,38 +22,38 @@ export function addConsoleCommands(program: Command): void {
 			.description(description)
 			.option('--service <NAME>', 'only this service')
 			.option('--since <DURATION>', 'how far back, such as 10m', parseDuration)
-			.option('--count <NUMBER>', 'the most rows', wholeNumber(1, ROWS_MAX), 50)
+			.option('--count <NUMBER>', 'the maximum number of rows', wholeNumber(1, ROWS_MAX), 50)
 			.option(
 				'--url <URL>',
-				'the console, with its token in FLOTILLA_TOKEN (default: the one that runs here)',
+				'the URL of the console; needs FLOTILLA_TOKEN (default: the one running in this directory)',
 			)
-			.option('--data <DIR>', 'the data folder of an app, a fleet or a collector')
-			.option('--json', 'JSON: an object in each line')
+			.option('--data <DIR>', 'the data directory of an app or a collector')
+			.option('--json', 'print one JSON object per line')
 			.addHelpText(
 				'after',
 				`\nExamples:\n${examples.map((one) => `  flotilla ${name} ${one}`).join('\n')}`,
 			)
 			.action(async (options) => (await import('./queries.ts'))[name](options));
-	add(
-		'traces',
-		'Searches the kept traces, or prints one',
-		'--failed --since 10m',
-		'--trace 4bf92f35…',
-	)
+	add('traces', 'Search traces, or show one', '--failed --since 10m', '--trace 4bf92f35…')
 		.option('--operation <NAME>', 'only traces with this operation, such as orders@1/place')
 		.option('--failed', 'only traces in which something failed')
 		.option('--slower <DURATION>', 'only traces that took at least this long', parseDuration)
 		.option('--trace <ID>', 'print the spans of this trace or request', parseTraceId);
-	add('logs', 'Searches the logs of all processes', '--trace 4bf92f35…', '--level warn --follow')
+	add('logs', 'Search the logs of all processes', '--trace 4bf92f35…', '--level warn --follow')
 		.option('--text <WORDS>', 'only lines with these words')
 		.addOption(
-			new Option('--level <LEVEL>', 'the lowest level').choices(['debug', 'info', 'warn', 'error']),
+			new Option('--level <LEVEL>', 'the minimum level').choices([
+				'debug',
+				'info',
+				'warn',
+				'error',
+			]),
 		)
 		.option('--trace <ID>', 'only the lines of this trace or request', parseTraceId)
-		.option('--follow', 'go on printing new lines');
+		.option('--follow', 'keep printing new lines');
 	add(
 		'top',
-		'Lists the busiest operations with rate, errors and duration',
+		'List the busiest operations with their rate, errors and latency',
 		'--since 5m',
 		'--service orders',
 	);

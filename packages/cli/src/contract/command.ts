@@ -8,7 +8,7 @@ const FORMATS: readonly Format[] = ['openapi', 'json-schema', 'asyncapi'];
 export function addContract(program: Command): void {
 	const contract = program
 		.command('contract')
-		.description('Exports contracts in standard formats, and finds changes that break callers')
+		.description('Export contracts as OpenAPI or AsyncAPI, and detect breaking changes')
 		.helpCommand(false);
 	addExport(contract);
 	addLock(contract);
@@ -18,9 +18,9 @@ export function addContract(program: Command): void {
 function addExport(contract: Command): void {
 	contract
 		.command('export')
-		.description('Writes the contracts of an app as OpenAPI, JSON Schema or AsyncAPI')
+		.description('Export the contracts of an app as OpenAPI, JSON Schema or AsyncAPI')
 		.addArgument(new Argument('<FORMAT>', 'the format').choices(FORMATS))
-		.argument('[APP]', 'a module that exports contracts or an app, or the folder of an app')
+		.argument('[APP]', 'a module that exports contracts or an app, or the directory of an app')
 		.option('--out <FILE>', 'the file to write (default: standard output)')
 		.addOption(
 			new Option(
@@ -41,12 +41,10 @@ function addExport(contract: Command): void {
 function addLock(contract: Command): void {
 	contract
 		.command('lock')
-		.description(
-			'Writes contracts.lock.json: the contracts as callers rely on them, and field numbers',
-		)
-		.argument('[APP]', 'a module that exports contracts or an app, or the folder of an app')
+		.description('Record the current contracts and gRPC field numbers in contracts.lock.json')
+		.argument('[APP]', 'a module that exports contracts or an app, or the directory of an app')
 		.option('--check', 'write nothing; exit with 1 if the lock is out of date')
-		.option('--json', 'JSON: one object for each change since the last lock')
+		.option('--json', 'print each change since the last lock as JSON')
 		.addHelpText('after', LOCK_EXAMPLES)
 		.action(async (path: string | undefined, options: LockArguments) => {
 			const { lock } = await import('./lock.ts');
@@ -57,11 +55,14 @@ function addLock(contract: Command): void {
 function addDiff(contract: Command): void {
 	contract
 		.command('diff')
-		.description('Prints each change of the contracts, and whether it breaks callers')
-		.argument('[OLD]', 'a lock, or - for standard input (default: the lock of the app)')
-		.argument('[NEW]', 'a lock, or a module or folder with an app (default: the app here)')
-		.option('--without <PARTIES>', 'leave out parties that you do not have, such as GraphQL,gRPC')
-		.option('--json', 'JSON: one object for each change')
+		.description('List the changes between two versions, and which of them break callers')
+		.argument('[OLD]', 'a lock file, or - for standard input (default: the lock file of the app)')
+		.argument('[NEW]', 'a lock file, module or app directory (default: the app in this directory)')
+		.option(
+			'--without <PARTIES>',
+			'ignore kinds of callers that you do not have, such as GraphQL,gRPC',
+		)
+		.option('--json', 'print each change as JSON')
 		.addHelpText('after', DIFF_EXAMPLES)
 		.action(async (old: string | undefined, now: string | undefined, options: DiffArguments) => {
 			const { diff } = await import('./lock.ts');

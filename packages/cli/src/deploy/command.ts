@@ -8,18 +8,22 @@ const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
 export function addDeploy(program: Command): void {
 	program
 		.command('deploy')
-		.description('Writes the files that run an app on Kubernetes, Compose or systemd')
+		.description('Generate deployment files for Kubernetes, Compose or systemd')
 		.addArgument(
 			new Argument(
 				'<TARGET>',
-				'the reader of the files; github is a workflow for Kubernetes',
+				'the platform; github generates a workflow that deploys to Kubernetes',
 			).choices(['kubernetes', 'compose', 'systemd', 'github']),
 		)
-		.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts')
-		.requiredOption('--out <DIR>', 'the folder for the files')
-		.option('--image <IMAGE>', 'the image with its version; systemd needs none', parseImage)
+		.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts')
+		.requiredOption('--out <DIR>', 'the output directory')
+		.option(
+			'--image <IMAGE>',
+			'the container image with its tag; not needed for systemd',
+			parseImage,
+		)
 		.addOption(
-			new Option('--storage <KIND>', 'where the databases are (default: as configured)').choices([
+			new Option('--storage <KIND>', 'the kind of database (default: as configured)').choices([
 				'sqlite',
 				'postgres',
 				'replicated',
@@ -32,7 +36,7 @@ export function addDeploy(program: Command): void {
 		)
 		.option(
 			'--gateway <NAME>',
-			'the Gateway of the route: [NAMESPACE/]NAME',
+			'the Kubernetes Gateway for the route, as [NAMESPACE/]NAME',
 			like(`(?:${LABEL}/)?${LABEL}`, 'ingress/public'),
 			'gateway',
 		)
@@ -47,13 +51,13 @@ export function addDeploy(program: Command): void {
 		)
 		.option(
 			'--prometheus <URL>',
-			'the Prometheus in the cluster: http://SERVICE.NAMESPACE:PORT',
+			'the Prometheus URL in the cluster, as http://SERVICE.NAMESPACE:PORT',
 			like(`https?://${LABEL}(?:\\.${LABEL})+(?::\\d{1,4})?(?:/\\S*)?`, PROMETHEUS),
 			PROMETHEUS,
 		)
-		.option('--config <FILE>', 'the configuration, instead of flotilla.config.ts')
+		.option('--config <FILE>', 'the configuration file (default: flotilla.config.ts)')
 		.option('--check', 'write nothing; exit with 1 if a file is out of date')
-		.option('--json', 'JSON: one object for each file')
+		.option('--json', 'print one JSON object per file')
 		.addHelpText('after', EXAMPLES)
 		.action(async (target: Target, path: string | undefined, options: DeployOptions) => {
 			const { deploy } = await import('./deploy.ts');

@@ -6,11 +6,11 @@ export function addDev(program: Command, programArguments: readonly string[]): v
 	addFlags(
 		program
 			.command('dev')
-			.description('Runs an app and restarts it when one of its files changes')
-			.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts'),
+			.description('Run an app for development, and restart it on every change')
+			.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts'),
 		(name) => !partFlags.includes(name),
 	)
-		.option('--json', 'JSON: one object with the addresses at each start; log lines as they are')
+		.option('--json', 'print the addresses at each start, and the logs, as JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string | undefined, options: { readonly json?: boolean }) => {
 			const { develop } = await import('./develop.ts');

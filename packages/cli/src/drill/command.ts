@@ -8,9 +8,9 @@ const RATE_MAX = 1_000;
 export function addDrill(program: Command): void {
 	program
 		.command('drill')
-		.description('Breaks a process of a running fleet under load, and measures what callers notice')
+		.description('Inject a fault into a running app under load, and measure the impact')
 		.addArgument(
-			new Argument('<FAULT>', 'what happens').choices([
+			new Argument('<FAULT>', 'the fault to inject').choices([
 				'kill',
 				'freeze',
 				'cut',
@@ -20,17 +20,20 @@ export function addDrill(program: Command): void {
 				'restart',
 			]),
 		)
-		.argument('<SERVICE>', 'whose process it happens to; or gateway')
-		.argument('<OPERATION>', 'what callers call: SERVICE.OPERATION, such as products.search')
-		.argument('[JSON]', 'the input, a JSON object; - reads it from standard input')
-		.option('--rate <NUMBER>', 'calls a second (default: 100)', wholeNumber(1, RATE_MAX))
+		.argument('<SERVICE>', 'the service to break, or gateway')
+		.argument('<OPERATION>', 'the operation to call, as SERVICE.OPERATION, such as products.search')
+		.argument('[JSON]', 'the input as a JSON object, or - to read it from standard input')
+		.option('--rate <NUMBER>', 'calls per second (default: 100)', wholeNumber(1, RATE_MAX))
 		.option(
 			'--for <DURATION>',
 			'how long freeze, cut, delay, slow and full-disk last (default: 10s)',
 			parseDuration,
 		)
-		.option('--data <DIR>', 'the data folder of the fleet (default: the one that runs here)')
-		.option('--json', 'JSON: one object with the measurements')
+		.option(
+			'--data <DIR>',
+			'the data directory of the app (default: the app running in this directory)',
+		)
+		.option('--json', 'print the measurements as JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (fault, service, operation, input, options: DrillOptions) => {
 			const { drill } = await import('./drill.ts');

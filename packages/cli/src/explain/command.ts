@@ -13,9 +13,9 @@ const effects = {
 export function addExplain(program: Command): void {
 	program
 		.command('explain')
-		.description('Explains an error code and what to do about it')
+		.description('Explain an error code and how to fix it')
 		.argument('[CODE]', 'such as FLOTILLA_TX_NESTED or tx-nested (default: all codes)')
-		.option('--json', 'JSON: an object for each code')
+		.option('--json', 'print one JSON object per code')
 		.addHelpText(
 			'after',
 			'\nExamples:\n  flotilla explain FLOTILLA_LOCKED\n  flotilla explain | grep TX',

@@ -6,11 +6,11 @@ import { parseImage } from './reference.ts';
 export function addImage(program: Command): void {
 	program
 		.command('image')
-		.description('Builds the container image of an app with docker, podman or buildah')
-		.argument('[APP]', 'a folder with the app and its Dockerfile')
-		.requiredOption('--tag <IMAGE>', 'its name and version', parseImage)
-		.option('--base <IMAGE>', 'another base than that of the Dockerfile, with Node and npm')
-		.option('--json', 'JSON: one object with the image and its builder')
+		.description('Build a container image with docker, podman or buildah')
+		.argument('[APP]', 'a directory with the app and its Dockerfile')
+		.requiredOption('--tag <IMAGE>', 'the name and tag of the image', parseImage)
+		.option('--base <IMAGE>', 'a base image with Node and npm (default: that of the Dockerfile)')
+		.option('--json', 'print the image and its builder as JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string | undefined, options: ImageOptions) => {
 			const { buildImage } = await import('./image.ts');

@@ -8,15 +8,15 @@ const RATE_MAX = 5_000;
 export function addLoad(program: Command): void {
 	program
 		.command('load')
-		.description('Calls an operation at a steady rate, and measures latency and cost')
+		.description('Load-test an operation, and measure latency and CPU cost')
 		.argument('<OPERATION>', 'SERVICE.OPERATION, such as products.search')
-		.argument('[JSON]', 'the input, a JSON object; - reads it from standard input')
-		.option('--rate <NUMBER>', 'calls a second', wholeNumber(1, RATE_MAX), 100)
-		.option('--for <DURATION>', 'how long it lasts (default: 30s)', parseDuration)
-		.option('--url <URL>', 'the address of the app (default: the app that runs here)')
-		.option('--data <DIR>', 'the data folder of the app or its fleet')
+		.argument('[JSON]', 'the input as a JSON object, or - to read it from standard input')
+		.option('--rate <NUMBER>', 'calls per second', wholeNumber(1, RATE_MAX), 100)
+		.option('--for <DURATION>', 'the duration of the test (default: 30s)', parseDuration)
+		.option('--url <URL>', 'the URL of the gateway (default: the app running in this directory)')
+		.option('--data <DIR>', 'the data directory of a local app')
 		.option('--out <FILE>', 'saves what the processes here used, for `flotilla capacity`')
-		.option('--json', 'JSON: one object with the result')
+		.option('--json', 'print the result as JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (operation: string, input: string | undefined, options: LoadOptions) => {
 			const { load } = await import('./load.ts');

@@ -13,10 +13,12 @@ const WORKLOADS: readonly WorkloadName[] = [
 export function addMaelstrom(program: Command): void {
 	program
 		.command('maelstrom')
-		.description("Runs a core of consensus as a node of Jepsen's Maelstrom")
+		.description("Run Raft or Paxos as a node for Jepsen's Maelstrom")
 		.addArgument(new Argument('<WORKLOAD>', 'the workload of the test').choices(WORKLOADS))
 		.addOption(
-			new Option('--protocol <NAME>', 'the core').choices(['raft', 'paxos']).default('raft'),
+			new Option('--protocol <NAME>', 'the consensus protocol')
+				.choices(['raft', 'paxos'])
+				.default('raft'),
 		)
 		.addHelpText('after', EXAMPLES)
 		.action(async (workload: WorkloadName, { protocol }: { protocol: 'raft' | 'paxos' }) => {

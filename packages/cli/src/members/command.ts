@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 export function addMembers(program: Command): void {
 	const parent = program
 		.command('members')
-		.description('Shows the members that replicate the databases, and replaces a lost one')
+		.description('List or replace the members of replicated databases')
 		.helpCommand(false);
 	const add = (name: string, description: string, help: string): Command =>
 		parent
@@ -15,18 +15,21 @@ export function addMembers(program: Command): void {
 				'--members <LIST>',
 				'one or more members, as a=HOST:PORT,... (default: the configured ones)',
 			)
-			.option('--data <DIR>', 'in a mesh: the data folder of a member, for its certificate')
+			.option('--data <DIR>', 'in a mesh: the data directory of a member, whose certificate to use')
 			.addOption(addressOption().conflicts(['members', 'config']))
-			.option('--config <FILE>', 'the configuration, instead of flotilla.config.ts')
-			.option('--json', 'JSON: an object for each member')
+			.option('--config <FILE>', 'the configuration file (default: flotilla.config.ts)')
+			.option('--json', 'print one JSON object per member')
 			.addHelpText('after', help);
-	add('list', 'Shows the leader, and how far each member lags', LIST).action(async (options) =>
+	add('list', 'Show the leader and the lag of each member', LIST).action(async (options) =>
 		// Timers or servers of the imported module must not keep the process alive.
 		process.exit(await (await import('./members.ts')).list(options)),
 	);
-	add('replace', 'Removes a member, adds its successor, and waits until that one votes', REPLACE)
+	add('replace', 'Replace a lost member, and wait until the new one can vote', REPLACE)
 		.argument('<MEMBER>', 'the name of the lost member')
-		.requiredOption('--by <MEMBER>', 'the successor, with an empty folder: NAME, or NAME=HOST:PORT')
+		.requiredOption(
+			'--by <MEMBER>',
+			'the new member, with an empty data directory, as NAME or NAME=HOST:PORT',
+		)
 		.action(async (member: string, options) =>
 			process.exit(await (await import('./members.ts')).replace(member, options)),
 		);

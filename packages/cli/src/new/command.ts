@@ -6,15 +6,15 @@ import type { NewProject, ProjectOptions } from './create-project.ts';
 export function addNew(program: Command): void {
 	program
 		.command('new')
-		.description('Creates a small project with a service, a test, a simulation and a configuration')
-		.argument('<DIR>', 'the folder to create; its name becomes the name of the app')
+		.description('Create a project with a service, a test and a simulation')
+		.argument('<DIR>', 'the directory to create; its name becomes the name of the app')
 		.addOption(
 			new Option('--database <KIND>', 'the database of the app')
 				.choices(['sqlite', 'postgres'])
 				.default('sqlite'),
 		)
 		.option('--no-install', 'only write the files, do not run npm install')
-		.option('--json', 'JSON: one object')
+		.option('--json', 'print the result as JSON')
 		.addHelpText(
 			'after',
 			'\nExamples:\n  flotilla new my-app\n  flotilla new my-app --database postgres\n  flotilla new ../orders --no-install',

@@ -4,11 +4,11 @@ import type { Command } from 'commander';
 export function addRoute(program: Command): void {
 	program
 		.command('route')
-		.description('Prints the route, credentials, rates and target of a request; sends nothing')
+		.description('Show how the gateway would handle a request, without sending it')
 		.argument('<METHOD>', 'the method, such as GET')
 		.argument('<PATH>', 'the path, such as /v1/orders/1')
-		.argument('[APP]', 'the folder of an app, or a module that exports one (default: the app here)')
-		.option('--json', 'JSON: an object with route, auth, rates and targets')
+		.argument('[APP]', 'an app directory or module (default: the app in this directory)')
+		.option('--json', 'print the route, authentication, rate limits and targets as JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (method: string, path: string, app: string | undefined, options) => {
 			const { printRoute } = await import('./route.ts');

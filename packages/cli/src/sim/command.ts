@@ -10,12 +10,12 @@ const TRIES_MAX = 100_000;
 export function addSim(program: Command): void {
 	program
 		.command('sim')
-		.description('Simulates services while the network, machines, disks and clocks fail')
-		.argument('[PATH]', 'a folder with *.sim.ts files, a file, or a saved finding', '.')
+		.description('Find bugs by simulating network, machine, disk and clock failures')
+		.argument('[PATH]', 'a directory with *.sim.ts files, a file, or a saved finding', '.')
 		.option('--seeds <N>', 'the number of seeds (default: 20)', wholeNumber(1, SEEDS_MAX))
 		.option('--seed <S>', 'the first seed; without --seeds, the only one', wholeNumber(0, 2 ** 52))
-		.addOption(new Option('--random', 'begin with a random seed').conflicts('seed'))
-		.option('--simulation <NAME>', 'only this simulation; may be repeated', collected)
+		.addOption(new Option('--random', 'start with a random seed').conflicts('seed'))
+		.option('--simulation <NAME>', 'only this simulation; repeatable', collected)
 		.option(
 			'--faults <NAMES>',
 			'only these faults: all, none, or names such as network.*,process.crash',
@@ -23,7 +23,7 @@ export function addSim(program: Command): void {
 		)
 		.option(
 			'--for <DURATION>',
-			'how long faults strike in virtual time, such as 30s',
+			'how long to inject faults, in virtual time, such as 30s',
 			parseDuration,
 		)
 		.option(
@@ -38,11 +38,11 @@ export function addSim(program: Command): void {
 		)
 		.option(
 			'--rollout <VERSIONS...>',
-			'OLD NEW, two folders or modules: roll out and back meanwhile',
+			'OLD NEW, two directories or modules: roll out and roll back during each run',
 		)
-		.option('--no-save', 'write no findings into files')
+		.option('--no-save', 'do not save findings')
 		.option('--trace', 'print all events of one run')
-		.option('--json', 'JSON: an object for each run, then a summary')
+		.option('--json', 'print one JSON object per run, then a summary')
 		.addOption(
 			new Option('--cores <PROTOCOL>', 'simulate a consensus protocol alone, without services')
 				.choices(['raft', 'paxos', 'pbft'])
@@ -67,7 +67,7 @@ export function addSim(program: Command): void {
 		.addOption(
 			new Option(
 				'--svg',
-				'with --cores or --demo: print a picture of the finding or run',
+				'with --cores or --demo: print a diagram of the finding or run',
 			).conflicts(['trace', 'json']),
 		)
 		.addHelpText('after', EXAMPLES)

@@ -11,8 +11,8 @@ const BUDGET_MAX = 1_000_000_000_000;
 export function addVerify(program: Command): void {
 	program
 		.command('verify')
-		.description('Judges a recorded history: does it keep what the model promises?')
-		.argument('<FILE>', 'the history')
+		.description('Check a recorded history for linearizability or another consistency model')
+		.argument('<FILE>', 'the history file')
 		.option('--model <NAME>', 'the model to check against (default: that of the file)')
 		.addOption(formatOption())
 		.option(
@@ -22,7 +22,7 @@ export function addVerify(program: Command): void {
 		.addOption(
 			new Option(
 				'--option <NAME=VALUE>',
-				'another option of the model, such as initial=0, total=100; may be repeated',
+				'an option of the model, such as initial=0; repeatable',
 			).argParser(withOption),
 		)
 		.option(
@@ -31,10 +31,10 @@ export function addVerify(program: Command): void {
 		)
 		.option(
 			'--budget <STEPS>',
-			'steps of the search before it gives up and says unknown',
+			'the maximum number of search steps, after which the result is unknown',
 			wholeNumber(1, BUDGET_MAX),
 		)
-		.option('--json', 'JSON: one object')
+		.option('--json', 'print the result as JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (file: string, options: VerifyArguments) => {
 			const { verify } = await import('./verify.ts');

@@ -1,8 +1,8 @@
+import { adminClient, ConnectorsAdmin } from 'flotilla/admin';
+import { printRows } from '../terminal/print-rows.ts';
+import { firstLine, table } from '../terminal/table.ts';
 import { connectTo, type TargetArguments } from './operations-port.ts';
 import { found, type ListArguments, printList } from './print-page.ts';
-import { firstLine, table } from '../terminal/table.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { adminClient, ConnectorsAdmin } from 'flotilla/admin';
 
 type Decide = (connector: string, cursor: string, options: TargetArguments) => Promise<void>;
 

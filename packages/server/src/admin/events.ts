@@ -1,13 +1,4 @@
 import { setTimeout } from 'node:timers/promises';
-import { connectTo, type TargetArguments } from './operations-port.ts';
-import { found, type ListArguments, printList, printPage, requireComplete } from './print-page.ts';
-import { duration, quantity } from '../terminal/quantity.ts';
-import { firstLine, table } from '../terminal/table.ts';
-import { Interruption } from '../terminal/interruption.ts';
-import { paint } from '../terminal/paint.ts';
-import { printable } from '../terminal/printable.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { UsageError } from '../usage-error.ts';
 import {
 	type AdminPage,
 	adminClient,
@@ -15,6 +6,15 @@ import {
 	EventsAdmin,
 	type LoggedEvent,
 } from 'flotilla/admin';
+import { Interruption } from '../terminal/interruption.ts';
+import { paint } from '../terminal/paint.ts';
+import { printRows } from '../terminal/print-rows.ts';
+import { printable } from '../terminal/printable.ts';
+import { duration, quantity } from '../terminal/quantity.ts';
+import { firstLine, table } from '../terminal/table.ts';
+import { UsageError } from '../usage-error.ts';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { found, type ListArguments, printList, printPage, requireComplete } from './print-page.ts';
 
 export { projections, rebuild } from './projections.ts';
 

@@ -1,9 +1,9 @@
+import { adminClient, type JobDetails, type JobSummary, JobsAdmin } from 'flotilla/admin';
+import { printRows } from '../terminal/print-rows.ts';
+import { duration } from '../terminal/quantity.ts';
+import { details, firstLine, table } from '../terminal/table.ts';
 import { connectTo, type TargetArguments } from './operations-port.ts';
 import { found, type ListArguments, printList } from './print-page.ts';
-import { details, firstLine, table } from '../terminal/table.ts';
-import { duration } from '../terminal/quantity.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { adminClient, type JobDetails, type JobSummary, JobsAdmin } from 'flotilla/admin';
 
 const DAY_MS = 86_400_000;
 

@@ -1,11 +1,11 @@
 import { setTimeout } from 'node:timers/promises';
-import { connectTo, type TargetArguments } from './operations-port.ts';
-import { found, type ListArguments, printList } from './print-page.ts';
+import { adminClient, allPages, type ProjectionProgress, ProjectionsAdmin } from 'flotilla/admin';
+import { printRows } from '../terminal/print-rows.ts';
 import { duration, quantity, rate } from '../terminal/quantity.ts';
 import { firstLine, table } from '../terminal/table.ts';
-import { printRows } from '../terminal/print-rows.ts';
 import { UsageError } from '../usage-error.ts';
-import { adminClient, allPages, type ProjectionProgress, ProjectionsAdmin } from 'flotilla/admin';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { found, type ListArguments, printList } from './print-page.ts';
 
 const PROGRESS_EVERY_MS = 1_000;
 

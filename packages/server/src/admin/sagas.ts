@@ -1,8 +1,3 @@
-import { connectTo, type TargetArguments } from './operations-port.ts';
-import { found, type ListArguments, printList } from './print-page.ts';
-import { details, firstLine, table } from '../terminal/table.ts';
-import { duration } from '../terminal/quantity.ts';
-import { printRows } from '../terminal/print-rows.ts';
 import {
 	adminClient,
 	type SagaDetails,
@@ -10,6 +5,11 @@ import {
 	type SagaSummary,
 	SagasAdmin,
 } from 'flotilla/admin';
+import { printRows } from '../terminal/print-rows.ts';
+import { duration } from '../terminal/quantity.ts';
+import { details, firstLine, table } from '../terminal/table.ts';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { found, type ListArguments, printList } from './print-page.ts';
 
 const sagasOf = (options: TargetArguments) => adminClient(SagasAdmin, connectTo(options));
 

@@ -1,8 +1,3 @@
-import { connectTo, type TargetArguments } from './operations-port.ts';
-import { reportFailures } from './print-page.ts';
-import { duration, quantity } from '../terminal/quantity.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { table } from '../terminal/table.ts';
 import {
 	adminClient,
 	allPages,
@@ -12,6 +7,11 @@ import {
 	type ProcessStatus,
 	type ReaderStatus,
 } from 'flotilla/admin';
+import { printRows } from '../terminal/print-rows.ts';
+import { duration, quantity } from '../terminal/quantity.ts';
+import { table } from '../terminal/table.ts';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { reportFailures } from './print-page.ts';
 
 export async function status(options: TargetArguments): Promise<void> {
 	const app = connectTo(options);

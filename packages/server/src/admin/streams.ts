@@ -1,11 +1,5 @@
 import { open } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
-import { connectTo, type TargetArguments } from './operations-port.ts';
-import { found, requireComplete } from './print-page.ts';
-import { printRows } from '../terminal/print-rows.ts';
-import { quantity } from '../terminal/quantity.ts';
-import { table } from '../terminal/table.ts';
-import { UsageError } from '../usage-error.ts';
 import {
 	type AggregateDetails,
 	AggregatesAdmin,
@@ -13,6 +7,12 @@ import {
 	allPages,
 	pages,
 } from 'flotilla/admin';
+import { printRows } from '../terminal/print-rows.ts';
+import { quantity } from '../terminal/quantity.ts';
+import { table } from '../terminal/table.ts';
+import { UsageError } from '../usage-error.ts';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { found, requireComplete } from './print-page.ts';
 
 /** A batch of an import ends with the line that takes it beyond this many characters. */
 const BATCH_LENGTH = 131_072;

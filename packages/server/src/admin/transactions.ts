@@ -1,9 +1,9 @@
-import { connectTo, type TargetArguments } from './operations-port.ts';
-import { type ListArguments, printList, printPage } from './print-page.ts';
+import { adminClient, type TransactionDecision, TransactionsAdmin } from 'flotilla/admin';
 import { duration } from '../terminal/quantity.ts';
 import { table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
-import { adminClient, type TransactionDecision, TransactionsAdmin } from 'flotilla/admin';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { type ListArguments, printList, printPage } from './print-page.ts';
 
 const transactionsOf = (options: TargetArguments) =>
 	adminClient(TransactionsAdmin, connectTo(options));

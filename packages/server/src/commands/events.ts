@@ -1,61 +1,56 @@
-import { addPaging, operatorCommand } from './operator-command.ts';
-import { wholeNumber } from '../terminal/arguments.ts';
 import { type Command, Option } from 'commander';
+import { wholeNumber } from '../terminal/arguments.ts';
+import { addPaging, operatorCommand } from './operator-command.ts';
 
 /** `flotilla events`: shows event logs, and retries or drops parked keys. */
 export function addEvents(program: Command): void {
-	const about = 'Lists undelivered events by reader; retries or drops parked keys';
+	const about = 'Inspect event logs, subscribers, projections and aggregates';
 	const add = operatorCommand(program, 'events', about, async () => ({
 		...(await import('../admin/events.ts')),
 		...(await import('../admin/streams.ts')),
 	}));
-	const count = new Option('--count <N>', 'how many of each log').default(20);
+	const count = new Option('--count <N>', 'the number of events per log').default(20);
 	const reader = ['<READER>', 'the subscribing service'] as const;
-	addPaging(add('list', 'Lists the readers of each log and their undelivered events'));
-	add('tail', 'Prints the newest events', '--count 100', '--key 7f3a --follow')
+	addPaging(add('list', 'List the subscribers of each log, with their backlog'));
+	add('tail', 'Print the newest events', '--count 100', '--key 7f3a --follow')
 		.option('--key <KEY>', 'only events with this ordering key')
 		.addOption(count.argParser(wholeNumber(1, 500)))
-		.option('--follow', 'continue with new events until Ctrl-C');
-	addPaging(add('projections', 'Lists projections with their lag'));
-	add(
-		'rebuild',
-		'Builds a projection again beside its tables, then switches to the new ones',
-		'popular',
-	).argument('<PROJECTION>', 'its name, or SERVICE/NAME');
-	addPaging(add('parked', 'Lists the parked keys, whose first event keeps failing'));
-	add('retry', 'Retries the events of parked keys now', 'mail', 'mail 7f3a')
+		.option('--follow', 'keep printing new events');
+	addPaging(add('projections', 'List projections with their lag'));
+	add('rebuild', 'Rebuild a projection in new tables, then switch to them', 'popular').argument(
+		'<PROJECTION>',
+		'its name, or SERVICE/NAME',
+	);
+	addPaging(add('parked', 'List the ordering keys whose first event keeps failing'));
+	add('retry', 'Retry failed events now', 'mail', 'mail 7f3a')
 		.argument(...reader)
 		.argument('[KEY]', 'the ordering key (default: all parked keys)');
-	add('drop', 'Drops the event that blocks a parked key: this reader never gets it', 'mail 7f3a')
+	add('drop', 'Skip a failed event; the subscriber never receives it', 'mail 7f3a')
 		.argument(...reader)
 		.argument('<KEY>', 'the ordering key')
 		.option('--from <SERVICE>', 'the emitting service, if several logs have the key parked');
 	add(
 		'show',
-		'Prints the history and the state of an aggregate',
+		'Show the history and state of an aggregate',
 		'order/7f3a',
 		'order/7f3a --at 2026-03-01T12:00Z',
 	)
-		.argument('<AGGREGATE>', 'the name of the aggregate, a slash, and the id')
+		.argument('<AGGREGATE>', 'the aggregate, as NAME/ID')
 		.option('--at <TIME>', 'as of this time, or of this version')
-		.option('--count <N>', 'how many of the last events', wholeNumber(1, 100), 20);
-	add(
-		'verify',
-		'Checks the hash chain over the events of aggregates; exits with 1 on damage',
-	).option(
+		.option('--count <N>', 'the number of recent events', wholeNumber(1, 100), 20);
+	add('verify', 'Verify the hash chain of all aggregates; exit with 1 if it is damaged').option(
 		'--head <HEAD>',
-		'a head that an earlier run has printed: its service must still have that history',
+		'a head printed by an earlier run, which the chain must still contain',
 	);
-	add(
-		'export',
-		'Prints the events of all aggregates of a service as JSON lines',
-		'orders > orders.jsonl',
-	)
+	add('export', 'Export the aggregate events of a service as JSON lines', 'orders > orders.jsonl')
 		.argument('<SERVICE>', 'the service with the aggregates')
-		.option('--keys', 'with the keys of persons: no erasure reaches this copy');
+		.option(
+			'--keys',
+			'include the encryption keys of personal data; erasure does not reach this copy',
+		);
 	add(
 		'import',
-		'Appends exported events that a service lacks; its subscribers get them',
+		'Import exported events, and deliver the new ones to subscribers',
 		'orders orders.jsonl',
 	)
 		.argument('<SERVICE>', 'the service with the aggregates')

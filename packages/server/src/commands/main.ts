@@ -1,5 +1,5 @@
-import { addOperatorCommands } from './operator-commands.ts';
 import { addMigrate } from './migrate.ts';
+import { addOperatorCommands } from './operator-commands.ts';
 import { createProgram, runCommand } from './program.ts';
 import { addRun } from './run.ts';
 import { addUp } from './up.ts';

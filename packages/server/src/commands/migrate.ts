@@ -7,12 +7,12 @@ export function addMigrate(program: Command): void {
 	addFlags(
 		program
 			.command('migrate')
-			.description('Runs the pending migrations of all databases, and starts no service')
+			.description('Apply pending database migrations without starting the app')
 			.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts'),
 		(name) => ['data', 'database', 'serve'].includes(name),
 	)
 		.option('--check', 'only list the pending migrations')
-		.option('--json', 'JSON: one object for each migration')
+		.option('--json', 'print one JSON object per migration')
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string | undefined, options: MigrateOptions) => {
 			const { migrate } = await import('./migrate-app.ts');

@@ -13,15 +13,17 @@ type Explain = (error: unknown) => Promise<string | undefined>;
 export function createProgram(): Command {
 	return (
 		new Command('flotilla')
-			.description('Services that run in one process, as a fleet, or in a simulator.')
+			.description('Build services once. Run them in one process, as a fleet, or in a simulator.')
 			.usage('COMMAND [options]')
 			.version(version(), '-v, --version', 'print the version')
-			.helpOption('-h, --help', 'print the usage of a command, with examples')
+			.helpOption('-h, --help', 'show help and examples')
 			.helpCommand(false)
 			// Lets commands have options with the same names as those of the program, such as --version.
 			.enablePositionalOptions()
 			// Commander removes the colours where there is no terminal.
 			.configureHelp({
+				// The help of each command shows its arguments. In the list they would leave no room for the descriptions.
+				subcommandTerm: (command) => command.name(),
 				styleTitle: (text) => styleText('bold', text, { validateStream: false }),
 				styleOptionTerm: (text) => styleText('cyan', text, { validateStream: false }),
 				styleSubcommandTerm: (text) => styleText('cyan', text, { validateStream: false }),

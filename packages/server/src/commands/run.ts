@@ -11,10 +11,10 @@ export function addRun(
 	addFlags(
 		program
 			.command('run')
-			.description('Runs an app and its gateway in production, in one process')
+			.description('Run an app in production, in one process')
 			.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts'),
 	)
-		.option('--json', 'JSON: one object with the addresses')
+		.option('--json', 'print the addresses as JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string | undefined, options: { readonly json?: boolean }) => {
 			const { runApp } = await import('./run-app.ts');

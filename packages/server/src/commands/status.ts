@@ -1,11 +1,13 @@
+import type { Command } from 'commander';
 import type { TargetArguments } from '../admin/operations-port.ts';
 import { addTarget } from './operator-command.ts';
-import type { Command } from 'commander';
 
 /** `flotilla status`: shows the running processes and their ways to each other. */
 export function addStatus(program: Command): void {
 	addTarget(program.command('status'))
-		.description('Lists the running processes, broken connections, and events that wait')
+		.description('Show running processes, broken connections and event backlogs')
 		.addHelpText('after', '\nExamples:\n  flotilla status\n  flotilla status --json | jq .links')
-		.action(async (options: TargetArguments) => (await import('../admin/status.ts')).status(options));
+		.action(async (options: TargetArguments) =>
+			(await import('../admin/status.ts')).status(options),
+		);
 }

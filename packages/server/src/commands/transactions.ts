@@ -1,15 +1,20 @@
-import { addPaging, operatorCommand } from './operator-command.ts';
 import { Argument, type Command } from 'commander';
+import { addPaging, operatorCommand } from './operator-command.ts';
 
 /** `flotilla transactions`: shows prepared transactions of several services, and decides about them. */
 export function addTransactions(program: Command): void {
-	const about = 'Shows transactions of several services that are in doubt, and ends them';
-	const add = operatorCommand(program, 'transactions', about, () => import('../admin/transactions.ts'));
-	const outcome = new Argument('<OUTCOME>', 'the outcome if no coordinator answers');
-	addPaging(add('list', 'Lists the prepared transactions that wait for their coordinator'));
+	const about = 'List or resolve two-phase commits that are in doubt';
+	const add = operatorCommand(
+		program,
+		'transactions',
+		about,
+		() => import('../admin/transactions.ts'),
+	);
+	const outcome = new Argument('<OUTCOME>', 'the outcome to force if no coordinator responds');
+	addPaging(add('list', 'List prepared transactions that are waiting for their coordinator'));
 	add(
 		'decide',
-		'Ends a transaction as its coordinator says, or as you say if that is lost',
+		'Resolve a transaction by asking its coordinator, or else force an outcome',
 		'wallets/0197-… abort',
 	)
 		.argument('<ID>', 'the id of the transaction')

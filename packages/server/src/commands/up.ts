@@ -13,16 +13,16 @@ export function addUp(program: Command, tools?: UpTools): void {
 	addFlags(
 		program
 			.command('up')
-			.description('Runs each service in a process of its own, and the gateway in front')
-			.argument('[APP]', 'a module, or a folder with flotilla.config.ts, app.ts or src/app.ts'),
+			.description('Run an app on this machine, with one process per service')
+			.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts'),
 		(name) => !partFlags.includes(name),
 	)
 		.option(
 			'--instances <COUNTS>',
-			'how many processes run a service, such as products=3,orders=2..8',
+			'the number of processes per service, such as products=3,orders=2..8',
 		)
-		.option('--restart <SERVICE>', 'restart the processes of a service that runs here, one by one')
-		.option('--json', 'JSON: one object with the address and the processes')
+		.option('--restart <SERVICE>', 'restart the processes of a running service, one at a time')
+		.option('--json', 'print the address and the processes as JSON')
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string | undefined, options: UpOptions) => {
 			if (options.restart !== undefined) {

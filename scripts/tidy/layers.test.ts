@@ -32,6 +32,8 @@ test('an optional feature is imported only through its entry point', () => {
 		/engine.ts imports features\/locks, which is optional/,
 	);
 	assert.equal(check('run/a.ts', "import '../features/locks/b.ts';").length, 1);
+	assert.deepEqual(check('admin.ts', "import './features/locks/admin-contract.ts';"), []);
+	assert.equal(check('admin.ts', "import './features/locks/administration.ts';").length, 1);
 	assert.equal(check('features/sessions/a.ts', "import '../locks/b.ts';").length, 1);
 	assert.equal(check('service/a.ts', "import '@flotilla/protocols/crdt';").length, 1);
 	assert.deepEqual(check('features/replication/a.ts', "import '../consensus/b.ts';"), []);

@@ -101,7 +101,9 @@ function checkOptional(file: SourceFile): Finding[] {
 		const isForbidden = specifier.startsWith('@flotilla/protocols')
 			? !(own in OPTIONAL) && own !== 'crdt.ts'
 			: target !== undefined && target !== own && OPTIONAL[target]?.includes(own) === false;
-		if (!isForbidden) return [];
+		// The client of operators needs every admin contract, but no code of a feature.
+		const isAdminContract = own === 'admin.ts' && specifier.endsWith('/admin-contract.ts');
+		if (!isForbidden || isAdminContract) return [];
 		const problem = `${own} imports ${target ?? specifier}, which is optional`;
 		return { path, line, problem, remedy: 'let a value of the feature carry what is needed' };
 	});

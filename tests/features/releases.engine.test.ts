@@ -1,14 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { postgres } from '@flotilla/postgres';
-import { releaseTests } from './testing-releases.ts';
+import { type Engine, testChangingFeatures, testEarlierRelease } from './testing-releases.ts';
 
 const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
+const skip = url === '' && 'FLOTILLA_POSTGRES_URL is not set';
 
-releaseTests(
-	'two instances on PostgreSQL',
-	async () => {
-		const prefix = `r${randomUUID().slice(0, 8)}_`;
-		return [1, 2].map(() => ({ databases: postgres({ url, layout: 'schema', prefix }) }));
-	},
-	{ skip: url === '' && 'FLOTILLA_POSTGRES_URL is not set' },
-);
+const twoInstances: Engine = async () => {
+	const prefix = `r${randomUUID().slice(0, 8)}_`;
+	return [1, 2].map(() => ({ databases: postgres({ url, layout: 'schema', prefix }) }));
+};
+
+testChangingFeatures('two instances on PostgreSQL', twoInstances, { skip });
+testEarlierRelease('two instances on PostgreSQL', twoInstances, { skip });

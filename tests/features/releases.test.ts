@@ -7,9 +7,10 @@ import { test } from 'node:test';
 import { app, contract, type Service, service } from 'flotilla';
 import { locks } from 'flotilla/locks';
 import { migrateApp } from 'flotilla/run';
-import { releaseTests } from './testing-releases.ts';
+import { testChangingFeatures, testEarlierRelease } from './testing-releases.ts';
 
-releaseTests('SQLite', async () => [{}]);
+testChangingFeatures('SQLite', async () => [{}]);
+testEarlierRelease('SQLite', async () => [{}]);
 
 test('a plain service gets no table of an optional feature, until it is migrated with one', async () => {
 	await using data = await mkdtempDisposable(join(tmpdir(), 'flotilla-tables-'));

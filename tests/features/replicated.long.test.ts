@@ -1,8 +1,8 @@
 import { replicated } from 'flotilla/replication';
 import { freeAddresses } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
-import { releaseTests } from './testing-releases.ts';
+import { testChangingFeatures } from './testing-releases.ts';
 
-releaseTests('replicated', async () => {
+testChangingFeatures('replicated', async () => {
 	const members = await freeAddresses(['a', 'b', 'c']);
 	const transport = { token: 'a secret of the tests' };
 	return Object.keys(members).map((member) => ({

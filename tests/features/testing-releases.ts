@@ -149,7 +149,7 @@ const earlierRecord = [
 	"update flotilla_migrations set owner = 'flotilla' where owner = 'feature:stamps'",
 ];
 
-export function releaseTests(
+export function testChangingFeatures(
 	name: string,
 	engine: Engine,
 	options: { readonly skip?: string | false } = {},
@@ -180,7 +180,13 @@ export function releaseTests(
 				);
 			}),
 	);
+}
 
+export function testEarlierRelease(
+	name: string,
+	engine: Engine,
+	options: { readonly skip?: string | false } = {},
+): void {
 	test(
 		`${name}: a database of an earlier release opens with and without its features`,
 		options,

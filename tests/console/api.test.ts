@@ -68,28 +68,31 @@ test('a change needs a confirmation and an entry in the audit log, and happens o
 	const { api } = app;
 	await app.plan({ guest: 'ada' });
 	await app.plan({ guest: 'ada' });
-	const { reader } = await found(
-		() => api.work({}),
-		({ parked }) => parked[0],
-	);
-	const drop = { ...confirmed, service: 'trips', reader, key: 'ada', action: 'drop' } as const;
-	await assert.rejects(api.decideEvent({ ...drop, confirm: undefined as never }), {
+	const failedEvent = () =>
+		found(
+			() => api.work({}),
+			({ failed }) => failed.find(({ kind }) => kind === 'event'),
+		);
+	const { id } = await failedEvent();
+	const discard = { ...confirmed, service: 'trips', kind: 'event', id, action: 'discard' } as const;
+	await assert.rejects(api.decideWork({ ...discard, confirm: undefined as never }), {
 		code: 'FLOTILLA_INPUT_INVALID',
 	});
 	{
 		using blocker = new DatabaseSync(join(app.data, 'telemetry/audit.sqlite'));
 		blocker.exec('begin exclusive');
-		await assert.rejects(api.decideEvent(drop));
+		await assert.rejects(api.decideWork(discard));
 	}
 	const once = { idempotencyKey: 'first' };
-	assert.deepEqual(await api.decideEvent(drop, once), await api.decideEvent(drop, once));
-	await assert.rejects(api.decideEvent({ ...drop, key: 'bob' }, once), {
+	assert.deepEqual(await api.decideWork(discard, once), await api.decideWork(discard, once));
+	await assert.rejects(api.decideWork({ ...discard, id: 'bob' }, once), {
 		code: 'FLOTILLA_IDEMPOTENCY_KEY_REUSED',
 	});
-	await assert.rejects(api.decideEvent({ ...drop, service: 'hotels' }), { code: 'refused' });
+	await assert.rejects(api.decideWork({ ...discard, service: 'hotels' }), { code: 'refused' });
 	// Only one of the two events is gone so far.
-	await api.decideEvent(drop);
-	await assert.rejects(api.decideEvent(drop), { code: 'refused' });
+	await failedEvent();
+	await api.decideWork(discard);
+	await assert.rejects(api.decideWork(discard), { code: 'refused' });
 	await assert.rejects(
 		api.beginFault({ ...confirmed, process: 'travel', kind: 'kill', forSeconds: 1 }),
 		{
@@ -99,11 +102,11 @@ test('a change needs a confirmation and an entry in the audit log, and happens o
 	const { rows } = await api.audit({});
 	assert.deepEqual(
 		rows.map(({ action, outcome }) => `${action} ${outcome}`),
-		['kill refused', 'drop refused', 'drop done', 'drop refused', 'drop done'],
+		['kill refused', 'discard refused', 'discard done', 'discard refused', 'discard done'],
 	);
 	assert.partialDeepStrictEqual(rows[1], {
 		subject: 'console-token',
-		target: 'key ada from trips to hotels',
+		target: 'event hotels/ada of trips',
 	});
 });
 
@@ -126,7 +129,7 @@ test('a process that is unreachable hides no other, and is reported', async () =
 		...confirmed,
 		service: 'cars',
 		id: '1',
-		action: 'drop',
+		action: 'discard',
 	});
 	assert.match(
 		result.ok ? '' : result.error.data.reason,
@@ -172,18 +175,18 @@ test('the failures of a saga are logged in its own trace, also those of later tr
 	);
 	for (const { traceId, fields } of lines) {
 		const saga = await found(
-			() => app.api.saga({ id: String(fields.saga) }),
+			() => app.api.saga({ id: String(fields.id) }),
 			(answer) => answer.saga ?? undefined,
 		);
 		assert.equal(traceId, saga.traceId);
 	}
 });
 
-test('the log of a refused job leaves out the data of the error, which may be personal', async () => {
+test('the log of a rejected job leaves out the data of the error, which may be personal', async () => {
 	await using app = await troubledApp();
 	await app.plan({ guest: 'ada' });
 	const { fields } = await found(
-		() => app.api.logs({ text: 'job was refused' }),
+		() => app.api.logs({ text: 'a job failed and will not be retried' }),
 		({ rows }) => rows[0],
 	);
 	assert.equal(fields.error, 'unknownGuest');

@@ -135,23 +135,24 @@ test('an operator signs in and decides about failed work; markup stays text', {
 	await check(tab, 'logs');
 
 	await page.keyboard.type('gw');
-	await card('Parked events').getByText(`there is no account for ${MARKUP}`).waitFor();
+	const event = card('Failed work').getByRole('row', { name: /^event/ });
+	await event.getByText(`there is no account for ${MARKUP}`).waitFor();
 	await check(tab, 'work');
-	await card('Jobs').getByRole('button', { name: 'Drop' }).click();
+	await card('Jobs').getByRole('button', { name: 'Discard' }).click();
 	await check(tab, 'question');
 	await page.keyboard.press('Escape');
 	await confirm(card('Jobs'), 'Retry');
 	await found(
 		() => app.api.work({}),
-		({ jobs }) => jobs[0]?.state === 'refused',
+		({ jobs }) => jobs[0]?.state === 'failed',
 	);
-	await confirm(card('Jobs'), 'Drop');
+	await confirm(card('Jobs'), 'Discard');
 	await page.getByText('No job waits.').waitFor();
-	await confirm(card('Parked events'), 'Retry');
-	await confirm(card('Parked events'), 'Drop');
-	await card('Parked events').waitFor({ state: 'detached' });
+	await confirm(event, 'Retry');
+	await confirm(event, 'Discard');
+	await event.waitFor({ state: 'detached' });
 
-	await page.getByRole('link', { name: 'trips@1/book' }).click();
+	await card('Failed work').getByRole('link', { name: 'trips@1/book' }).click();
 	await card('Steps by service')
 		.getByText(/charge \d+× failed/)
 		.waitFor();
@@ -162,9 +163,9 @@ test('an operator signs in and decides about failed work; markup stays text', {
 	await check(tab, 'audit');
 	assert.deepEqual(await page.locator('td b').allTextContents(), [
 		'compensate',
-		'drop',
+		'discard',
 		'retry',
-		'drop',
+		'discard',
 		'retry',
 	]);
 });

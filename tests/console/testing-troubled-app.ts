@@ -64,7 +64,7 @@ const hotels = service(Hotels, { needs: { trips: Trips }, migrations: [] }, () =
 	on: { trips: { planned: fail } },
 }));
 
-/** Runs an app with its console. Each `plan` leaves a parked event, a refused job and a failing saga. */
+/** Runs an app with its console. Each `plan` leaves a failed job, and an event and a saga that are retrying. */
 export async function troubledApp(changes: Partial<ConsoleOptions> = {}) {
 	await using opened = new AsyncDisposableStack();
 	const data = join(

@@ -298,7 +298,7 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/features/sagas/saga-recorder.ts',
 		changes: [
 			[
-				"await this.write(saga, changes, { state: 'undoing', outcome, isOwned: true });",
+				"await this.write(saga, changes, { state: 'compensating', outcome, isOwned: true });",
 				"if (outcome === '') await this.write(saga, changes);",
 			],
 		],
@@ -328,7 +328,7 @@ export const bank: readonly Mutant[] = [
 		changes: [
 			[
 				'			return afterFailure(before, ending, retries);',
-				"			return { next: 'compensate', refusal: { code: 'declined', data: { left: 0 } } };",
+				"			return { next: 'compensate', rejection: { code: 'declined', data: { left: 0 } } };",
 			],
 		],
 		simulations: [trips],

@@ -38,7 +38,7 @@ async function begin(
 
 // https://github.com/temporalio/sdk-typescript/issues/1325: a thrown value could not be serialized, and hid the failure.
 for (const [name, make] of Object.entries(oddErrors)) {
-	test(`a step that throws ${name} runs five times, then its saga is blocked`, async () => {
+	test(`a step that throws ${name} runs five times, then its saga has failed`, async () => {
 		await using replay = new Replay();
 		let runs = 0;
 		await begin(replay, (s) =>

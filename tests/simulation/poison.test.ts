@@ -3,6 +3,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { hostname } from 'node:os';
 import { test } from 'node:test';
 import { type SimulateOptions, simulate, type World } from '@flotilla/simulator';
+import { adminClient, WorkAdmin } from 'flotilla/admin';
 import { type Handled, handled, type Kind, kinds, Source } from './poison/app.ts';
 
 const app = import.meta.resolve('./poison/app.ts');
@@ -18,10 +19,11 @@ const failed: Readonly<Record<Kind, (world: World) => readonly unknown[]>> = {
 	connector: (world) => world.rows('partner')`select error from feed_rejected`,
 };
 
-/** Submits the items, restarts each process that the poison kills, and reports what happened within two minutes. */
+/** Submits the items, restarts each process that the poison kills, and reports what happened within 100 s. Then an operator retries the work without fixing it. */
 async function poisoned(kind: Kind, options: Partial<SimulateOptions>) {
 	const seen = new Set<string>();
 	let crashes = 0;
+	let crashesBeforeRetry = 0;
 	let errors: readonly unknown[] = [];
 	let listener = (_: unknown): void => {};
 	const { failures } = await simulate(
@@ -43,17 +45,29 @@ async function poisoned(kind: Kind, options: Partial<SimulateOptions>) {
 			const submitting = world.retry(() =>
 				world.client(Source).submit({ kind, items }, { idempotencyKey: 'once' }),
 			);
-			for (let second = 0; second < 120; second++) {
-				await world.sleep(1_000);
-				for (const machine of dead) world.faults.restart(machine);
-				dead.clear();
-			}
+			const supervise = async (seconds: number): Promise<void> => {
+				for (let second = 0; second < seconds; second++) {
+					await world.sleep(1_000);
+					for (const machine of dead) world.faults.restart(machine);
+					dead.clear();
+				}
+			};
+			await supervise(100);
 			await submitting;
+			crashesBeforeRetry = crashes;
+			// A message is decoded within this call, which therefore gets no response.
+			const retrying = adminClient(WorkAdmin, world).retryAll({ kind }, { timeoutMs: 5_000 });
+			await Promise.all([retrying.catch(() => {}), supervise(20)]);
 			errors = failed[kind](world);
 		},
 	).finally(() => unsubscribe(handled, listener));
 	assert.deepEqual(failures, []);
-	return { crashes, errors, seen: [...seen].sort() };
+	return {
+		crashes: crashesBeforeRetry,
+		retryCrashes: crashes - crashesBeforeRetry,
+		errors,
+		seen: [...seen].sort(),
+	};
 }
 
 const layouts: Readonly<Record<string, Partial<SimulateOptions>>> = {
@@ -65,12 +79,13 @@ const layouts: Readonly<Record<string, Partial<SimulateOptions>>> = {
 for (const [layout, options] of Object.entries(layouts)) {
 	for (const kind of kinds) {
 		test(`${kind}: work that kills its process fails after a few crashes, and nothing else does, ${layout}`, async () => {
-			const { crashes, errors, seen } = await poisoned(kind, options);
+			const { crashes, retryCrashes, errors, seen } = await poisoned(kind, options);
 			assert.equal(errors.length, 1);
 			assert.match(JSON.stringify(errors), /FLOTILLA_WORK_CRASHED.* 4 times in a row/);
 			// A projection keeps the order of its log.
 			assert.deepEqual(seen, kind === 'projection' ? ['a', 'b'] : ['a', 'b', 'c', 'd']);
 			assert.ok(crashes <= 6, `${crashes} crashes`);
+			assert.equal(retryCrashes, 1);
 		});
 	}
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { test } from 'node:test';
 import { simulate } from '@flotilla/simulator';
-import { attempted, Source } from './retries/app.ts';
+import { type Attempt, attempted, Source } from './retries/app.ts';
 
 const app = import.meta.resolve('./retries/app.ts');
 
@@ -12,8 +12,9 @@ for (const instances of ['one process', 2] as const) {
 		let listener = (_: unknown): void => {};
 		const options = { seed: 1, faults: 'none', instances, expectedErrors: ['on purpose'] } as const;
 		const { failures } = await simulate(app, options, async (world) => {
-			listener = (kind) => {
-				times[String(kind)] = [...(times[String(kind)] ?? []), world.nowMs()];
+			listener = (message) => {
+				const { kind } = message as Attempt;
+				times[kind] = [...(times[kind] ?? []), world.nowMs()];
 			};
 			subscribe(attempted, listener);
 			await world.client(Source).submit();

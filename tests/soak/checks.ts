@@ -85,17 +85,17 @@ export const checks: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
 		assert.ok(views >= customers.views, `it has ${views} of ${customers.views}`);
 	},
 
-	'no event, job, saga or transaction waits or is parked': async ({ fleet }) => {
+	'no event, job, saga or transaction waits or has failed': async ({ fleet }) => {
 		const work = await consoleOf(fleet).work({});
 		const waiting = [
 			...work.unreachable,
-			...work.parked,
+			...work.failed.filter(({ kind }) => kind !== 'job'),
 			...work.transactions,
-			...work.readers.filter((reader) => reader.waiting > 0),
+			...work.readers.filter((reader) => reader.waiting + reader.backloggedKeys > 0),
 			...work.sagas.filter(({ isOpen }) => isOpen),
-			// Schedules wait for their time, and a checkout that ends unconfirmed is kept as refused.
-			...work.jobs.filter(({ state, dueAtMs }) => state !== 'refused' && dueAtMs < Date.now()),
-			...work.jobs.filter(({ state, attempts }) => state !== 'refused' && attempts > 0),
+			// Schedules wait for their time, and a checkout that ends unconfirmed is kept with its declared error.
+			...work.jobs.filter(({ isRejected, dueAtMs }) => !isRejected && dueAtMs < Date.now()),
+			...work.jobs.filter(({ isRejected, attempts }) => !isRejected && attempts > 0),
 		];
 		assert.deepEqual(waiting, [], JSON.stringify(waiting.slice(0, 3)));
 	},

@@ -10,10 +10,10 @@
 import { MeshStatusSchema } from '@flotilla/mesh/admin';
 import { type QueryName, queries, Trace } from '@flotilla/opentelemetry/queries';
 import {
+	FailedWorkSchema,
 	GroupStatus,
 	JobSummary,
 	LockStatus,
-	ParkedKeyStatus,
 	ReaderStatus,
 	SagaSummary,
 	TransactionInDoubt,
@@ -62,7 +62,7 @@ const Work = z.object({
 		.describe('The processes, services or lists that may be missing.'),
 	truncated: z.array(z.string()).describe('The lists that have more rows than are shown.'),
 	readers: z.array(ofService(ReaderStatus)),
-	parked: z.array(ofService(ParkedKeyStatus)),
+	failed: z.array(ofService(FailedWorkSchema)).describe('The work whose last attempt has failed.'),
 	jobs: z.array(ofService(JobSummary)),
 	sagas: z.array(ofService(SagaSummary)),
 	transactions: z.array(ofService(TransactionInDoubt)).describe('Once for each participant.'),
@@ -174,20 +174,16 @@ export const Console = belowApi(
 			},
 		},
 		commands: {
-			decideEvent: change(
-				'decide-event',
-				'Delivers a parked key again, or drops its first event.',
-				{
-					service: name.describe('The emitter.'),
-					reader: name,
-					key: z.string().max(limits.nameLength),
-					action: z.enum(['retry', 'drop']),
-				},
-			),
+			decideWork: change('decide-work', 'Retries failed work now, or discards it.', {
+				service: name,
+				kind: z.enum(['event', 'job', 'saga', 'projection', 'connector']),
+				id: name,
+				action: z.enum(['retry', 'discard']),
+			}),
 			decideJob: change('decide-job', 'Runs a job again now, or deletes it.', {
 				service: name,
 				id: name,
-				action: z.enum(['retry', 'drop']),
+				action: z.enum(['retry', 'discard']),
 			}),
 			decideSaga: change('decide-saga', 'Lets a saga go on now, or compensates it.', {
 				service: name,

@@ -8,9 +8,9 @@ import {
 	type AdminPage,
 	adminClient,
 	describeFailure,
-	EventsAdmin,
 	JobsAdmin,
 	SagasAdmin,
+	WorkAdmin,
 } from 'flotilla/admin';
 import type { AuditLog } from './audit-log.ts';
 import { type AuditEntry, Console } from './contract.ts';
@@ -77,12 +77,12 @@ export function consoleService(parts: ConsoleParts): Service {
 			audit: async ({ cursor }) => audit.list(cursor),
 		},
 		commands: {
-			decideEvent: ({ service, reader, key, action }, call) =>
+			decideWork: ({ service, kind, id, action }, call) =>
 				decide(call, {
 					action,
-					target: `key ${key} from ${service} to ${reader}`,
+					target: `${kind} ${id} of ${service}`,
 					apply: inService(service, (app, options) =>
-						adminClient(EventsAdmin, app)[action]({ reader, key }, options),
+						adminClient(WorkAdmin, app)[action]({ kind, id }, options),
 					),
 				}),
 			decideJob: ({ service, id, action }, call) =>

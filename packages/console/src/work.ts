@@ -14,6 +14,7 @@ import {
 	ReplicationAdmin,
 	SagasAdmin,
 	TransactionsAdmin,
+	WorkAdmin,
 } from 'flotilla/admin';
 import type { Work } from './contract.ts';
 import { limits } from './limits.ts';
@@ -56,14 +57,18 @@ export class Lists {
 
 export async function readWork(app: AdminConnection): Promise<Work> {
 	const lists = new Lists();
-	const events = adminClient(EventsAdmin, app);
+	const listWork = adminClient(WorkAdmin, app).list;
 	const listJobs = adminClient(JobsAdmin, app).list;
 	const listSagas = adminClient(SagasAdmin, app).list;
-	const [processes, readers, parked, jobs, sagas, transactions, locks, leases, groups] =
+	const [processes, readers, failed, jobs, sagas, transactions, locks, leases, groups] =
 		await Promise.all([
 			lists.all('processes', (page) => adminClient(ProcessesAdmin, app).list({}, page)),
-			lists.all('subscribers', (page) => events.readers({}, page)),
-			lists.first('parked keys', (page) => events.parked({}, page)),
+			lists.all('subscribers', (page) => adminClient(EventsAdmin, app).readers({}, page)),
+			lists.first(
+				'pieces of failed work',
+				(page) => listWork({ state: 'failed' }, page),
+				(page) => listWork({ state: 'retrying' }, page),
+			),
 			lists.first(
 				'jobs',
 				(page) => listJobs({ failing: true }, page),
@@ -85,7 +90,7 @@ export async function readWork(app: AdminConnection): Promise<Work> {
 		unreachable: [...lists.unreachable],
 		truncated: [...lists.truncated],
 		readers: readers.toSorted((a, b) => b.waiting - a.waiting),
-		parked: parked.toSorted(byFailures),
+		failed: distinct(failed),
 		jobs: distinct(jobs).toSorted(byFailures),
 		sagas: distinct(sagas),
 		transactions,
@@ -120,6 +125,8 @@ function byFailures(a: { readonly attempts: number }, b: { readonly attempts: nu
 }
 
 /** An item may change its state between the queries of one list. */
-function distinct<Row extends Record<'service' | 'id', string>>(rows: readonly Row[]): Row[] {
-	return [...new Map(rows.map((row) => [`${row.service} ${row.id}`, row])).values()];
+function distinct<Row extends { service: string; id: string; kind?: string }>(
+	rows: readonly Row[],
+): Row[] {
+	return [...new Map(rows.map((row) => [`${row.service} ${row.kind} ${row.id}`, row])).values()];
 }

@@ -45,14 +45,18 @@ export { type LinkStatus, ProcessesAdmin, type ProcessStatus } from './admin/pro
 export type { AdminCallOptions, AdminPage, AdminRequest } from './admin/request.ts';
 export type { AdminFailure } from './admin/route.ts';
 export type { ById, NoInput, SchemaOf } from './admin/schemas.ts';
+export {
+	type FailedWorkDetails,
+	FailedWorkSchema,
+	type RetrySummary,
+	WorkAdmin,
+	type WorkFilter,
+	type WorkId,
+} from './admin/work-contract.ts';
+export type { FailedWork, WorkKind } from './work/failed-work.ts';
 
 // The admin contracts of the built-in features.
 
-export {
-	ConnectorsAdmin,
-	type MessageOutcome,
-	type RejectedMessage,
-} from './features/connectors/admin-contract.ts';
 export {
 	type AggregateDetails,
 	type AggregateSelection,
@@ -62,7 +66,6 @@ export {
 	EventsAdmin,
 	type LogFilter,
 	type LoggedEvent,
-	ParkedKeyStatus,
 	ReaderStatus,
 } from './features/events/admin-contract.ts';
 export {

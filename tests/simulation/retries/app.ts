@@ -1,17 +1,23 @@
-// One handler of each kind that takes a retry policy. Each always fails.
+// One handler of each kind of durable work. Each fails until a test marks it as fixed.
 import { channel } from 'node:diagnostics_channel';
-import { type App, app, contract, service } from 'flotilla';
+import { type App, app, contract, type RetryPolicy, service } from 'flotilla';
+import { inboundConnector } from 'flotilla/connectors';
 import { projection } from 'flotilla/projections';
 import { z } from 'zod';
 
-/** The test subscribes to this channel. Each message is the kind of an attempt. */
+/** Tests subscribe to this channel. Each message is an `Attempt`. */
 export const attempted = 'retries.attempted';
 
-const retry = { maxAttempts: 4, initialDelayMs: 3_000, maxDelayMs: 10_000, jitter: 0 };
+export interface Attempt {
+	readonly kind: string;
+	/** A subscriber of the channel sets it to let the attempt succeed. */
+	isFixed: boolean;
+}
 
-function fail(kind: string): never {
-	channel(attempted).publish(kind);
-	throw new Error('fails on purpose');
+function attempt(kind: string): void {
+	const message: Attempt = { kind, isFixed: false };
+	channel(attempted).publish(message);
+	if (!message.isFixed) throw new Error('fails on purpose');
 }
 
 const Key = z.object({ key: z.string() });
@@ -21,39 +27,55 @@ export const Source = contract('source', {
 	events: { submitted: { data: Key, key: 'key' } },
 });
 const Worker = contract('worker', { version: 1, commands: { job: {}, saga: {}, schedule: {} } });
+const Partner = contract('partner', { version: 1, events: { sent: { data: Key, key: 'key' } } });
 
-const source = service(Source, { needs: { worker: Worker }, migrations: [] }, ({ tx }) => ({
-	commands: {
-		submit: () =>
-			tx((t) => {
-				t.enqueue.worker.job(undefined, { retry });
-				t.enqueue.worker.saga();
-				t.emit.submitted({ key: 'one' });
-			}),
+const partner = inboundConnector(Partner, {
+	topic: 'keys',
+	types: { sent: 'sent' },
+	decode: ({ body }) => {
+		attempt('connector');
+		return { type: 'sent', data: { key: new TextDecoder().decode(body) } };
 	},
-}));
-
-const broken = projection('broken', {
-	version: 1,
-	tables: {},
-	from: { source: Source },
-	on: { source: { submitted: () => fail('projection') } },
-	retry,
 });
 
-const worker = service(
-	Worker,
-	{ needs: { source: Source }, migrations: [], projections: [broken] },
-	({ saga }) => ({
+export function retriesApp(retry: RetryPolicy): App {
+	const source = service(Source, { needs: { worker: Worker }, migrations: [] }, ({ tx }) => ({
 		commands: {
-			job: () => fail('job'),
-			schedule: () => fail('schedule'),
-			saga: () => saga((s) => s.step('fail', () => fail('step'), { retry })),
+			submit: () =>
+				tx((t) => {
+					t.enqueue.worker.job(undefined, { retry });
+					t.enqueue.worker.saga();
+					t.emit.submitted({ key: 'a/b' });
+				}),
 		},
-		on: { source: { submitted: { retry, handler: () => fail('subscriber') } } },
-		schedules: { schedule: { cron: '1 0 * * *', timeZone: 'UTC', retry } },
-	}),
-);
+	}));
+	const broken = projection('broken', {
+		version: 1,
+		tables: {},
+		from: { source: Source },
+		on: { source: { submitted: () => attempt('projection') } },
+		retry,
+	});
+	const worker = service(
+		Worker,
+		{ needs: { source: Source }, migrations: [], projections: [broken] },
+		({ saga }) => ({
+			commands: {
+				job: () => attempt('job'),
+				schedule: () => attempt('schedule'),
+				saga: () => saga((s) => s.step('fail', () => attempt('step'), { retry })),
+			},
+			on: { source: { submitted: { retry, handler: () => attempt('subscriber') } } },
+			schedules: { schedule: { cron: '1 0 * * *', timeZone: 'UTC', retry } },
+		}),
+	);
+	return app('retries', [source, worker, partner]);
+}
 
-const retries: App = app('retries', [source, worker]);
+const retries: App = retriesApp({
+	maxAttempts: 4,
+	initialDelayMs: 3_000,
+	maxDelayMs: 10_000,
+	jitter: 0,
+});
 export default retries;

@@ -47,7 +47,7 @@ export const orderScenarios: Readonly<Record<string, (shop: TestShop) => Promise
 		await eventually(async () => assert.ok((await ada.timeline({ id })).isOver));
 		assert.deepEqual(
 			(await ada.timeline({ id })).steps.map(({ name, state }) => `${name} ${state}`),
-			['begin compensated', 'reserve compensated', 'charge refused', 'settle done'],
+			['begin compensated', 'reserve compensated', 'charge rejected', 'settle done'],
 		);
 	},
 

@@ -54,7 +54,7 @@ export const Timeline = z
 		steps: z.array(
 			z.object({
 				name: z.string(),
-				state: z.enum(['begun', 'waits', 'done', 'refused', 'compensated']),
+				state: z.enum(['begun', 'waits', 'done', 'rejected', 'compensated']),
 				at: z.iso.datetime(),
 			}),
 		),

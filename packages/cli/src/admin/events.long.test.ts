@@ -39,9 +39,10 @@ const rowsOf = ({ stdout }: Ended): readonly Readonly<Record<string, unknown>>[]
 		.filter((line) => line !== '')
 		.map((line) => JSON.parse(line));
 
-test('an operator sees which events wait, has a parked key tried again, and drops an event', async () => {
+test('an operator sees which events wait, retries a failed one, and discards one', async () => {
 	await inFolder({}, async (folder) => {
 		const events = (...args: readonly string[]) => flotilla(folder, 'events', ...args);
+		const work = (...args: readonly string[]) => flotilla(folder, 'work', ...args);
 		const sent: string[] = [];
 		let isMended = false;
 		const mail = mailTo(sent, (id) => id !== 'bad' && (isMended || id !== 'late'));
@@ -51,14 +52,13 @@ test('an operator sees which events wait, has a parked key tried again, and drop
 		for (const id of ['good', 'late', 'bad']) await place(id, 1);
 		await place('bad', 2);
 
-		let parked = await events('parked', '--json');
-		while (rowsOf(parked).length < 2) parked = await events('parked', '--json');
-		const [bad] = rowsOf(parked).filter(({ key }) => key === 'bad');
-		assert.equal(bad?.service, 'orders');
-		assert.match(String(bad?.error), /there is no address for bad/);
-		const table = await events('parked');
-		assert.match(table.stdout, /^FROM +READER +KEY +FAILURES +LAST ERROR\n/);
-		assert.match(table.stdout, /^orders +mail +late +\d+ +Error: there is no address for late$/m);
+		while (rowsOf(await work('--json')).length < 2);
+		const table = (await work()).stdout;
+		assert.match(
+			table,
+			/^event +mail\/late +orders +orders@1\/placed +retrying.* \d+ +Error: there is no address for late$/m,
+		);
+		assert.match((await events('list')).stdout, /^orders +mail .* 2 keys/m);
 
 		const tail = rowsOf(await events('tail', '--json', '--key', 'bad'));
 		assert.deepEqual(
@@ -71,29 +71,33 @@ test('an operator sees which events wait, has a parked key tried again, and drop
 		assert.match((await events('tail', '--count', '1')).stdout, /orders 4 {2}placed {2}bad/);
 
 		// The platform also retries by itself: once mended, the key may leave before the command comes.
-		assert.match((await events('retry', 'mail', 'late')).stdout, /^1 key of orders/);
+		assert.match(
+			(await work('retry', 'mail/late')).stdout,
+			/^Retried the event mail\/late of orders/,
+		);
 		isMended = true;
-		while (!sent.includes('late 1')) await events('retry', 'mail', 'late');
-		const dropped = await events('drop', 'mail', 'bad');
-		assert.match(dropped.stdout, /mail will never see this event:\n.*"total":1/);
-		const [next] = rowsOf(await events('drop', 'mail', 'bad', '--json'));
-		assert.equal(next?.position, 4);
+		while (!sent.includes('late 1')) await work('retry', 'mail/late');
+		assert.match((await work('discard', 'mail/bad')).stdout, /^payload .*"total":1/m);
+		while ((await work('show', 'mail/bad')).code !== 0);
+		const [next] = rowsOf(await work('discard', 'mail/bad', '--json'));
+		assert.deepEqual(next?.payload, { id: 'bad', total: 2 });
 		let state = rowsOf(await events('list', '--json'));
-		while (state[0]?.parked !== 0) state = rowsOf(await events('list', '--json'));
+		while (state[0]?.failedKeys !== 0 || state[0].backloggedKeys !== 0)
+			state = rowsOf(await events('list', '--json'));
 		assert.deepEqual(
 			[state[0]?.reader, state[0]?.waiting, sent],
 			['mail', 0, ['good 1', 'late 1']],
 		);
 
-		const unknown = await events('retry', 'mail', 'bad');
+		const unknown = await work('retry', 'mail/bad');
 		assert.equal(unknown.code, 2);
-		assert.match(unknown.stderr, /mail has no parked key 'bad' here/);
+		assert.match(unknown.stderr, /no failed work with the id 'mail\/bad'/);
 	});
 });
 
-test('`events drop` drops one event, although several processes and logs have the key', async () => {
+test('`work discard` discards one event, although several processes and logs have the key', async () => {
 	await inFolder({}, async (folder) => {
-		const events = (...args: readonly string[]) => flotilla(folder, 'events', ...args);
+		const work = (...args: readonly string[]) => flotilla(folder, 'work', ...args);
 		const Quotes = contract('quotes', ordering);
 		const quotes = service(Quotes, { migrations: [] }, ({ tx }) => ({
 			commands: { place: (quote) => tx((t) => t.emit.placed(quote)) },
@@ -112,15 +116,17 @@ test('`events drop` drops one event, although several processes and logs have th
 		await cp(join(dataDir, 'operations.json'), `${dataDir}-2/operations.json`);
 		for (const total of [1, 2]) await fleet.client(Orders).place({ id: 'bad', total });
 		await fleet.client(Quotes).place({ id: 'bad', total: 3 });
-		let parked = await events('parked', '--json');
-		while (rowsOf(parked).length < 2) parked = await events('parked', '--json');
+		while (rowsOf(await work('--json')).length < 2);
 
-		const unclear = await events('drop', 'mail', 'bad');
-		assert.match(unclear.stderr, /in the logs of orders, quotes\. Nothing was dropped/);
-		const dropped = rowsOf(await events('drop', 'mail', 'bad', '--from', 'orders', '--json'));
+		const unclear = await work('discard', 'mail/bad');
+		assert.match(
+			unclear.stderr,
+			/ambiguous\. Nothing was changed\. .*--service orders, or .*--service quotes/,
+		);
+		const discarded = rowsOf(await work('discard', 'mail/bad', '--service', 'orders', '--json'));
 		assert.deepEqual(
-			dropped.map(({ data }) => data),
-			['{"id":"bad","total":1}'],
+			discarded.map(({ payload }) => payload),
+			[{ id: 'bad', total: 1 }],
 		);
 	});
 });

@@ -45,7 +45,7 @@ const rowsOf = ({ stdout }: Ended): readonly Readonly<Record<string, unknown>>[]
 		.filter((line) => line !== '')
 		.map((line) => JSON.parse(line));
 
-test('an operator sees which jobs wait or were refused, runs one again, and drops one', async () => {
+test('an operator sees which jobs wait or have failed, retries one, and discards one', async () => {
 	await inFolder({}, async (folder) => {
 		const jobs = (...args: readonly string[]) => flotilla(folder, 'jobs', ...args);
 		const sent: string[] = [];
@@ -59,12 +59,12 @@ test('an operator sees which jobs wait or were refused, runs one again, and drop
 		await place({ to: 'carol', delayMs: 3_600_000 });
 
 		let listed = rowsOf(await jobs('list', '--json'));
-		while (listed[0]?.state !== 'refused') listed = rowsOf(await jobs('list', '--json'));
+		while (listed[0]?.state !== 'failed') listed = rowsOf(await jobs('list', '--json'));
 		const [bob, carol, sweep] = listed;
 		assert.deepEqual([bob?.key, carol?.key, sweep?.id], ['bob', 'carol', 'every/sweep']);
 		const table = (await jobs('list')).stdout;
 		assert.match(table, /^ID +FROM +COMMAND +STATE +FAILURES +LAST ERROR\n/);
-		assert.match(table, / orders +mail@1\/send +refused +1 +unknownAddress \{"to":"bob"\}$/m);
+		assert.match(table, / orders +mail@1\/send +failed +1 +unknownAddress \{"to":"bob"\}$/m);
 		assert.match(table, / orders +mail@1\/send +due in (59 min|1 h)/);
 
 		const shown = (await jobs('show', String(bob?.id))).stdout;
@@ -78,7 +78,7 @@ test('an operator sees which jobs wait or were refused, runs one again, and drop
 		while (sent.length < 2) await new Promise((resolve) => setImmediate(resolve));
 		assert.deepEqual(sent.toSorted(), ['bob', 'sweep']);
 
-		const dropped = (await jobs('drop', String(carol?.id))).stdout;
+		const dropped = (await jobs('discard', String(carol?.id))).stdout;
 		assert.match(dropped, /never run again:[\s\S]*\{"to":"carol"\}/);
 		listed = rowsOf(await jobs('list', '--json'));
 		while (listed.length > 1) listed = rowsOf(await jobs('list', '--json'));
@@ -87,6 +87,6 @@ test('an operator sees which jobs wait or were refused, runs one again, and drop
 		const unknown = await jobs('retry', String(carol?.id));
 		assert.equal(unknown.code, 2);
 		assert.match(unknown.stderr, /There is no job '.+' that waits for a later time/);
-		assert.equal((await jobs('drop', 'every/sweep')).code, 2);
+		assert.equal((await jobs('discard', 'every/sweep')).code, 2);
 	});
 });

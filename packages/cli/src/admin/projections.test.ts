@@ -13,7 +13,7 @@ const Door = contract('door', {
 	events: { rung: { data: z.object({ by: z.string() }), key: 'by' } },
 });
 
-test('an operator rebuilds a projection, and sees why a rebuild is stuck', async () => {
+test('an operator rebuilds a projection, and sees why a rebuild has failed', async () => {
 	let isBroken = false;
 	const rung = () => assert.ok(!isBroken, 'the bell is broken');
 	const visits = projection('visits', {
@@ -37,7 +37,7 @@ test('an operator rebuilds a projection, and sees why a rebuild is stuck', async
 		assert.equal((await flotilla(folder, 'events', 'rebuild', 'door/visits')).code, 1);
 		const { stdout } = await flotilla(folder, 'events', 'projections');
 		assert.match(stdout, /^door\/visits +3 +live +up to date$/m);
-		assert.match(stdout, /^door\/visits +3 +building +stuck: door@1\/rung at position 1: /m);
+		assert.match(stdout, /^door\/visits +3 +building +failed: door@1\/rung at position 1: /m);
 
 		const unknown = await flotilla(folder, 'events', 'rebuild', 'guests');
 		assert.equal(unknown.code, 2);

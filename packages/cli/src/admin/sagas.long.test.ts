@@ -18,7 +18,7 @@ const rowsOf = ({ stdout }: Ended): readonly Readonly<Record<string, unknown>>[]
 		.filter((line) => line !== '')
 		.map((line) => JSON.parse(line));
 
-test('an operator sees how far a saga is, lets a blocked one go on, and compensates another', async () => {
+test('an operator sees how far a saga is, retries a failed one, and compensates another', async () => {
 	await inFolder({}, async (folder) => {
 		const done: string[] = [];
 		const isRepaired = new Set<string>();
@@ -45,12 +45,12 @@ test('an operator sees how far a saga is, lets a blocked one go on, and compensa
 		bob.catch(() => {});
 
 		let listed = rowsOf(await sagas('list', '--json'));
-		while (listed.some(({ state }) => state !== 'blocked')) {
+		while (listed.some(({ state }) => state !== 'failed')) {
 			listed = rowsOf(await sagas('list', '--json'));
 		}
 		assert.match(
 			(await sagas('list')).stdout,
-			/ trips@1\/book +blocked +.+ ago +5 +Error: the printer burns$/m,
+			/ trips@1\/book +failed +.+ ago +5 +Error: the printer burns$/m,
 		);
 		const idOf = new Map<string, string>();
 		for (const { id } of listed) {
@@ -74,7 +74,7 @@ test('an operator sees how far a saga is, lets a blocked one go on, and compensa
 		assert.deepEqual(done, ['compensate bob']);
 
 		const states = rowsOf(await sagas('list', '--json')).map(({ state }) => state);
-		assert.deepEqual(states.toSorted(), ['answered', 'compensated']);
+		assert.deepEqual(states.toSorted(), ['compensated', 'completed']);
 		const ended = await sagas('compensate', idOf.get('ada') ?? '');
 		assert.equal(ended.code, 2);
 		assert.match(ended.stderr, /There is no saga '.+' that goes forward here/);

@@ -4,6 +4,8 @@ export const adminLimits = {
 	pageItems: 1_000,
 	/** Characters of the items of one service or process, after which their page ends early. */
 	pageLength: 1_048_576,
+	/** Pieces of failed work that `work retry --all` retries in one transaction. */
+	retryBatchSize: 100,
 	/** Time for a process to accept an operation; after it the process is reported as unreachable. */
 	surveyTimeoutMs: 5_000,
 	/** Time for an operation whose definition has no `timeoutMs`. */

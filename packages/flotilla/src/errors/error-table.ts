@@ -347,7 +347,7 @@ export const errorTable = {
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Keep the command, with a default or an upcaster (`from`) for each change of its input, until its jobs have ended; or start the earlier version and drop them with `flotilla jobs drop`.',
+			'Keep the command, with a default or an upcaster (`from`) for each change of its input, until its jobs have ended; or start the earlier version and discard them with `flotilla jobs discard`.',
 	},
 	FLOTILLA_WORK_CRASHED: {
 		when: 'A process ended while it was retrying a job, an event, a saga, a projection or a message of a connector.',
@@ -355,6 +355,12 @@ export const errorTable = {
 		status: 500,
 		remedy:
 			'If this repeats, the work probably exhausts the memory or ends the process: fix its handler. `flotilla work` lists it.',
+	},
+	FLOTILLA_WORK_STILL_FAILED: {
+		when: 'An operator tried to discard a saga, a projection or a schedule, or retried a projection that needs a rebuild or a message that is still invalid.',
+		effect: 'none',
+		status: 409,
+		remedy: 'The work stays in the list of `flotilla work`.',
 	},
 	// The process and its surroundings.
 	FLOTILLA_DATA_NEWER: {

@@ -1,19 +1,19 @@
 // Imported at the first request of an operator, so that the operator API costs a process nothing before.
 
-import type { AdminLoader } from '../admin/catalog.ts';
 import { AdminServer } from '../admin/server.ts';
+import { administerWork } from '../admin/work-administration.ts';
 import type { Database } from '../host/database.ts';
-import type { FeatureParts } from '../service/feature.ts';
+import type { FeatureInstance, FeatureParts } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
-import { neighbourRoutes } from './neighbour-routes.ts';
 import { administerLeases } from './lease-status.ts';
+import { neighbourRoutes } from './neighbour-routes.ts';
 import { administerProcess } from './process-status.ts';
 
 export interface AdminParts
 	extends Pick<FeatureParts, 'app' | 'services' | 'host' | 'telemetry' | 'peers' | 'limits'> {
 	/** By name of the service. */
 	readonly databases: ReadonlyMap<string, Database>;
-	readonly loaders: readonly AdminLoader[];
+	readonly features: readonly FeatureInstance[];
 	readonly token: string | undefined;
 	readonly directory: { readonly path: string };
 	readonly appDir: string | undefined;
@@ -22,7 +22,7 @@ export interface AdminParts
 }
 
 export function loadAdminServer(parts: AdminParts): Promise<AdminServer> {
-	const { app, services, host, peers, loaders, directory, appDir, isSimulated } = parts;
+	const { app, services, host, peers, features, directory, appDir, isSimulated } = parts;
 	const place = { dataDir: directory.path, appDir };
 	const namesOf = (all: readonly Service[]) => all.map(({ contract }) => contract.name);
 	return AdminServer.load({
@@ -35,7 +35,9 @@ export function loadAdminServer(parts: AdminParts): Promise<AdminServer> {
 		loaders: [
 			() => administerProcess(parts, parts),
 			() => administerLeases(parts.databases, parts.limits.leaseMs),
-			...loaders,
+			async () =>
+				administerWork(await Promise.all(features.flatMap((one) => one.failedWork?.() ?? []))),
+			...features.flatMap((one) => one.admin?.bind(one) ?? []),
 		],
 	});
 }

@@ -254,8 +254,12 @@ export class RunningFleet implements Fleet {
 	/** Serves the admin operations that other processes forward. Returns the function that loads the operator API. */
 	#serveAdmin(parts: RunningFleetParts): () => Promise<AdminServer> {
 		const startedAtMs = this.host.clock.wallMs();
-		const loaders = this.#features.flatMap((feature) => feature.admin?.bind(feature) ?? []);
-		const own = { peers: this.#peers, token: parts.adminToken, loaders, startedAtMs };
+		const own = {
+			peers: this.#peers,
+			token: parts.adminToken,
+			features: this.#features,
+			startedAtMs,
+		};
 		let loading: Promise<AdminServer> | undefined;
 		const load = (): Promise<AdminServer> => {
 			loading ??= Promise.all([

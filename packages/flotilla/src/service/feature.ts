@@ -1,4 +1,5 @@
 import type { Administrations } from '../admin/administer.ts';
+import type { FailedWorkStores } from '../admin/failed-work-store.ts';
 import type { CallPipeline } from '../call/call-pipeline.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { Migration } from '../database/migration.ts';
@@ -79,6 +80,8 @@ export interface FeatureInstance<
 	 * once, at the first request of an operator, so it can import them lazily. They may be called before `start`.
 	 */
 	admin?(): Administrations | Promise<Administrations>;
+	/** Returns the failed work of a built-in kind for `flotilla work`. It is called once, together with `admin`. */
+	failedWork?(): Promise<FailedWorkStores>;
 	/**
 	 * Adds members to the environment of a service.
 	 *

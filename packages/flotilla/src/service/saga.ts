@@ -66,13 +66,13 @@ export interface Saga<C, N extends Needs, U = never> {
 
 /** How far a saga is. It has no inputs, results or errors, so a service may show it to its users. */
 export interface SagaTimeline {
-	/** `running` includes waits and pauses before a retry; `blocked` needs an operator. */
-	readonly state: 'running' | 'compensating' | 'blocked' | 'ended';
-	/** In the order in which they got their outcome. An compensated step keeps its place. */
+	/** `running` includes waits and the delays before retries; `failed` waits for an operator. */
+	readonly state: 'running' | 'compensating' | 'failed' | 'ended';
+	/** In the order in which they got their outcome. A compensated step keeps its place. */
 	readonly steps: readonly {
 		readonly name: string;
-		/** `begun`: the outcome is not known yet. `refused`: it ended with a declared error. */
-		readonly state: 'begun' | 'waits' | 'done' | 'refused' | 'compensated';
+		/** `begun`: the outcome is not known yet. `rejected`: it ended with a declared error. */
+		readonly state: 'begun' | 'waits' | 'done' | 'rejected' | 'compensated';
 		/** When the journal recorded this state, in milliseconds since 1970. */
 		readonly atMs: number;
 	}[];

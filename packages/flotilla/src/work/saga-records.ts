@@ -8,7 +8,7 @@ import { workLimits } from './limits.ts';
 export const livingSagasHandler = 'living-sagas';
 
 /**
- * Deletes expired records of commands that sagas have called, once these have ended: a blocked saga may send its
+ * Deletes expired records of commands that sagas have called, once these have ended: a failed saga may send its
  * commands again after months. Keeps the records of sagas that live, and of those whose service cannot be asked.
  * Returns the number of the records that it has looked at.
  */

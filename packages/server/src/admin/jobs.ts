@@ -44,8 +44,8 @@ export async function retry(id: string, options: TargetArguments): Promise<void>
 	);
 }
 
-export async function drop(id: string, options: TargetArguments): Promise<void> {
-	const jobs = found(await jobsOf(options).drop({ id }), missing(id));
+export async function discard(id: string, options: TargetArguments): Promise<void> {
+	const jobs = found(await jobsOf(options).discard({ id }), missing(id));
 	printRows(jobs, options.json, () =>
 		jobs.map((job) => `This job will never run again:\n${description(job)}`).join('\n'),
 	);
@@ -57,11 +57,8 @@ function missing(id: string, condition = ''): string {
 
 /** The jobs that need a decision first, then those that are being retried, then the others as they are due. */
 function byUrgency(left: JobSummary, right: JobSummary): number {
-	const rank = ({ state, attempts }: JobSummary): number => {
-		if (state !== 'due' && state !== 'delayed') return 0;
-		return attempts > 0 ? 1 : 2;
-	};
-	return rank(left) - rank(right) || left.dueAtMs - right.dueAtMs;
+	const rank = ({ state }: JobSummary): number => ['retrying', 'failed'].indexOf(state);
+	return rank(right) - rank(left) || left.dueAtMs - right.dueAtMs;
 }
 
 function stateOf({ state, dueAtMs }: JobSummary): string {

@@ -52,7 +52,7 @@ export async function rebuild(wanted: string, options: TargetArguments): Promise
 		);
 		if (isDone) return;
 		if (row.error !== undefined) {
-			process.stderr.write('Queries still read the old tables. The service keeps trying.\n');
+			process.stderr.write('Queries still read the old tables. See `flotilla work`.\n');
 			process.exitCode = 1;
 			return;
 		}
@@ -83,7 +83,7 @@ function progressText({
 	secondsLeft = 0,
 	error,
 }: Progress): string {
-	if (error !== undefined) return `stuck: ${firstLine(error)}`;
+	if (error !== undefined) return `failed: ${firstLine(error)}`;
 	if (lagPositions === 0) return 'up to date';
 	const behind = `${quantity(lagPositions, 'position')} behind`;
 	if (perSecond === undefined) return `${behind} (${duration(lagSeconds * 1_000)})`;

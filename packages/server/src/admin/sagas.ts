@@ -42,10 +42,7 @@ export async function show(id: string, options: TargetArguments): Promise<void> 
 }
 
 export async function retry(id: string, options: TargetArguments): Promise<void> {
-	const sagas = found(
-		await sagasOf(options).retry({ id }),
-		missing(id, ' that is blocked or fails'),
-	);
+	const sagas = found(await sagasOf(options).retry({ id }), missing(id, ' that has failed'));
 	printRows(sagas, options.json, () =>
 		sagas.map(({ command }) => `${command} goes on.`).join('\n'),
 	);
@@ -65,7 +62,7 @@ function missing(id: string, condition = ''): string {
 /** The sagas that need a decision first, then those that are being retried, then the open ones. */
 function byUrgency(left: SagaSummary, right: SagaSummary): number {
 	const rank = ({ state, isOpen, attempts }: SagaSummary): number => {
-		if (state === 'blocked') return 0;
+		if (state === 'failed') return 0;
 		if (!isOpen) return 3;
 		return attempts > 0 ? 1 : 2;
 	};

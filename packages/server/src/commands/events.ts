@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import { wholeNumber } from '../terminal/arguments.ts';
 import { addPaging, operatorCommand } from './operator-command.ts';
 
-/** `flotilla events`: shows event logs, and retries or drops parked keys. */
+/** `flotilla events`: shows event logs and their readers. */
 export function addEvents(program: Command): void {
 	const about = 'Inspect event logs, subscribers, projections and aggregates';
 	const add = operatorCommand(program, 'events', about, async () => ({
@@ -10,7 +10,6 @@ export function addEvents(program: Command): void {
 		...(await import('../admin/streams.ts')),
 	}));
 	const count = new Option('--count <N>', 'the number of events per log').default(20);
-	const reader = ['<READER>', 'the subscribing service'] as const;
 	addPaging(add('list', 'List the subscribers of each log, with their backlog'));
 	add('tail', 'Print the newest events', '--count 100', '--key 7f3a --follow')
 		.option('--key <KEY>', 'only events with this ordering key')
@@ -21,14 +20,6 @@ export function addEvents(program: Command): void {
 		'<PROJECTION>',
 		'its name, or SERVICE/NAME',
 	);
-	addPaging(add('parked', 'List the ordering keys whose first event keeps failing'));
-	add('retry', 'Retry failed events now', 'mail', 'mail 7f3a')
-		.argument(...reader)
-		.argument('[KEY]', 'the ordering key (default: all parked keys)');
-	add('drop', 'Skip a failed event; the subscriber never receives it', 'mail 7f3a')
-		.argument(...reader)
-		.argument('<KEY>', 'the ordering key')
-		.option('--from <SERVICE>', 'the emitting service, if several logs have the key parked');
 	add(
 		'show',
 		'Show the history and state of an aggregate',

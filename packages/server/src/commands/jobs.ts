@@ -3,7 +3,7 @@ import { addPaging, operatorCommand } from './operator-command.ts';
 
 /** `flotilla jobs`: shows the jobs that have not ended, and decides about those that failed. */
 export function addJobs(program: Command): void {
-	const about = 'List, retry or delete background jobs';
+	const about = 'List, retry or discard background jobs';
 	const add = operatorCommand(program, 'jobs', about, () => import('../admin/jobs.ts'));
 	const job = ['<ID>', 'the id of the job'] as const;
 	const id = '0197-…';
@@ -13,5 +13,5 @@ export function addJobs(program: Command): void {
 	);
 	add('show', 'Show a job with its input and last error', id).argument(...job);
 	add('retry', 'Run a failed or delayed job now', id, 'every/closeDay').argument(...job);
-	add('drop', 'Delete a job', id).argument(...job);
+	add('discard', 'Delete a job', id).argument(...job);
 }

@@ -1,19 +1,19 @@
 import type { Command } from 'commander';
 import { addAdmin } from './admin.ts';
-import { addConnectors } from './connectors.ts';
 import { addEvents } from './events.ts';
 import { addJobs } from './jobs.ts';
 import { addSagas } from './sagas.ts';
 import { addStatus } from './status.ts';
 import { addTransactions } from './transactions.ts';
+import { addWork } from './work.ts';
 
 /** Adds the commands that call the operator API of a running app. */
 export function addOperatorCommands(program: Command): void {
 	addStatus(program);
+	addWork(program);
 	addJobs(program);
 	addSagas(program);
 	addEvents(program);
-	addConnectors(program);
 	addTransactions(program);
 	addAdmin(program);
 }

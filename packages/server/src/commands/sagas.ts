@@ -9,7 +9,7 @@ export function addSagas(program: Command): void {
 	const id = '5e0c…';
 	addPaging(add('list', 'List running and recently ended sagas'))
 		.option('--open', 'only sagas that have not ended')
-		.option('--failing', 'only sagas that are blocked or being retried');
+		.option('--failing', 'only sagas that have failed or are being retried');
 	add('show', 'Show a saga with its steps and last error', id).argument(...saga);
 	add('retry', 'Retry a failed saga now', id).argument(...saga);
 	add('compensate', 'Stop a saga and compensate its completed steps', id).argument(...saga);

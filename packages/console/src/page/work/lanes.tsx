@@ -8,7 +8,7 @@ export interface Stretch {
 	readonly service: string;
 	readonly label: string;
 	readonly time: Interval;
-	readonly look: 'done' | 'failed' | 'refused' | 'compensation' | 'waiting';
+	readonly look: 'done' | 'failed' | 'rejected' | 'compensation' | 'waiting';
 }
 
 /** A lane for each service, with a line for each label. Failed tries are ticks. */
@@ -48,7 +48,7 @@ function Line({
 	readonly view: Interval;
 }) {
 	const failures = tries.filter(({ look }) => look === 'failed').length;
-	const remark = tries.find(({ look }) => look === 'compensation' || look === 'refused')?.look;
+	const remark = tries.find(({ look }) => look === 'compensation' || look === 'rejected')?.look;
 	return (
 		<div class="lane-line">
 			<span>

@@ -9,6 +9,8 @@ export type Work = Answer<'work'>;
 
 export const FIRST_ROWS = 5;
 
+const JOB_TONES = { due: 'plain', delayed: 'plain', retrying: 'warn', failed: 'bad' } as const;
+
 export const failureColumns: readonly Column<{
 	readonly attempts: number;
 	readonly error: string;
@@ -33,56 +35,16 @@ export function Readers({ readers }: Work) {
 					['Waiting', ({ waiting }) => count(waiting), ({ waiting }) => waiting],
 					['Oldest', (row) => (row.oldestAtMs ? duration(ageMs(row)) : '–'), ageMs],
 					[
-						'Parked keys',
-						({ parked }) => (parked > 0 ? <Badge tone="bad">{count(parked)}</Badge> : 0),
-						({ parked }) => parked,
+						'Failed keys',
+						({ failedKeys }) =>
+							failedKeys > 0 ? <Badge tone="bad">{count(failedKeys)}</Badge> : 0,
+						({ failedKeys }) => failedKeys,
 					],
-				]}
-			/>
-		</Card>
-	);
-}
-
-export function ParkedKeys({ parked }: Work) {
-	const actions = ({ service, reader, key }: Work['parked'][number]) => (
-		<div class="actions">
-			<Action
-				label="Retry"
-				question={`Deliver ${key} again?`}
-				effect={`${reader} gets the events of this key now.`}
-				command="decideEvent"
-				input={{ service, reader, key, action: 'retry' }}
-			/>
-			<Action
-				label="Drop"
-				isHarmful
-				question={`Drop the first event of ${key}?`}
-				effect={`${reader} will never see it. Later events of this key go on.`}
-				command="decideEvent"
-				input={{ service, reader, key, action: 'drop' }}
-			/>
-		</div>
-	);
-	return (
-		<Card title="Parked events" note="Later events with the same key wait behind them">
-			<Table
-				rows={parked}
-				first={FIRST_ROWS}
-				keyOf={({ service, reader, key }) => `${service} ${reader} ${key}`}
-				columns={[
-					['From', ({ service }) => <ServiceName name={service} />],
 					[
-						'Reader and key',
-						({ reader, key }) => (
-							<>
-								{reader}
-								<br />
-								<code class="quiet">{key}</code>
-							</>
-						),
+						'Backlogged keys',
+						({ backloggedKeys }) => count(backloggedKeys),
+						({ backloggedKeys }) => backloggedKeys,
 					],
-					...failureColumns,
-					['Actions', actions],
 				]}
 			/>
 		</Card>
@@ -103,12 +65,12 @@ export function Jobs({ jobs }: Work) {
 			)}
 			{!id.startsWith('every/') && (
 				<Action
-					label="Drop"
+					label="Discard"
 					isHarmful
-					question={`Drop ${command}?`}
+					question={`Discard ${command}?`}
 					effect={`The job ${id} will never run again.`}
 					command="decideJob"
-					input={{ service, id, action: 'drop' }}
+					input={{ service, id, action: 'discard' }}
 				/>
 			)}
 		</div>
@@ -126,7 +88,7 @@ export function Jobs({ jobs }: Work) {
 					[
 						'State',
 						({ state, dueAtMs }) => (
-							<Badge tone={state === 'parked' || state === 'refused' ? 'bad' : 'plain'}>
+							<Badge tone={JOB_TONES[state]}>
 								{state === 'delayed' ? `due in ${duration(dueAtMs - nowMs())}` : state}
 							</Badge>
 						),

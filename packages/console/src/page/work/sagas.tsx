@@ -14,8 +14,8 @@ type Saga = Work['sagas'][number];
 type Journal = NonNullable<Answer<'saga'>['saga']>;
 
 const TONES: Readonly<Record<string, Tone>> = {
-	blocked: 'bad',
-	answered: 'good',
+	failed: 'bad',
+	completed: 'good',
 	done: 'good',
 	running: 'plain',
 	waiting: 'plain',
@@ -105,14 +105,14 @@ function WholeSaga(saga: Journal) {
 					Began: time(saga.beganAtMs),
 					Duration: duration(lastedMs(saga)),
 					'Next try in':
-						isFailing && state !== 'blocked' && wakeAtMs ? duration(wakeAtMs - nowMs()) : undefined,
+						isFailing && state !== 'failed' && wakeAtMs ? duration(wakeAtMs - nowMs()) : undefined,
 					'Failures in a row': attempts,
 				}}
 			/>
 			{isFailing && (
 				<Notice tone="bad">
 					<b>
-						{state === 'blocked'
+						{state === 'failed'
 							? 'It waits for your decision after this error:'
 							: 'It tries again after this error:'}
 					</b>
@@ -159,13 +159,13 @@ function triesOf(id: string, trace: Trace): readonly Stretch[] {
 			.map((child) => String(child.span.attributes['rpc.service']).replace(/@.*/, ''));
 		// Spans stored by earlier releases end in "undo".
 		const done = / (compensate|undo)$/.test(span.name) ? 'compensation' : 'done';
-		const answered = span.outcome === 'ok' ? done : 'refused';
+		const look = span.outcome === 'ok' ? done : 'rejected';
 		return [...new Set(called.length > 0 ? called : [span.service])].map(
 			(service): Stretch => ({
 				service,
 				label: span.name.replace(/^step /, ''),
 				time: [span.startMs, endOf(span)],
-				look: span.failed ? 'failed' : answered,
+				look: span.failed ? 'failed' : look,
 			}),
 		);
 	});
@@ -174,7 +174,7 @@ function triesOf(id: string, trace: Trace): readonly Stretch[] {
 function entriesOf({ service, steps }: Journal): readonly Stretch[] {
 	const looks: Readonly<Record<string, Stretch['look']>> = {
 		done: 'done',
-		refused: 'refused',
+		rejected: 'rejected',
 		compensated: 'compensation',
 	};
 	return steps.map(({ name, state, atMs }) => ({

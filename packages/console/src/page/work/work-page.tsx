@@ -4,7 +4,8 @@ import { parameters } from '../state/location.ts';
 import { Facts, Loaded, Notice } from '../view/elements.tsx';
 import { count } from '../view/format.ts';
 import { Locks, Members, Transactions } from './coordination.tsx';
-import { Jobs, ParkedKeys, Readers } from './queues.tsx';
+import { FailedWork } from './failed-work.tsx';
+import { Jobs, Readers } from './queues.tsx';
 import { SagaList, SagaView } from './sagas.tsx';
 
 const listed = ({ length }: readonly unknown[]): string =>
@@ -21,7 +22,7 @@ function Overview() {
 
 function AllWork(work: Answer<'work'>) {
 	const { asked, unreachable, truncated } = work;
-	const { readers, parked, jobs, sagas, transactions, locks, groups } = work;
+	const { readers, failed, jobs, sagas, transactions, locks, groups } = work;
 	if (asked === 0)
 		return (
 			<p class="card empty">
@@ -29,7 +30,6 @@ function AllWork(work: Answer<'work'>) {
 				FLOTILLA_ADMIN_TOKEN.
 			</p>
 		);
-	const parkedKeys = readers.reduce((sum, reader) => sum + reader.parked, 0);
 	return (
 		<>
 			{unreachable.length > 0 && (
@@ -47,13 +47,13 @@ function AllWork(work: Answer<'work'>) {
 				look="tiles"
 				of={{
 					'Waiting events': count(readers.reduce((sum, { waiting }) => sum + waiting, 0)),
-					'Parked keys': <span class={parkedKeys > 0 ? 'ink bad' : ''}>{count(parkedKeys)}</span>,
+					'Failed work': <span class={failed.length > 0 ? 'ink bad' : ''}>{listed(failed)}</span>,
 					Jobs: listed(jobs),
 					'Open sagas': listed(sagas.filter(({ isOpen }) => isOpen)),
 					'Transactions in doubt': new Set(transactions.map(({ id }) => id)).size,
 				}}
 			/>
-			{parked.length > 0 && <ParkedKeys {...work} />}
+			{failed.length > 0 && <FailedWork {...work} />}
 			{transactions.length > 0 && <Transactions {...work} />}
 			{sagas.length > 0 && <SagaList {...work} />}
 			<Jobs {...work} />

@@ -1,4 +1,4 @@
-import type { Administration } from '../../admin/administer.ts';
+import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerClient } from '../../host/broker.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
@@ -58,9 +58,9 @@ class Brokers implements FeatureInstance {
 		return { publish };
 	}
 
-	async admin(): Promise<Administration> {
-		const { administerConnectors } = await import('./administration.ts');
-		return administerConnectors(this.#readers);
+	async failedWork(): Promise<FailedWorkStores> {
+		const { failedMessages } = await import('./failed-messages.ts');
+		return failedMessages(this.#readers);
 	}
 
 	async start(): Promise<void> {

@@ -84,7 +84,7 @@ export class InboundReader {
 		}
 	}
 
-	/** Like `Inbox.take`, through the attempt log. It rejects a message that keeps crashing the process. */
+	/** Like `Inbox.take`, through the attempt log. A message that keeps crashing the process becomes failed work. */
 	async #retry(after: string | undefined, messages: readonly BrokerMessage[]): Promise<boolean> {
 		const { unit, inbound } = this.#parts;
 		const first = messages[0] as BrokerMessage;
@@ -98,8 +98,8 @@ export class InboundReader {
 			this.#hasCrashed = true;
 			if (crashed === 'some item') return this.#oneByOne(after, messages);
 			if (this.#delayAfter(error) !== undefined) throw error;
-			const isRejected = await this.inbox.reject(after, first, errorText(error));
-			return isRejected && this.#oneByOne(first.cursor, messages.slice(1));
+			const isKept = await this.inbox.fail(after, first, errorText(error));
+			return isKept && this.#oneByOne(first.cursor, messages.slice(1));
 		}
 	}
 

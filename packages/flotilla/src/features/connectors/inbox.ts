@@ -4,14 +4,13 @@ import type { Writer } from '../../database/session.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerMessage } from '../../host/broker.ts';
-import type { SqlRow } from '../../host/database.ts';
+import type { Database, SqlRow } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { reportFailure } from '../../work/failed-work.ts';
 import { workLimits } from '../../work/limits.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Emission } from '../events/emission.ts';
-import type { RejectedMessage } from './admin-contract.ts';
 import type { Inbound } from './definition.ts';
 import { judge, type Verdict } from './judge.ts';
 import { connectorLimits } from './limits.ts';
@@ -23,7 +22,7 @@ export interface InboxParts {
 	readonly telemetry: Telemetry;
 }
 
-type Outcome = 'emitted' | 'duplicate' | 'skipped' | 'rejected';
+type Outcome = 'emitted' | 'duplicate' | 'skipped' | 'failed';
 
 interface Judged {
 	readonly message: BrokerMessage;
@@ -36,6 +35,10 @@ export class Inbox {
 
 	constructor(parts: InboxParts) {
 		this.#parts = parts;
+	}
+
+	get database(): Database {
+		return this.#parts.unit.database;
 	}
 
 	async cursor(): Promise<string | undefined> {
@@ -53,7 +56,7 @@ export class Inbox {
 	async take(after: string | undefined, messages: readonly BrokerMessage[]): Promise<boolean> {
 		const judged = this.#judge(messages);
 		for (const [index, { verdict }] of judged.entries()) {
-			if (verdict.kind !== 'rejected' || !verdict.isNewer) continue;
+			if (verdict.kind !== 'failed' || !verdict.isNewer) continue;
 			if (index > 0) await this.#advance(after, judged.slice(0, index));
 			throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', verdict.error);
 		}
@@ -61,8 +64,8 @@ export class Inbox {
 	}
 
 	/** Moves the cursor past a message without decoding it, and keeps the message for an operator. */
-	reject(after: string | undefined, message: BrokerMessage, error: string): Promise<boolean> {
-		return this.#advance(after, [{ message, verdict: { kind: 'rejected', error } }]);
+	fail(after: string | undefined, message: BrokerMessage, error: string): Promise<boolean> {
+		return this.#advance(after, [{ message, verdict: { kind: 'failed', error } }]);
 	}
 
 	async #advance(after: string | undefined, judged: readonly Judged[]): Promise<boolean> {
@@ -82,35 +85,44 @@ export class Inbox {
 		return outcomes.length > 0;
 	}
 
-	/** Lists the rejected messages, the oldest first, each with the start of its body. */
-	async rejected(): Promise<readonly (RejectedMessage & { readonly entry: number })[]> {
-		const rows = await this.#rows(sql`
-			select entry, place, head, substr(body, 1, 1024) as body, error, at_ms from feed_rejected order by entry`);
-		return rows.map((row) => {
-			const { body, ...head } = messageOf(row);
-			const text = new TextDecoder().decode(body);
-			return {
-				...head,
-				text,
-				error: String(row.error),
-				atMs: Number(row.at_ms),
-				entry: Number(row.entry),
-			};
-		});
-	}
-
-	/** Judges rejected messages again, by today's contract. @param cursors At least one, the oldest first. */
-	async retry(cursors: readonly string[]): Promise<readonly Outcome[]> {
+	/**
+	 * Decodes failed messages again, by today's contract, and emits the valid ones, oldest first.
+	 *
+	 * @param cursors At least one.
+	 * @returns Those that have failed again.
+	 */
+	async retry(
+		cursors: readonly string[],
+	): Promise<readonly { readonly cursor: string; readonly error: string }[]> {
 		const rows = await this.#rows(sql`
 			select place, head, body from feed_rejected where place in (${list(cursors)}) order by entry`);
-		// A concurrent request has already handled one of them.
-		if (rows.length < cursors.length) return [];
-		return this.#enter(this.#judge(rows.map(messageOf)), (t) => forget(t, cursors));
+		if (rows.length === 0) return [];
+		const judged = this.#judge(rows.map(messageOf));
+		const outcomes = await this.#enter(judged, async (t) => {
+			const places = list(judged.map(({ message }) => message.cursor));
+			const { changes } =
+				await t.run`update feed_rejected set entry = entry where place in (${places})`;
+			if (changes < judged.length) return false;
+			for (const { message, verdict } of judged) {
+				if (verdict.kind !== 'failed') await forget(t, message.cursor);
+			}
+			return true;
+		});
+		// A concurrent request has removed one of them.
+		if (outcomes.length === 0) return this.retry(cursors);
+		return judged.flatMap(({ message: { cursor }, verdict }) =>
+			verdict.kind === 'failed' ? { cursor, error: verdict.error } : [],
+		);
 	}
 
-	async drop(cursors: readonly string[]): Promise<readonly 'dropped'[]> {
-		await this.#enter([], (t) => forget(t, cursors));
-		return cursors.map(() => 'dropped');
+	/** Deletes a failed message. @returns Whether it was there. */
+	async discard(cursor: string): Promise<boolean> {
+		let wasThere = false;
+		await this.#enter([], async (t) => {
+			wasThere = await forget(t, cursor);
+			return wasThere;
+		});
+		return wasThere;
 	}
 
 	#judge(messages: readonly BrokerMessage[]): readonly Judged[] {
@@ -127,7 +139,7 @@ export class Inbox {
 		const root = TraceContext.root(host.random);
 		const context = { ...backgroundContext(root) };
 		const enterOne = async (t: Writer, { message, verdict }: Judged): Promise<Outcome> => {
-			if (verdict.kind === 'rejected') await this.#reject(t, message, verdict.error);
+			if (verdict.kind === 'failed') await this.#keep(t, message, verdict.error);
 			if (verdict.kind !== 'accepted') return verdict.kind;
 			const { changes } = await t.run`
 				insert into feed_seen (digest, at_ms)
@@ -149,16 +161,20 @@ export class Inbox {
 		return outcomes;
 	}
 
-	async #reject(t: Writer, { cursor, body, ...head }: BrokerMessage, error: string): Promise<void> {
+	/** Stores a failed message. One that fails again keeps its place in the order. */
+	async #keep(t: Writer, { cursor, body, ...head }: BrokerMessage, error: string): Promise<void> {
 		const { unit, host } = this.#parts;
-		await forget(t, [cursor]);
+		const known = await t.run`
+			update feed_rejected set head = ${JSON.stringify(head)}, body = ${body}, error = ${error}
+			where place = ${cursor}`;
+		if (known.changes > 0) return;
 		const { changes } = await t.run`
 			insert into feed_rejected (place, entry, head, body, error, at_ms)
 			select ${cursor}, coalesce(max(entry), 0) + 1, ${JSON.stringify(head)}, ${body}, ${error},
 				cast(${host.clock.wallMs()} as bigint)
 			from feed_rejected having count(*) < ${connectorLimits.failedMessages}`;
 		if (changes > 0) return;
-		const message = `The inbound connector '${unit.database.name}' would keep more than ${connectorLimits.failedMessages} rejected messages, and waits. Retry or drop them with \`flotilla connectors\`.`;
+		const message = `The inbound connector '${unit.database.name}' would keep more than ${connectorLimits.failedMessages} failed messages, and waits. Retry or discard them with \`flotilla work\`.`;
 		throw new FlotillaError('FLOTILLA_OVERLOADED', message);
 	}
 
@@ -171,7 +187,7 @@ export class Inbox {
 				length;
 		}
 		for (const { message, verdict } of outcomes.length === 0 ? [] : judged) {
-			if (verdict.kind !== 'rejected') continue;
+			if (verdict.kind !== 'failed') continue;
 			// The error stays out of the log: it may quote personal data.
 			reportFailure(telemetry, service, {
 				kind: 'connector',
@@ -184,17 +200,16 @@ export class Inbox {
 	}
 
 	async #rows(query: Sql): Promise<readonly SqlRow[]> {
-		const { rows } = await this.#parts.unit.database.snapshot((session) => session.query(query));
+		const { rows } = await this.database.snapshot((session) => session.query(query));
 		return rows;
 	}
 }
 
-async function forget(t: Writer, cursors: readonly string[]): Promise<boolean> {
-	const { changes } = await t.run`delete from feed_rejected where place in (${list(cursors)})`;
+async function forget(t: Writer, cursor: string): Promise<boolean> {
+	const { changes } = await t.run`delete from feed_rejected where place = ${cursor}`;
 	return changes > 0;
 }
 
 function messageOf({ place, head, body }: SqlRow): BrokerMessage {
-	// SQLite has null for a part of an empty body.
-	return { ...JSON.parse(String(head)), cursor: place, body: body ?? new Uint8Array() };
+	return { ...JSON.parse(String(head)), cursor: place, body };
 }

@@ -13,7 +13,7 @@ import type { ExternalEvent, Inbound } from './definition.ts';
 export type Verdict =
 	| { readonly kind: 'skipped' }
 	| {
-			readonly kind: 'rejected';
+			readonly kind: 'failed';
 			readonly error: string;
 			/** Whether its schema version is newer than the contract, so that the inbound connector should wait for an update. */
 			readonly isNewer?: boolean;
@@ -43,7 +43,7 @@ export function judge(
 		const current = upcastForeign(type, foreign);
 		if ('problem' in current) {
 			const error = printable(`The message for ${type.address} ${current.problem}.`);
-			return { kind: 'rejected', error, isNewer: current.cause === 'newer' };
+			return { kind: 'failed', error, isNewer: current.cause === 'newer' };
 		}
 		const data = current.value;
 		const stored = storedJson(type.data, data, limits, 'eventLength');
@@ -53,7 +53,7 @@ export function judge(
 		const identity = id === undefined ? `at ${message.cursor}` : `id ${id}`;
 		return { kind: 'accepted', name: type.name, data, identity, traceparent };
 	} catch (error) {
-		return { kind: 'rejected', error: printable(errorText(error)) };
+		return { kind: 'failed', error: printable(errorText(error)) };
 	}
 }
 

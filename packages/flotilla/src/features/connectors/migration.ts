@@ -1,6 +1,6 @@
 import type { Migration } from '../../database/migration.ts';
 
-/** The tables of an inbound connector: how far it has read, the digests of the ids that it has seen, and its rejected messages. */
+/** The tables of an inbound connector: how far it has read, the digests of the ids that it has seen, and its failed messages. */
 export const inboundMigration: Migration = {
 	name: '0001-feed',
 	sql: `

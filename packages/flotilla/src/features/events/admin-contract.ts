@@ -6,26 +6,16 @@ import { NoInput, objectOf, type SchemaOf } from '../../admin/schemas.ts';
 export interface ReaderStatus {
 	/** The subscribing service. */
 	readonly reader: string;
-	/** The number of undelivered events, without those of parked keys. */
+	/** The number of undelivered events, without those of failed and backlogged keys. */
 	readonly waiting: number;
 	/** When the oldest of them was emitted, in milliseconds since 1970. */
 	readonly oldestAtMs?: number | undefined;
-	/** The number of parked keys. */
-	readonly parked: number;
+	/** The number of ordering keys whose next event is `retrying` or `failed`. */
+	readonly failedKeys: number;
+	/** The number of other ordering keys that are behind `position` and are catching up. */
+	readonly backloggedKeys: number;
 	readonly position: number;
 	readonly renewedAtMs: number;
-}
-
-/** An ordering key whose first event keeps failing in a subscriber. */
-export interface ParkedKeyStatus {
-	readonly reader: string;
-	readonly key: string;
-	/** The position of the first event that the subscriber has not processed. */
-	readonly position: number;
-	/** The number of failed attempts; 0 if the key is parked only because many events wait. */
-	readonly attempts: number;
-	readonly nextAtMs: number;
-	readonly error: string;
 }
 
 /** An event in the log of a service. Personal fields are left out. */
@@ -56,19 +46,10 @@ export const ReaderStatus: SchemaOf<ReaderStatus> = objectOf<ReaderStatus>({
 	reader: z.string(),
 	waiting: z.int(),
 	oldestAtMs: z.number().optional(),
-	parked: z.int(),
+	failedKeys: z.int(),
+	backloggedKeys: z.int(),
 	position: z.int(),
 	renewedAtMs: z.number(),
-});
-
-/** The schema of a `ParkedKeyStatus`. */
-export const ParkedKeyStatus: SchemaOf<ParkedKeyStatus> = objectOf<ParkedKeyStatus>({
-	reader: z.string(),
-	key: z.string(),
-	position: z.int(),
-	attempts: z.int(),
-	nextAtMs: z.number(),
-	error: z.string(),
 });
 
 const LoggedEvent = objectOf<LoggedEvent>({
@@ -82,26 +63,12 @@ const LoggedEvent = objectOf<LoggedEvent>({
 	emittedAtMs: z.number(),
 });
 
-const reader = z.string().describe('The subscribing service.');
-const key = z.string().describe('An ordering key.');
-
 /** The admin operations behind `flotilla events`. The `service` of a call or an item is the emitting one. */
 export const EventsAdmin: AdminContract<{
 	scope: 'service';
 	queries: {
 		readers: AdminOperation<NoInput, ReaderStatus>;
 		log: AdminOperation<LogFilter, LoggedEvent>;
-		parked: AdminOperation<
-			{ reader?: string | undefined; key?: string | undefined },
-			ParkedKeyStatus
-		>;
-	};
-	commands: {
-		retry: AdminOperation<
-			{ reader: string; key?: string | undefined },
-			{ reader: string; keys: number }
-		>;
-		drop: AdminOperation<{ reader: string; key: string }, LoggedEvent>;
 	};
 }> = adminContract('events', {
 	scope: 'service',
@@ -114,31 +81,13 @@ export const EventsAdmin: AdminContract<{
 		log: {
 			description: 'List events, oldest first.',
 			input: objectOf<LogFilter>({
-				key: key.optional(),
+				key: z.string().optional().describe('An ordering key.'),
 				last: z
 					.int()
 					.min(1)
 					.optional()
 					.describe('Start this many events before the end of each log.'),
 			}),
-			output: LoggedEvent,
-		},
-		parked: {
-			description: 'List the ordering keys whose first event keeps failing.',
-			input: z.object({ reader: reader.optional(), key: key.optional() }),
-			output: ParkedKeyStatus,
-		},
-	},
-	commands: {
-		retry: {
-			description: 'Retry the parked keys of a subscriber now, or one of them.',
-			input: z.object({ reader, key: key.optional() }),
-			output: z.object({ reader, keys: z.int() }),
-		},
-		drop: {
-			description: 'Skip the event that blocks a parked key. The subscriber never gets it.',
-			requiresService: true,
-			input: z.object({ reader, key }),
 			output: LoggedEvent,
 		},
 	},

@@ -1,5 +1,5 @@
 import { type Administration, administerServices } from '../../admin/administer.ts';
-import { type AdministeredQueue, changeQueue, readQueue } from '../../admin/administered-queue.ts';
+import { type AdministeredQueue, readQueue } from '../../admin/administered-queue.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
 import { sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
@@ -10,7 +10,7 @@ import {
 	type ReaderStatus,
 } from './admin-contract.ts';
 import { columns, countWaiting, toEvent } from './log.ts';
-import { countParked, dropParked, retryParked, toParkedKey } from './parked.ts';
+import { countParked } from './parked.ts';
 import { listReaders } from './readers.ts';
 
 /** Implements `EventsAdmin`. @param logs By name of the emitting service. */
@@ -20,29 +20,6 @@ export function administerEvents(logs: ReadonlyMap<string, AdministeredQueue>): 
 			readers: async (_, page) =>
 				page.slice(await readQueue(log, readerStates), ({ reader }) => [reader]),
 			log: (filter, page) => readQueue(log, (session) => readLog(session, filter, page)),
-			parked: ({ reader, key }, page) => {
-				const from = sql`
-					select * from flotilla_parked
-					where reader = coalesce(${reader}, reader) and ordering_key = coalesce(${key}, ordering_key)`;
-				return readQueue(log, (session) =>
-					page.select(session, { from, orderBy: ['reader', 'ordering_key'] }, (row) => ({
-						reader: String(row.reader),
-						...toParkedKey(row),
-					})),
-				);
-			},
-		},
-		commands: {
-			retry: ({ reader, key }) =>
-				changeQueue(log, async (session) => {
-					const keys = await retryParked(session, reader, key);
-					return keys === 0 ? undefined : { reader, keys };
-				}),
-			drop: ({ reader, key }) =>
-				changeQueue(log, async (session) => {
-					const found = (await listReaders(session)).find((one) => one.reader === reader);
-					return found && dropParked(session, found, key);
-				}),
 		},
 	}));
 }
@@ -51,8 +28,8 @@ async function readerStates(session: SqlSession): Promise<readonly ReaderStatus[
 	const states: ReaderStatus[] = [];
 	for (const { reader, events = [], position, renewedAtMs } of await listReaders(session)) {
 		const { events: waiting, oldestMs } = await countWaiting(session, events, position);
-		const parked = await countParked(session, reader);
-		states.push({ reader, waiting, oldestAtMs: oldestMs, parked, position, renewedAtMs });
+		const keys = await countParked(session, reader);
+		states.push({ reader, waiting, oldestAtMs: oldestMs, ...keys, position, renewedAtMs });
 	}
 	return states;
 }

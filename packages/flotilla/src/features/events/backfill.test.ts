@@ -9,10 +9,11 @@ import type { SqlSession } from '../../host/database.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { alignCursor } from './backfill.ts';
 import { expectSubscriptions } from './expected-subscriptions.ts';
+import { discardEvent } from './failed-events.ts';
 import { eventLimits } from './limits.ts';
 import { appendEvents, deleteOldEvents } from './log.ts';
 import { messagingMigrations } from './migrations.ts';
-import { dropParked, parkKey, readParked } from './parked.ts';
+import { parkKey, readParked } from './parked.ts';
 import { listReaders, moveReader, renewReader } from './readers.ts';
 import { expireStartPoints } from './start-points.ts';
 import { findUnreadable } from './stored-data.ts';
@@ -55,6 +56,8 @@ async function openLog(context: TestContext, known = [placed]) {
 			const parked = { key: 'k', position, attempts: 5, nextAtMs: 0, error: '' };
 			return tx((session) => parkKey(session, 'mail', parked));
 		},
+		discard: () =>
+			tx((session) => discardEvent(session, { reader: 'mail', key: 'k', events: both })),
 		missed: async () => {
 			const range = { reader: 'mail', key: 'k', events: both, from: 1, until: 0, count: 10 };
 			return (await tx((session) => readParked(session, range))).map(({ position }) => position);
@@ -81,8 +84,18 @@ test('retention keeps a new event until the subscriber has it', async (context) 
 	assert.deepEqual((await log.subscribe(both))?.backfills, [backfill]);
 	assert.equal(await log.sweep(), 0);
 	assert.deepEqual(await log.missed(), [2, 4]);
-	await log.tx((session) => dropParked(session, { reader: 'mail', events: both }, 'k'));
+	await log.park(5);
+	await log.discard();
 	assert.deepEqual(await log.missed(), [4]);
+});
+
+test('a failure that is recorded after its event was discarded does not count against the next event', async (context) => {
+	const log = await openLog(context);
+	await log.pass(placed, placed);
+	await log.park(1);
+	assert.equal((await log.discard())?.position, 1);
+	await log.park(1);
+	assert.equal(await log.discard(), undefined);
 });
 
 test('a subscription that comes too late is reported, and the log is not kept for it', async (context) => {

@@ -1,4 +1,6 @@
 import type { Administration } from '../../admin/administer.ts';
+import type { AdministeredQueue } from '../../admin/administered-queue.ts';
+import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
@@ -114,16 +116,25 @@ class Messaging implements FeatureInstance {
 
 	async admin(): Promise<Administration> {
 		const { administerEvents } = await import('./administration.ts');
+		return administerEvents(this.#administered());
+	}
+
+	async failedWork(): Promise<FailedWorkStores> {
+		const { failedEvents } = await import('./failed-events.ts');
+		return failedEvents(this.#administered());
+	}
+
+	#administered(): ReadonlyMap<string, AdministeredQueue> {
 		const { clock } = this.#parts.host;
-		const logs = [...this.#emitters].map(([service, { dispatcher }]) => {
+		const logs = [...this.#emitters].map(([service, emitter]) => {
 			const database = this.#databaseOf(service);
 			const wake = (): void => {
-				dispatcher?.retryParked();
+				emitter.dispatcher?.retryParked();
 				database.notify('');
 			};
 			return [service, { database, clock, wake }] as const;
 		});
-		return administerEvents(new Map(logs));
+		return new Map(logs);
 	}
 
 	async start(): Promise<void> {

@@ -99,7 +99,7 @@ export class LogDispatcher {
 		this.#numbering.wake();
 	}
 
-	/** Called when parked keys may have become due. Another instance that delivers notices within 30 s. */
+	/** Called when parked keys may have become due. */
 	retryParked(): void {
 		for (const queue of this.#queues.values()) queue.retryParked();
 	}
@@ -167,7 +167,7 @@ export class LogDispatcher {
 	async #replaceQueue(reader: string): Promise<void> {
 		const { database, attempts, subscriberOf, host, telemetry, limits } = this.#parts;
 		const { clock, random, faults } = host;
-		let pauseMs = 0;
+		let delayMs = 0;
 		try {
 			await this.#closeQueue(reader);
 			if (!this.#delivers) return;
@@ -198,11 +198,11 @@ export class LogDispatcher {
 			queue.start();
 		} catch (error) {
 			this.#log('the readers of the log could not be read', { error: String(error) });
-			pauseMs = databaseLimits.pollIntervalMs;
+			delayMs = databaseLimits.pollIntervalMs;
 		} finally {
 			this.#replacing.delete(reader);
 			// The subscriptions may have changed again meanwhile.
-			this.#readers.wakeIn(pauseMs);
+			this.#readers.wakeIn(delayMs);
 		}
 	}
 

@@ -23,7 +23,7 @@ export function failedEventId(reader: string, key: string): string {
 	return `${reader}/${key}`;
 }
 
-/** Parks a key, or records another failure of a parked one. */
+/** Parks a key, or records another failure of a parked one, unless an operator has discarded that event by now. */
 export async function parkKey(
 	session: SqlSession,
 	reader: string,
@@ -33,9 +33,9 @@ export async function parkKey(
 		insert into flotilla_parked (reader, ordering_key, position, attempts, next_at_ms, error)
 		values (${reader}, ${key}, ${position}, ${attempts}, ${nextAtMs}, ${error})
 		on conflict (reader, ordering_key) do update set
-			position = case when excluded.position > flotilla_parked.position
-				then excluded.position else flotilla_parked.position end,
-			attempts = excluded.attempts, next_at_ms = excluded.next_at_ms, error = excluded.error`);
+			position = excluded.position, attempts = excluded.attempts, next_at_ms = excluded.next_at_ms,
+			error = excluded.error
+		where excluded.position >= flotilla_parked.position`);
 }
 
 /** Lists the parked keys of a reader in the order in which they are due. */
@@ -50,7 +50,7 @@ export async function listParked(
 	return rows.map(toParkedKey);
 }
 
-export function toParkedKey(row: SqlRow): ParkedKey {
+function toParkedKey(row: SqlRow): ParkedKey {
 	return {
 		key: String(row.ordering_key),
 		position: Number(row.position),
@@ -111,51 +111,21 @@ export async function setParkedAside(
 		on conflict do nothing`);
 }
 
-export async function countParked(session: SqlSession, reader: string): Promise<number> {
-	const { rows } = await session.query(
-		sql`select count(*) as keys from flotilla_parked where reader = ${reader}`,
-	);
-	return Number(rows[0]?.keys);
-}
-
-/** Makes the parked keys of a reader due, or only one of them. @returns How many. */
-export async function retryParked(
+/** Counts the parked keys of a reader, by whether their next event has failed. */
+export async function countParked(
 	session: SqlSession,
 	reader: string,
-	key: string | undefined,
-): Promise<number> {
-	const { changes } = await session.query(sql`
-		update flotilla_parked set next_at_ms = 0
-		where reader = ${reader} ${key === undefined ? sql`` : sql`and ordering_key = ${key}`}`);
-	return changes;
+): Promise<{ readonly failedKeys: number; readonly backloggedKeys: number }> {
+	const { rows } = await session.query(sql`
+		select count(case when attempts > 0 then 1 end) as failed, count(case when attempts = 0 then 1 end) as backlogged
+		from flotilla_parked where reader = ${reader}`);
+	return { failedKeys: Number(rows[0]?.failed), backloggedKeys: Number(rows[0]?.backlogged) };
 }
 
-/**
- * Drops the event that holds up a parked key: this reader never sees it. The next event of the key is due.
- *
- * @returns The dropped event; `undefined` when the key is not parked.
- */
-export async function dropParked(
-	session: SqlSession,
-	{
-		reader,
-		events = [],
-	}: { readonly reader: string; readonly events: readonly string[] | undefined },
-	key: string,
-): Promise<StoredEvent | undefined> {
-	const { rows } = await session.query(sql`
-		select position from flotilla_parked where reader = ${reader} and ordering_key = ${key}`);
-	if (rows[0] === undefined || events.length === 0) return undefined;
-	const from = Number(rows[0].position);
-	const range = { reader, key, events, from, until: Number.MAX_SAFE_INTEGER, count: 1 };
-	const [event] = await readParked(session, range);
-	if (event === undefined) return undefined;
-	await removeMissed(session, reader, event);
-	const position = Math.max(from, event.position + 1);
+/** Makes the parked keys of a reader due, except those that wait for an operator. */
+export async function retryParked(session: SqlSession, reader: string): Promise<void> {
 	await session.query(sql`
-		update flotilla_parked set position = ${position}, attempts = 0, next_at_ms = 0, error = ''
-		where reader = ${reader} and ordering_key = ${key}`);
-	return event;
+		update flotilla_parked set next_at_ms = 0 where reader = ${reader} and next_at_ms <> ${neverMs}`);
 }
 
 /**

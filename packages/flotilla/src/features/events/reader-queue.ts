@@ -350,9 +350,9 @@ export class ReaderQueue {
 		return { policies: this.#parts.policies(), limits: this.#parts.limits };
 	}
 
-	#retryAfter(pauseMs: number, queue: KeyQueue): void {
+	#retryAfter(delayMs: number, queue: KeyQueue): void {
 		if (!this.#task.isActive) return;
-		queue.timer = this.#parts.clock.setTimer(pauseMs, () => {
+		queue.timer = this.#parts.clock.setTimer(delayMs, () => {
 			this.#ready.push(queue);
 			this.#run();
 		});

@@ -133,7 +133,7 @@ export async function renewReader(
 		await setParkedAside(session, reader, event);
 	}
 	// Keys may have waited for this version.
-	if (learned.length > 0) await retryParked(session, reader, undefined);
+	if (learned.length > 0) await retryParked(session, reader);
 	const renewals = Object.fromEntries([...kept, ...events.map((event) => [event, nowMs] as const)]);
 	await saveSubscriptions(session, reader, { renewals, known: [...row.known, ...learned] });
 	await session.query(sql`

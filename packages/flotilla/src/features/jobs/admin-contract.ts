@@ -8,7 +8,9 @@ export interface JobSummary {
 	readonly id: string;
 	/** `mailer@1/receipt` */
 	readonly command: string;
-	readonly state: 'due' | 'delayed' | 'parked' | 'refused';
+	readonly state: 'due' | 'delayed' | 'retrying' | 'failed';
+	/** Whether it failed with a declared error. Such a job does not hold up its key, and is deleted after `rejectedJobRetentionMs`. */
+	readonly isRejected: boolean;
 	/** Its ordering key. */
 	readonly key?: string | undefined;
 	readonly dueAtMs: number;
@@ -34,7 +36,8 @@ export interface JobFilter {
 const summary = {
 	id: z.string(),
 	command: z.string(),
-	state: z.enum(['due', 'delayed', 'parked', 'refused']),
+	state: z.enum(['due', 'delayed', 'retrying', 'failed']),
+	isRejected: z.boolean(),
 	key: z.string().optional(),
 	dueAtMs: z.number(),
 	attempts: z.int(),
@@ -55,7 +58,7 @@ const JobDetails = objectOf<JobDetails>({
 export const JobsAdmin: AdminContract<{
 	scope: 'service';
 	queries: { list: AdminOperation<JobFilter, JobSummary>; show: AdminOperation<ById, JobDetails> };
-	commands: { retry: AdminOperation<ById, JobDetails>; drop: AdminOperation<ById, JobDetails> };
+	commands: { retry: AdminOperation<ById, JobDetails>; discard: AdminOperation<ById, JobDetails> };
 }> = adminContract('jobs', {
 	scope: 'service',
 	queries: {
@@ -70,6 +73,6 @@ export const JobsAdmin: AdminContract<{
 	},
 	commands: {
 		retry: { description: 'Run a failed or delayed job now.', input: ById, output: JobDetails },
-		drop: { description: 'Delete a job.', input: ById, output: JobDetails },
+		discard: { description: 'Delete a job.', input: ById, output: JobDetails },
 	},
 });

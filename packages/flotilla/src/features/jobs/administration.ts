@@ -1,12 +1,20 @@
 import { type Administration, administerServices } from '../../admin/administer.ts';
 import { type AdministeredQueue, changeQueue, readQueue } from '../../admin/administered-queue.ts';
+import {
+	type FailedWorkStores,
+	failedWorkStores,
+	stillFailed,
+} from '../../admin/failed-work-store.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
+import type { WorkFilter } from '../../admin/work-contract.ts';
 import { madeKeys } from '../../call/made-keys.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
+import type { FailedWork } from '../../work/failed-work.ts';
 import { type JobDetails, type JobFilter, type JobSummary, JobsAdmin } from './admin-contract.ts';
 import { shownState } from './job-store.ts';
 import { admitNext } from './key-order.ts';
+import { isScheduled } from './schedule.ts';
 
 /** Implements `JobsAdmin`. @param queues By name of the service. */
 export function administerJobs(queues: ReadonlyMap<string, AdministeredQueue>): Administration {
@@ -17,13 +25,39 @@ export function administerJobs(queues: ReadonlyMap<string, AdministeredQueue>): 
 			show: ({ id }) => readQueue(queue, (session, now) => findJob(session, id, now)),
 		},
 		commands: {
-			retry: ({ id }) => changeQueue(queue, (session, now) => retryJob(session, id, now)),
-			drop: ({ id }) => changeQueue(queue, (session, now) => dropJob(session, id, now)),
+			retry: ({ id }) =>
+				changeQueue(queue, async (session, now) =>
+					(await retryJobs(session, [id], now)) ? findJob(session, id, now) : undefined,
+				),
+			discard: ({ id }) => changeQueue(queue, (session, now) => discardJob(session, id, now)),
 		},
 	}));
 }
 
-const columns = sql`id, operation, ordering_key, due_ms, attempts, error, sent_at_ms`;
+/** The failed jobs for `flotilla work`. @param queues By name of the service. */
+export function failedJobs(queues: ReadonlyMap<string, AdministeredQueue>): FailedWorkStores {
+	return failedWorkStores('job', queues, (queue) => ({
+		list: (filter, page) =>
+			readQueue(queue, (session, now) => listFailed(session, now, filter, page)),
+		payload: async (id) =>
+			(await readQueue(queue, (session, now) => findJob(session, id, now)))?.input,
+		retry: async (ids) => {
+			await changeQueue(queue, (session, now) => retryJobs(session, ids, now));
+			return [];
+		},
+		discard: async (id) => {
+			if (isScheduled({ id })) {
+				throw stillFailed(
+					`The schedule ${id} cannot be discarded. Its next run replaces this one.`,
+				);
+			}
+			const job = await changeQueue(queue, (session, now) => discardJob(session, id, now));
+			return job !== undefined;
+		},
+	}));
+}
+
+const columns = sql`id, operation, state, ordering_key, due_ms, attempts, error, sent_at_ms`;
 
 const isFailing = sql`(attempts > 0 or state in ('parked', 'refused'))`;
 
@@ -38,6 +72,27 @@ function listJobs(
 		failing === undefined ? sql`` : sql`where ${failing ? sql`` : sql`not`} ${isFailing}`;
 	const from = sql`select ${columns}, ${shownState(now)} as shown from flotilla_jobs ${where}`;
 	return page.select(session, { from, orderBy: ['id'] }, described);
+}
+
+function listFailed(
+	session: SqlSession,
+	now: Sql,
+	{ state, id }: WorkFilter,
+	page: Pager,
+): Promise<Listing<FailedWork>> {
+	const from = sql`
+		select ${columns}, ${shownState(now)} as shown from flotilla_jobs
+		where ${isFailing} ${id === undefined ? sql`` : sql`and id = ${id}`}
+			${state === undefined ? sql`` : sql`and ${shownState(now)} = ${state}`}`;
+	return page.select(session, { from, orderBy: ['id'] }, (row) => ({
+		kind: 'job',
+		id: String(row.id),
+		name: String(row.operation),
+		state: row.shown as FailedWork['state'],
+		attempts: Number(row.attempts),
+		error: String(row.error),
+		nextAttemptAtMs: row.shown === 'failed' ? undefined : Number(row.due_ms) || undefined,
+	}));
 }
 
 async function findJob(session: SqlSession, id: string, now: Sql): Promise<JobDetails | undefined> {
@@ -58,6 +113,7 @@ function described(row: SqlRow): JobSummary {
 		id: String(row.id),
 		command: String(row.operation),
 		state: row.shown as JobSummary['state'],
+		isRejected: row.state === 'refused',
 		key: row.ordering_key === null ? undefined : String(row.ordering_key),
 		dueAtMs: Number(row.due_ms) || Number(row.sent_at_ms),
 		attempts: Number(row.attempts),
@@ -67,33 +123,35 @@ function described(row: SqlRow): JobSummary {
 }
 
 /**
- * Makes a job due now, unless it is. Its calls keep their idempotency key, because one of them may have taken
- * effect; after a refusal none has, and the answer to the old key would be the same refusal.
+ * Makes jobs due now, unless they are. A job keeps its idempotency key, because one of its calls may have taken effect.
+ * After a declared error none has, and the old key would only replay that error.
+ *
+ * @returns Whether it has changed any.
  */
-async function retryJob(
-	session: SqlSession,
-	id: string,
-	now: Sql,
-): Promise<JobDetails | undefined> {
+async function retryJobs(session: SqlSession, ids: readonly string[], now: Sql): Promise<boolean> {
 	const { changes } = await session.query(sql`
 		update flotilla_jobs set
 			idempotency_key = case when state = 'refused' or attempts = 0
 				then ${madeKeys.job} || id || ' ' || cast(${now} as text) else idempotency_key end,
 			attempts = case when state = 'refused' or attempts = 0 then 0 else 1 end,
 			state = 'waiting', due_ms = 0
-		where id = ${id} and (state not in ('waiting', 'behind') or due_ms > ${now})`);
-	return changes === 0 ? undefined : findJob(session, id, now);
+		where id in (${list(ids)}) and (state not in ('waiting', 'behind') or due_ms > ${now})`);
+	return changes > 0;
 }
 
 /** Deletes a job. A schedule would come back at the next start, so it stays. */
-async function dropJob(session: SqlSession, id: string, now: Sql): Promise<JobDetails | undefined> {
+async function discardJob(
+	session: SqlSession,
+	id: string,
+	now: Sql,
+): Promise<JobDetails | undefined> {
 	const found = await findJob(session, id, now);
 	const { rows } = await session.query(sql`
 		delete from flotilla_jobs where id = ${id} and id not like 'every/%'
 		returning service, ordering_key`);
-	const [dropped] = rows;
-	if (dropped === undefined) return undefined;
-	const { service, ordering_key: key } = dropped;
+	const [discarded] = rows;
+	if (discarded === undefined) return undefined;
+	const { service, ordering_key: key } = discarded;
 	await admitNext(session, {
 		service: String(service),
 		orderingKey: key === null ? undefined : String(key),

@@ -164,7 +164,7 @@ test('a job whose command refuses is not called again', async () => {
 	await world.until(() => world.clock.monotonicMs() > endMs, 1_000);
 	assert.equal(calls, 2);
 	const { metrics } = world.fleet.telemetry;
-	assert.match(metrics.prometheusText(), /flotilla_jobs\{.*state="refused"\} 1/);
+	assert.match(metrics.prometheusText(), /flotilla_jobs\{.*state="failed"\} 1/);
 });
 
 test('a job that cannot run is refused when it is sent, and the transaction fails', async () => {

@@ -1,4 +1,6 @@
 import type { Administration } from '../../admin/administer.ts';
+import type { AdministeredQueue } from '../../admin/administered-queue.ts';
+import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import { readOrigin } from '../../context/origin.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import type { Contract } from '../../contract/contract.ts';
@@ -60,6 +62,15 @@ class Jobs implements FeatureInstance {
 
 	async admin(): Promise<Administration> {
 		const { administerJobs } = await import('./administration.ts');
+		return administerJobs(this.#administered());
+	}
+
+	async failedWork(): Promise<FailedWorkStores> {
+		const { failedJobs } = await import('./administration.ts');
+		return failedJobs(this.#administered());
+	}
+
+	#administered(): ReadonlyMap<string, AdministeredQueue> {
 		const { clock } = this.#parts.host;
 		const queues = [...this.#queues].map(([service, { database, dispatcher }]) => {
 			const wake = (): void => {
@@ -68,7 +79,7 @@ class Jobs implements FeatureInstance {
 			};
 			return [service, { database, clock, wake }] as const;
 		});
-		return administerJobs(new Map(queues));
+		return new Map(queues);
 	}
 
 	async start(): Promise<void> {
@@ -153,12 +164,12 @@ class Jobs implements FeatureInstance {
 			// A job belongs to no call, not even to the one whose commit has woken the dispatcher.
 			const attempt = () => this.#parts.host.clock.detach(call);
 			await (attempts?.run(`the job ${job.id}`, attempt) ?? attempt());
-			return 'answered';
+			return 'completed';
 		} catch (error) {
-			const isRefusal = isDeclaredError(error) && error.operation === job.operation;
-			if (!isRefusal) this.#parts.host.onHandlerError?.(`the job ${job.operation}`, error);
-			const reason = isRefusal ? `${error.code} ${JSON.stringify(error.data)}` : error;
-			return { error: errorText(reason), cause: error, isRefusal };
+			const isRejected = isDeclaredError(error) && error.operation === job.operation;
+			if (!isRejected) this.#parts.host.onHandlerError?.(`the job ${job.operation}`, error);
+			const reason = isRejected ? `${error.code} ${JSON.stringify(error.data)}` : error;
+			return { error: errorText(reason), cause: error, isRejected };
 		}
 	}
 

@@ -4,7 +4,7 @@ import type { Database } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
 import type { Gauge } from '../../telemetry/series.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
-import { countJobs, deleteRefused, type JobCounts } from './job-store.ts';
+import { countJobs, deleteRejected, type JobCounts } from './job-store.ts';
 import { jobLimits } from './limits.ts';
 
 export interface JobCountParts {
@@ -15,9 +15,9 @@ export interface JobCountParts {
 	readonly limits: Limits;
 }
 
-const states = ['due', 'delayed', 'parked', 'refused'] as const;
+const states = ['due', 'delayed', 'retrying', 'failed'] as const;
 
-/** Counts the jobs of a service at intervals, because counting many is slow, and deletes old refused ones. */
+/** Counts the jobs of a service at intervals, because counting many is slow, and deletes old rejected ones. */
 export class JobCount {
 	readonly #parts: JobCountParts;
 	readonly #gauges: Readonly<Record<keyof JobCounts, Gauge>>;
@@ -50,9 +50,9 @@ export class JobCount {
 		const counts = await database.snapshot((session) => countJobs(session, now), 'read-committed');
 		for (const state of states) this.#gauges[state].value = counts[state];
 		this.#isFull = states.reduce((sum, state) => sum + counts[state], 0) >= limits.pendingJobs;
-		if (counts.refused === 0) return;
+		if (counts.failed === 0) return;
 		await database.transaction(
-			(session) => deleteRefused(session, now, limits.rejectedJobRetentionMs),
+			(session) => deleteRejected(session, now, limits.rejectedJobRetentionMs),
 			'read-committed',
 		);
 	}

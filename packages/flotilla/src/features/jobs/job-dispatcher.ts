@@ -187,13 +187,13 @@ export class JobDispatcher {
 		});
 		// A schedule that this version no longer has, nor any other one for hours.
 		const isGone = isScheduled(job) && !schedules.has(job.id);
-		const decision: Decision = isGone && decided.state === 'parked' ? { state: 'ended' } : decided;
+		const decision: Decision = isGone && decided.state === 'failed' ? { state: 'ended' } : decided;
 		this.#report(job, decision);
 		await this.#record(job, decision);
 		this.#queue.ended(job);
 		if (!this.#task.isActive) return;
 		const hasChanged =
-			job.orderingKey !== undefined || decision.state === 'waiting' || isScheduled(job);
+			job.orderingKey !== undefined || decision.state === 'retrying' || isScheduled(job);
 		// The next job of its key can be read only now.
 		if (this.#run() < Infinity || hasChanged || this.#queue.isLow) this.wake();
 	}
@@ -230,10 +230,10 @@ export class JobDispatcher {
 			id: job.id,
 			name: job.operation,
 			// A schedule always has a next run.
-			state: state === 'waiting' || isScheduled(job) ? 'retrying' : 'failed',
+			state: state === 'retrying' || isScheduled(job) ? 'retrying' : 'failed',
 			attempts,
 			// The data after the code of a declared error may be personal. It stays with the job.
-			error: state === 'refused' ? (error.split(' ')[0] as string) : error,
+			error: state === 'rejected' ? (error.split(' ')[0] as string) : error,
 		});
 	}
 

@@ -10,6 +10,9 @@ import { jobLimits } from './limits.ts';
 /** Rows per insert statement, to save round trips. */
 const rowsAtOnce = 100;
 
+/** The values of `flotilla_jobs.state` after a call. Stored data keeps these spellings; users never see them. */
+const storedStates = { retrying: 'waiting', failed: 'parked', rejected: 'refused' } as const;
+
 const priorities = ['normal', 'background'] as const;
 
 /** Inserts jobs in the transaction that sends them. @param now The present, as a piece of SQL. */
@@ -134,12 +137,12 @@ export async function recordDecision(
 		await session.query(sql`delete from flotilla_jobs where ${unchanged}`);
 		return admitNext(session, job);
 	}
-	const { state, pauseMs, attempts, error } = decision;
+	const { state, delayMs, attempts, error } = decision;
 	await session.query(sql`
 		update flotilla_jobs
-		set state = ${state}, due_ms = ${now} + ${pauseMs}, attempts = ${attempts}, error = ${error}
+		set state = ${storedStates[state]}, due_ms = ${now} + ${delayMs}, attempts = ${attempts}, error = ${error}
 		where ${unchanged} and attempts = ${job.attempts}`);
-	if (state === 'refused') await admitNext(session, job);
+	if (state === 'rejected') await admitNext(session, job);
 }
 
 export async function hasJobs(session: SqlSession): Promise<boolean> {
@@ -153,23 +156,26 @@ export interface JobCounts {
 	readonly due: number;
 	/** Those whose time is yet to come. */
 	readonly delayed: number;
-	readonly parked: number;
-	readonly refused: number;
+	/** Those whose last attempt has failed, and that have another one. */
+	readonly retrying: number;
+	/** Those that wait for an operator. */
+	readonly failed: number;
 }
 
 /** The state of a job as operators and metrics see it, a key of `JobCounts`. */
 export const shownState = (now: Sql): Sql => sql`
-	case when state in ('parked', 'refused') then state when due_ms <= ${now} then 'due' else 'delayed' end`;
+	case when state in ('parked', 'refused') then 'failed' when attempts > 0 then 'retrying'
+		when due_ms <= ${now} then 'due' else 'delayed' end`;
 
 export async function countJobs(session: SqlSession, now: Sql): Promise<JobCounts> {
 	const { rows } = await session.query(sql`
 		select ${shownState(now)} as shown, count(*) as jobs from flotilla_jobs group by 1`);
 	const counts = Object.fromEntries(rows.map(({ shown, jobs }) => [shown, Number(jobs)]));
-	return { due: 0, delayed: 0, parked: 0, refused: 0, ...counts };
+	return { due: 0, delayed: 0, retrying: 0, failed: 0, ...counts };
 }
 
-/** Deletes some of the jobs that were refused long ago. */
-export async function deleteRefused(
+/** Deletes some of the jobs that ended with a declared error long ago. */
+export async function deleteRejected(
 	session: SqlSession,
 	now: Sql,
 	retentionMs: number,

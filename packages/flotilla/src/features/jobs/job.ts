@@ -38,23 +38,23 @@ export interface Job extends Omit<NewJob, 'due'> {
 
 /** The end of a call. */
 export type Outcome =
-	| 'answered'
+	| 'completed'
 	| {
 			readonly error: string;
 			/** The thrown value. */
 			readonly cause?: unknown;
-			/** Whether the command refused with an error that its contract declares. */
-			readonly isRefusal: boolean;
+			/** Whether the command threw an error that its contract declares. */
+			readonly isRejected: boolean;
 	  };
 
 /** The state of a job after a call. */
 export type Decision =
 	| { readonly state: 'ended' }
 	| {
-			/** `waiting` for the next call, `parked` after too many, or `refused` by the command. */
-			readonly state: 'waiting' | 'parked' | 'refused';
+			/** Operators see `rejected` as `failed`. Unlike that, it does not hold up its key, and it expires. */
+			readonly state: 'retrying' | 'failed' | 'rejected';
 			/** The time until the next call. */
-			readonly pauseMs: number;
+			readonly delayMs: number;
 			readonly attempts: number;
 			readonly error: string;
 	  };
@@ -65,17 +65,17 @@ export function decide(
 	outcome: Outcome,
 	{ limits, random }: { readonly limits: Limits; readonly random: () => number },
 ): Decision {
-	if (outcome === 'answered') return { state: 'ended' };
-	const { error, cause, isRefusal } = outcome;
+	if (outcome === 'completed') return { state: 'ended' };
+	const { error, cause, isRejected } = outcome;
 	const attempts = job.attempts + 1;
-	if (isRefusal) return { state: 'refused', pauseMs: 0, attempts, error };
+	if (isRejected) return { state: 'rejected', delayMs: 0, attempts, error };
 	const policy = withDefaults(job.retry, {
 		maxAttempts: limits.jobAttempts,
 		initialDelayMs: 1_000,
 		maxDelayMs: limits.jobBackoffMaxMs,
 		jitter: 0,
 	});
-	const pauseMs = retryDelayMs(policy, { attempts, error: cause }, random);
-	if (pauseMs === undefined) return { state: 'parked', pauseMs: 0, attempts, error };
-	return { state: 'waiting', pauseMs, attempts, error };
+	const delayMs = retryDelayMs(policy, { attempts, error: cause }, random);
+	if (delayMs === undefined) return { state: 'failed', delayMs: 0, attempts, error };
+	return { state: 'retrying', delayMs, attempts, error };
 }

@@ -71,7 +71,7 @@ class Store {
 	}
 
 	/** Does to a job as an operator wants. */
-	async operate(action: 'retry' | 'drop', id: string): Promise<void> {
+	async operate(action: 'retry' | 'discard', id: string): Promise<void> {
 		const clock = Object.assign(nodeHost().clock, { wallMs: () => this.nowMs });
 		const queue = { database: this.#database, clock, wake: () => {} };
 		await callHandler(administerJobs(new Map([['orders', queue]])), action, { id });
@@ -94,18 +94,18 @@ const ids = (jobs: readonly Job[]): readonly string[] => jobs.map(({ id }) => id
 /** Every kind of decision after a call. */
 const decisions: readonly Decision[] = [
 	{ state: 'ended' },
-	{ state: 'waiting', pauseMs: 100, attempts: 1, error: 'the mail server is away' },
-	{ state: 'parked', pauseMs: 0, attempts: 20, error: 'the mail server is away' },
-	{ state: 'refused', pauseMs: 0, attempts: 1, error: 'no such address' },
+	{ state: 'retrying', delayMs: 100, attempts: 1, error: 'the mail server is away' },
+	{ state: 'failed', delayMs: 0, attempts: 20, error: 'the mail server is away' },
+	{ state: 'rejected', delayMs: 0, attempts: 1, error: 'no such address' },
 ];
 
-test('a reading looks at few rows, however many jobs wait behind others or were refused', async () => {
+test('a reading looks at few rows, however many jobs wait behind others or were rejected', async () => {
 	const store = new Store();
-	await store.enqueue(100, { orderingKey: 'refused' });
+	await store.enqueue(100, { orderingKey: 'rejected' });
 	for (let count = 0; count < 100; count++) {
 		await store.end((await store.due())[0] as Job, decisions[3] as Decision);
 	}
-	await store.enqueue(1, { orderingKey: 'refused' });
+	await store.enqueue(1, { orderingKey: 'rejected' });
 	await store.enqueue(3_000, { orderingKey: 'long' });
 	await store.enqueue(500, { orderingKey: 'later', due: { afterMs: 1_000 } });
 	await store.enqueue(1, { orderingKey: 'later' });
@@ -120,7 +120,7 @@ test('a reading looks at few rows, however many jobs wait behind others or were 
 interface Described {
 	readonly id: string;
 	readonly key: string;
-	state: 'open' | 'parked' | 'refused';
+	state: 'open' | 'failed' | 'rejected';
 	dueMs: number;
 	/** Whether it has been due: then it holds up the later ones of its key until it has gone. */
 	hasTurn: boolean;
@@ -128,7 +128,7 @@ interface Described {
 
 /** The jobs that may run, by the rule in the documents. */
 function runnable(jobs: readonly Described[], nowMs: number): readonly string[] {
-	const holdsUp = ({ state, hasTurn }: Described): boolean => state !== 'refused' && hasTurn;
+	const holdsUp = ({ state, hasTurn }: Described): boolean => state !== 'rejected' && hasTurn;
 	return jobs
 		.filter(({ key, state, dueMs }, index) => {
 			const isHeldUp = jobs.slice(0, index).some((one) => one.key === key && holdsUp(one));
@@ -140,14 +140,14 @@ function runnable(jobs: readonly Described[], nowMs: number): readonly string[] 
 type Action =
 	| { readonly enqueue: string; readonly afterMs: number }
 	| { readonly end: number; readonly decision: Decision }
-	| { readonly operate: 'retry' | 'drop'; readonly on: number }
+	| { readonly operate: 'retry' | 'discard'; readonly on: number }
 	| { readonly passMs: number };
 
 const actions: fc.Arbitrary<Action[]> = fc.array(
 	fc.oneof(
 		fc.record({ enqueue: fc.constantFrom('a', 'b'), afterMs: fc.constantFrom(0, 0, 50, 200) }),
 		fc.record({ end: fc.nat(20), decision: fc.constantFrom(...decisions) }),
-		fc.record({ operate: fc.constantFrom('retry' as const, 'drop' as const), on: fc.nat(20) }),
+		fc.record({ operate: fc.constantFrom('retry' as const, 'discard' as const), on: fc.nat(20) }),
 		fc.record({ passMs: fc.constantFrom(10, 100) }),
 	),
 	{ minLength: 10, maxLength: 60 },
@@ -189,15 +189,15 @@ test('whatever happens to them, the jobs of a key run in order, and none is forg
 function changed(
 	jobs: Described[],
 	job: Described,
-	change: Decision | 'retry' | 'drop',
+	change: Decision | 'retry' | 'discard',
 	nowMs: number,
 ): void {
-	if (change === 'drop' || (change !== 'retry' && change.state === 'ended')) {
+	if (change === 'discard' || (change !== 'retry' && change.state === 'ended')) {
 		jobs.splice(jobs.indexOf(job), 1);
 	} else if (change === 'retry') {
 		Object.assign(job, { state: 'open', dueMs: Math.min(job.dueMs, nowMs), hasTurn: true });
 	} else {
-		job.state = change.state === 'waiting' ? 'open' : change.state;
-		job.dueMs = nowMs + change.pauseMs;
+		job.state = change.state === 'retrying' ? 'open' : change.state;
+		job.dueMs = nowMs + change.delayMs;
 	}
 }

@@ -5,7 +5,7 @@ import { jobLimits } from './limits.ts';
 
 // Jobs with one key for one service run in the order of sending, from the time on at which they are due:
 //
-//   delayed ── is due ──> waiting ── an earlier one is waiting or parked ──> behind
+//   delayed ── is due ──> waiting ── an earlier one is waiting or failed ──> behind
 //                            ^──────────── that one has gone ──────────────────┘
 //
 // Only waiting jobs are read, so a long queue behind one job costs the others nothing. Senders neither look

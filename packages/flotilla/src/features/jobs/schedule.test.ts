@@ -6,9 +6,9 @@ import { timesOf } from './timing.ts';
 
 const sweep = { id: 'every/sweep', next: timesOf({ everyMs: 10_000 }) };
 const due = { dueMs: 20_000, idempotencyKey: 'every/sweep 20000' };
-const failed = (pauseMs: number): Decision => ({
-	state: 'waiting',
-	pauseMs,
+const failed = (delayMs: number): Decision => ({
+	state: 'retrying',
+	delayMs,
 	attempts: 1,
 	error: 'Error: no disk',
 });

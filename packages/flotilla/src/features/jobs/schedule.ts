@@ -57,9 +57,9 @@ export function nextRun(
 ): Run {
 	const dueMs = next(Math.max(nowMs, job.dueMs));
 	const error = decision.state === 'ended' ? '' : decision.error;
-	if (decision.state === 'waiting' && nowMs + decision.pauseMs < dueMs) {
+	if (decision.state === 'retrying' && nowMs + decision.delayMs < dueMs) {
 		const { idempotencyKey } = job;
-		return { dueMs: nowMs + decision.pauseMs, idempotencyKey, attempts: decision.attempts, error };
+		return { dueMs: nowMs + decision.delayMs, idempotencyKey, attempts: decision.attempts, error };
 	}
 	return { dueMs, idempotencyKey: keyOf(id, dueMs), attempts: 0, error };
 }

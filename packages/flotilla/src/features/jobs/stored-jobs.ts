@@ -16,7 +16,7 @@ export async function findUnreadable(
 	sender: string,
 	commands: ReadonlyMap<string, Operation>,
 ): Promise<string | undefined> {
-	// Parked and refused jobs wait for an operator, who needs a running process to drop them.
+	// Failed jobs wait for an operator, who needs a running process to discard them.
 	const { rows } = await session.query(sql`
 		select id, job.operation, input, schema_version
 		from (

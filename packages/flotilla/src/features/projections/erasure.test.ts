@@ -94,7 +94,7 @@ test('a projection of personal fields must handle their erasure', () => {
 	);
 });
 
-test('the error of a stuck projection quotes no personal field', async () => {
+test('the error of a failing projection quotes no personal field', async () => {
 	const failing = projection('failing', {
 		...homes,
 		on: { people: { moved: ({ street }) => assert.fail(`no ${street}`), forgotten: () => {} } },

@@ -41,7 +41,7 @@ const tablesOf = (notes: TestedNotes) =>
 	select(notes, sql`select name as line from sqlite_schema where name like 'lines%' order by name`);
 const progress = async (notes: TestedNotes) =>
 	(await notes.operate('projections/list')).at(-1) ?? {};
-const stuck = (notes: TestedNotes) =>
+const failing = (notes: TestedNotes) =>
 	notes.until(0, async () => 'error' in (await progress(notes)));
 const built = (notes: TestedNotes) =>
 	notes.until(100, async () => (await progress(notes)).state === 'live');
@@ -73,7 +73,7 @@ test('a poison event stops its projection just before it, visibly, until the han
 	const token = await notes.write([...'abcd']);
 	// The token is now older than the events among which the log looks for it.
 	await notes.write(Array(600).fill('x'));
-	await stuck(notes);
+	await failing(notes);
 	assert.equal(await shown(notes), 'a1 b1 c1');
 	notes.clock.advance(3_000);
 	assert.partialDeepStrictEqual(await progress(notes), {
@@ -102,7 +102,7 @@ test('queries read the old version until the new one is built, and those of new 
 	const poison = new Set(['c']);
 	const next = lines(2, { poison, more: `, mark text default '!'` });
 	await notes.start({ projections: [next] });
-	await stuck(notes);
+	await failing(notes);
 	assert.equal(await shown(notes), 'a1 b1 c1');
 	notes.clock.advance(4_000);
 	assert.partialDeepStrictEqual(await progress(notes), {
@@ -153,6 +153,10 @@ test('a rebuild repairs a projection whose log was restored from an older backup
 	await notes.start({ projections: [lines(1)] });
 	await shown(notes, await notes.write(['!']));
 	assert.match(String((await progress(notes)).error), /ends before the cursor/);
+	await assert.rejects(notes.operate('work/retry', { kind: 'projection', id: 'lines/1' }), {
+		code: 'FLOTILLA_WORK_STILL_FAILED',
+		message: /flotilla events rebuild \w+\/lines/,
+	});
 	await notes.operate('projections/rebuild', { projection: 'lines' });
 	await built(notes);
 	assert.equal(await shown(notes), 'a1 x1 y1 z1 !1');

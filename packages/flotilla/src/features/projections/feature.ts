@@ -25,6 +25,7 @@ function create(parts: FeatureParts): FeatureInstance {
 		Promise.all(all.map(work));
 	return {
 		admin: async () => (await import('./administration.ts')).administerProjections(byService),
+		failedWork: async () => (await import('./failed-projections.ts')).failedProjections(byService),
 		start: async () => {
 			for (const projections of all) await projections.start();
 		},

@@ -121,6 +121,14 @@ export class GenerationStore {
 		);
 	}
 
+	/** Resets the attempts of a generation. Its error stays until the next attempt succeeds. */
+	async retry(generation: GenerationId): Promise<void> {
+		await singleStatement(this.database, 'transaction', (session) =>
+			session.query(sql`
+				update flotilla_views set attempts = 0, has_failed = 0 where ${rowOf(generation)}`),
+		);
+	}
+
 	/** Claims the generations of this process, and drops those that no process needs. */
 	async sweep(running: readonly Projection[]): Promise<void> {
 		const { database } = this;

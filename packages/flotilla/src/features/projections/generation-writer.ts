@@ -12,7 +12,14 @@ import { splitPersonal } from '../events/personal-fields.ts';
 import { readData, upcastEvent } from '../events/stored-data.ts';
 import { latest } from '../events/token.ts';
 import type { Projecting, ProjectionHandler } from './definition.ts';
-import { type Failure, failedProjectionId, type Generation, rewoundError } from './generations.ts';
+import {
+	type Failure,
+	failedProjectionId,
+	failureStateOf,
+	type Generation,
+	isRewound,
+	rewoundError,
+} from './generations.ts';
 import { LogPace } from './log-pace.ts';
 import { pipelined } from './pipelined.ts';
 import type { ProjectionRuntime, Source } from './runtime.ts';
@@ -193,8 +200,7 @@ export class GenerationWriter {
 		const { generation } = this;
 		const { error, attempts, hasFailed } = failure;
 		// That error stays until a rebuild.
-		const isRewound = generation.error?.endsWith(rewoundError) === true;
-		const stored = isRewound ? { ...failure, error: generation.error } : failure;
+		const stored = isRewound(generation) ? { ...failure, error: generation.error } : failure;
 		if (stored.error === generation.error && attempts === generation.attempts) return;
 		await store.report(generation, stored);
 		this.generation = { ...generation, ...stored };
@@ -203,7 +209,7 @@ export class GenerationWriter {
 			kind: 'projection',
 			id: failedProjectionId(generation),
 			name: generation.projection,
-			state: hasFailed || error.endsWith(rewoundError) ? 'failed' : 'retrying',
+			state: failureStateOf(failure),
 			attempts,
 			error,
 		});

@@ -32,6 +32,15 @@ export interface Failure {
 /** Ends the error of a generation whose log has gone back. Only a rebuild removes that error. */
 export const rewoundError = 'ends before the cursor: rebuild the projection';
 
+export function isRewound({ error }: Failure): boolean {
+	return error?.endsWith(rewoundError) === true;
+}
+
+/** The state of a generation that has an error, as operators see it. */
+export function failureStateOf(failure: Failure): 'retrying' | 'failed' {
+	return failure.hasFailed || isRewound(failure) ? 'failed' : 'retrying';
+}
+
 /** Identifies a generation for operators. */
 export function failedProjectionId({ projection, number }: GenerationId): string {
 	return `${projection}/${number}`;

@@ -24,9 +24,9 @@ const messages = { moved: 'view moved', rebuilds: 'view rebuilds' } as const;
 
 /** The projections of one service in this process. */
 export class ServiceProjections {
+	readonly store: GenerationStore;
 	readonly #parts: FeatureParts;
 	readonly #projections: readonly Projection[];
-	readonly #store: GenerationStore;
 	readonly #moves: ChangeSignal;
 	/** The newest version of each projection. Older ones only keep their tables up to date. */
 	readonly #runtimes: readonly ProjectionRuntime[];
@@ -77,7 +77,7 @@ export class ServiceProjections {
 		});
 		this.#parts = parts;
 		this.#projections = projections;
-		this.#store = store;
+		this.store = store;
 		this.#moves = moves;
 		this.#runtimes = newest;
 		this.#projectors = runtimes.map((runtime) => new Projector(runtime, peers.instance));
@@ -93,9 +93,9 @@ export class ServiceProjections {
 	}
 
 	async start(): Promise<void> {
-		for (const { name } of await this.#store.open(this.#projections)) {
+		for (const { name } of await this.store.open(this.#projections)) {
 			this.#parts.telemetry.log('warn', 'a projection was built before an upcaster of its events', {
-				service: this.#store.database.name,
+				service: this.store.database.name,
 				projection: name,
 				remedy: 'If the upcaster changes a value that the projection stores, raise its version.',
 			});
@@ -106,10 +106,10 @@ export class ServiceProjections {
 
 	/** Waits until no projection borrows the tables of another version, so that a rolling deploy keeps its instances so long. */
 	async ready(): Promise<void> {
-		if (!this.#store.database.shared) return;
+		if (!this.store.database.shared) return;
 		using moved = this.#moves.watch('');
 		while (!this.#isClosed) {
-			const all = await this.#store.list().catch(() => undefined);
+			const all = await this.store.list().catch(() => undefined);
 			if (
 				all &&
 				this.#projections.every((one) => (readable(all, one) ?? one).version === one.version)
@@ -124,7 +124,7 @@ export class ServiceProjections {
 	}
 
 	async progress(): Promise<readonly ProjectionProgress[]> {
-		const all = (await this.#store.list()).filter(({ state }) => state !== 'retired');
+		const all = (await this.store.list()).filter(({ state }) => state !== 'retired');
 		const progressOfAll = (runtime: ProjectionRuntime) =>
 			all
 				.filter((one) => one.projection === runtime.projection.name)
@@ -136,15 +136,19 @@ export class ServiceProjections {
 	async rebuild(
 		wanted: string,
 	): Promise<readonly Pick<ProjectionProgress, 'projection' | 'generation'>[]> {
-		const { database } = this.#store;
 		const projection = this.#runtimes
 			.map((one) => one.projection)
 			.find(({ name }) => name === wanted);
 		if (projection === undefined) return [];
-		const { number } = await this.#store.rebuild(projection);
-		this.#reload();
-		database.notify(messages.rebuilds);
+		const { number } = await this.store.rebuild(projection);
+		this.reloadEverywhere();
 		return [{ projection: projection.name, generation: number }];
+	}
+
+	/** Makes every instance read the generations again, after an operator has changed them. */
+	reloadEverywhere(): void {
+		this.#reload();
+		this.store.database.notify(messages.rebuilds);
 	}
 
 	async close(): Promise<void> {

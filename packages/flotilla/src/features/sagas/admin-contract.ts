@@ -8,7 +8,7 @@ export interface SagaSummary {
 	readonly id: string;
 	/** `orders@1/checkOut` */
 	readonly command: string;
-	/** `running`, `waiting`, `compensating`, `blocked`, `answered`, `compensated`, or the code of a declared error. */
+	/** `running`, `waiting`, `retrying`, `compensating`, `failed`, `completed`, `compensated`, or the code of a declared error. */
 	readonly state: string;
 	/** False once it has ended. */
 	readonly isOpen: boolean;
@@ -41,7 +41,7 @@ export interface SagaDetails extends SagaSummary {
 export interface SagaFilter {
 	/** Only the sagas that have not ended (true), or only the ended ones (false). */
 	readonly open?: boolean | undefined;
-	/** Only the open sagas that are blocked or being retried (true), or only the others (false). */
+	/** Only the open sagas that are failed or being retried (true), or only the others (false). */
 	readonly failing?: boolean | undefined;
 }
 
@@ -93,7 +93,10 @@ export const SagasAdmin: AdminContract<{
 			description: 'List the sagas, newest first.',
 			input: objectOf<SagaFilter>({
 				open: z.boolean().optional().describe('Whether the saga has not ended yet.'),
-				failing: z.boolean().optional().describe('Whether the saga is blocked or being retried.'),
+				failing: z
+					.boolean()
+					.optional()
+					.describe('Whether the saga has failed or is being retried.'),
 			}),
 			output: SagaSummary,
 		},
@@ -105,7 +108,7 @@ export const SagasAdmin: AdminContract<{
 	},
 	commands: {
 		retry: {
-			description: 'Continue a blocked or failing saga now.',
+			description: 'Retry a failed saga now.',
 			input: ById,
 			output: SagaDetails,
 		},

@@ -1,17 +1,24 @@
 import { type Administration, administerServices } from '../../admin/administer.ts';
 import { type AdministeredQueue, changeQueue, readQueue } from '../../admin/administered-queue.ts';
+import {
+	type FailedWorkStores,
+	failedWorkStores,
+	stillFailed,
+} from '../../admin/failed-work-store.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import type { WorkFilter } from '../../admin/work-contract.ts';
+import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
+import type { FailedWork } from '../../work/failed-work.ts';
 import {
 	type SagaDetails,
 	type SagaFilter,
 	type SagaSummary,
 	SagasAdmin,
 } from './admin-contract.ts';
-import type { Refusal } from './saga.ts';
+import type { Rejection } from './saga.ts';
 import { toEntry } from './saga-store.ts';
-import { sagaStateOf, stepStateOf } from './stored-names.ts';
+import { completedOutcome, sagaStateOf } from './stored-names.ts';
 
 /** Implements `SagasAdmin`. @param queues By name of the service. */
 export function administerSagas(queues: ReadonlyMap<string, AdministeredQueue>): Administration {
@@ -21,8 +28,28 @@ export function administerSagas(queues: ReadonlyMap<string, AdministeredQueue>):
 			show: ({ id }) => readQueue(queue, (session) => findSaga(session, id)),
 		},
 		commands: {
-			retry: ({ id }) => changeQueue(queue, (session) => retrySaga(session, id)),
+			retry: ({ id }) =>
+				changeQueue(queue, async (session) =>
+					(await retrySagas(session, [id])) ? findSaga(session, id) : undefined,
+				),
 			compensate: ({ id }) => changeQueue(queue, (session) => compensateNow(session, id)),
+		},
+	}));
+}
+
+/** The failed sagas for `flotilla work`. @param queues By name of the service. */
+export function failedSagas(queues: ReadonlyMap<string, AdministeredQueue>): FailedWorkStores {
+	return failedWorkStores('saga', queues, (queue) => ({
+		list: (filter, page) => readQueue(queue, (session) => listFailed(session, filter, page)),
+		payload: async (id) => (await readQueue(queue, (session) => findSaga(session, id)))?.input,
+		retry: async (ids) => {
+			await changeQueue(queue, (session) => retrySagas(session, ids));
+			return [];
+		},
+		discard: async (id) => {
+			throw stillFailed(
+				`A saga cannot be discarded, because its steps may have taken effect. Run \`flotilla sagas compensate ${id}\`.`,
+			);
 		},
 	}));
 }
@@ -43,6 +70,28 @@ function listSagas(
 	return page.select(session, { from, orderBy: ['newest', 'id'] }, described);
 }
 
+function listFailed(
+	session: SqlSession,
+	{ state, id }: WorkFilter,
+	page: Pager,
+): Promise<Listing<FailedWork>> {
+	const shown = sql`case when state = 'blocked' then 'failed' else 'retrying' end`;
+	const from = sql`
+		select id, operation, attempts, error, wake_at_ms, ${shown} as shown from flotilla_sagas
+		where state in ('running', 'undoing', 'blocked') and ${isFailing}
+			${id === undefined ? sql`` : sql`and id = ${id}`}
+			${state === undefined ? sql`` : sql`and ${shown} = ${state}`}`;
+	return page.select(session, { from, orderBy: ['id'] }, (row) => ({
+		kind: 'saga',
+		id: String(row.id),
+		name: String(row.operation),
+		state: row.shown as FailedWork['state'],
+		attempts: Number(row.attempts),
+		error: String(row.error),
+		nextAttemptAtMs: row.shown === 'failed' ? undefined : Number(row.wake_at_ms) || undefined,
+	}));
+}
+
 async function findSaga(session: SqlSession, id: string): Promise<SagaDetails | undefined> {
 	const { rows } = await session.query(sql`select * from flotilla_sagas where id = ${id}`);
 	const steps = await session.query(sql`
@@ -58,7 +107,7 @@ async function findSaga(session: SqlSession, id: string): Promise<SagaDetails | 
 				const { step: name, state, value } = toEntry(step);
 				return {
 					name,
-					state: stepStateOf(state),
+					state,
 					atMs: Number(step.at_ms),
 					result: value === '' ? undefined : JSON.parse(value),
 				};
@@ -81,30 +130,36 @@ function described(row: SqlRow): SagaSummary {
 	};
 }
 
-/** The state, and for an ended saga its end: `answered`, or the code of a declared error. */
+/** The state, and for an ended saga its end: `completed`, `compensated`, or the code of a declared error. */
 function stateOf({ state, outcome, owner, attempts }: SqlRow): string {
-	if (state === 'running' && owner === '' && Number(attempts) === 0) return 'waiting';
+	if (state === 'running' && Number(attempts) > 0) return 'retrying';
+	if (state === 'running' && owner === '') return 'waiting';
 	if (state !== 'ended') return sagaStateOf(state);
-	if (outcome === 'answered') return 'answered';
-	const refusal = JSON.parse(String(outcome)) as Refusal;
-	return 'code' in refusal ? refusal.code : 'compensated';
+	if (outcome === completedOutcome) return 'completed';
+	const rejection = JSON.parse(String(outcome)) as Rejection;
+	return 'code' in rejection ? rejection.code : 'compensated';
 }
 
-/** Lets a blocked or failing saga go on now. One that waits for its time or a signal goes on waiting. */
-async function retrySaga(session: SqlSession, id: string): Promise<SagaDetails | undefined> {
+/**
+ * Makes failed and retrying sagas due now. One attempt remains, which does not count against a step, so that the next one
+ * goes through the attempt log.
+ *
+ * @returns Whether it has changed any.
+ */
+async function retrySagas(session: SqlSession, ids: readonly string[]): Promise<boolean> {
 	const { changes } = await session.query(sql`
-		update flotilla_sagas set wake_at_ms = 0, attempts = 0, bugs = 0,
+		update flotilla_sagas set wake_at_ms = 0, attempts = 1, bugs = 0,
 			state = case when outcome = '' then 'running' else 'undoing' end
-		where id = ${id} and (state = 'blocked' or owner = '' and attempts > 0)`);
-	return changes === 0 ? undefined : findSaga(session, id);
+		where id in (${list(ids)}) and (state = 'blocked' or owner = '' and attempts > 0)`);
+	return changes > 0;
 }
 
 /** Compensates a saga that has not ended, whatever it does now: its owner can write no more. */
 async function compensateNow(session: SqlSession, id: string): Promise<SagaDetails | undefined> {
-	const refusal: Refusal = { reason: 'an operator has decided so.' };
+	const rejection: Rejection = { reason: 'an operator has decided so.' };
 	const { changes } = await session.query(sql`
 		update flotilla_sagas set wake_at_ms = 0, attempts = 0, bugs = 0, owner = '', epoch = epoch + 1,
-			state = 'undoing', outcome = case when outcome = '' then ${JSON.stringify(refusal)} else outcome end
+			state = 'undoing', outcome = case when outcome = '' then ${JSON.stringify(rejection)} else outcome end
 		where id = ${id} and state in ('running', 'blocked')`);
 	return changes === 0 ? undefined : findSaga(session, id);
 }

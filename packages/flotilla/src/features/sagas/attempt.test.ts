@@ -56,7 +56,7 @@ test('the journal answers in the order of then, so that a race has the same winn
 		return Promise.race(steps).finally(() => slow.resolve('slow'));
 	};
 	const first = await attempt([], code);
-	assert.deepEqual(first.ending, { type: 'answered', answer: 'fast' });
+	assert.deepEqual(first.ending, { type: 'completed', result: 'fast' });
 	assert.deepEqual((await attempt(first.entries, code)).ending, first.ending);
 });
 

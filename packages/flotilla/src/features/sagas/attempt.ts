@@ -96,8 +96,8 @@ export class Attempt {
 	async run(code: () => unknown): Promise<Ending> {
 		const { isCompensating, clock } = this.#parts;
 		Promise.try(code).then(
-			(answer) => this.#end({ type: 'answered', answer }),
-			(error) => this.#end(isDeclaredError(error) ? { type: 'refused', error } : failed(error)),
+			(result) => this.#end({ type: 'completed', result }),
+			(error) => this.#end(isDeclaredError(error) ? { type: 'rejected', error } : failed(error)),
 		);
 		const search =
 			isCompensating &&
@@ -236,13 +236,13 @@ export class Attempt {
 			if (!hadNoEffect) throw halfDone(step, error);
 			this.#learn({
 				step,
-				state: 'refused',
+				state: 'rejected',
 				value: stored(step, error, this.#parts.limits),
 				isCompensable: false,
 			});
 		} else if (this.#parts.isCompensating && hadNoEffect) {
 			// An operator compensates a saga that cannot get past this step.
-			this.#journal.note({ step, state: 'undone', value: '', isCompensable: false });
+			this.#journal.note({ step, state: 'compensated', value: '', isCompensable: false });
 		} else throw error;
 	}
 
@@ -256,7 +256,7 @@ export class Attempt {
 		const asked = this.#asked.get(step);
 		this.#asked.delete(step);
 		this.#known.delete(step);
-		if (state === 'refused') asked?.reject(readValue(value));
+		if (state === 'rejected') asked?.reject(readValue(value));
 		else asked?.resolve(readValue(value));
 	}
 
@@ -403,7 +403,7 @@ export class Attempt {
 	}
 
 	#compensated(step: string): Change {
-		return { ...(this.#journal.find(step) as Entry), state: 'undone' };
+		return { ...(this.#journal.find(step) as Entry), state: 'compensated' };
 	}
 
 	/** Writes the changes of the journal, if there are any. */

@@ -308,7 +308,7 @@ test('a step that a deploy renames while its saga sleeps is a new one, and the o
 	name = 'new';
 	timeline = async () => undefined;
 	await world.restart();
-	await world.during(reaches(/^blocked: hold old done, hold new done, sleep done$/), 1_000);
+	await world.during(reaches(/^failed: hold old done, hold new done, sleep done$/), 1_000);
 	assert.deepEqual(world.seats, ['hold 0', 'hold 1']);
 });
 
@@ -342,7 +342,7 @@ test('a job whose command is a saga ends when the saga has begun', async () => {
 	);
 	assert.doesNotMatch(
 		metrics.prometheusText(),
-		/flotilla_jobs\{.*state="(delayed|parked|refused)"\} [1-9]/,
+		/flotilla_jobs\{.*state="(delayed|retrying|failed)"\} [1-9]/,
 	);
 });
 
@@ -576,7 +576,7 @@ test('a process that stops does not wait for a saga that waits', async () => {
 	assert.ok(world.clock.monotonicMs() - startMs < defaultLimits.drainMs);
 });
 
-test('an error that does not match its contract blocks the saga instead of running it for ever', async () => {
+test('an error that does not match its contract fails the saga instead of running it for ever', async () => {
 	let attempts = 0;
 	await using world = await openWorld(async (_, __, { of }) => {
 		attempts++;

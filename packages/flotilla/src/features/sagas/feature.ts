@@ -1,4 +1,6 @@
 import type { Administration } from '../../admin/administer.ts';
+import type { AdministeredQueue } from '../../admin/administered-queue.ts';
+import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import type { Schema } from '../../contract/schema.ts';
 import { Membership } from '../../database/membership.ts';
@@ -100,6 +102,15 @@ class SagasFeature implements FeatureInstance {
 
 	async admin(): Promise<Administration> {
 		const { administerSagas } = await import('./administration.ts');
+		return administerSagas(this.#administered());
+	}
+
+	async failedWork(): Promise<FailedWorkStores> {
+		const { failedSagas } = await import('./administration.ts');
+		return failedSagas(this.#administered());
+	}
+
+	#administered(): ReadonlyMap<string, AdministeredQueue> {
 		const { clock } = this.#parts.host;
 		const queues = [...this.#sagas].map(
 			([
@@ -116,7 +127,7 @@ class SagasFeature implements FeatureInstance {
 				return [service, { database, clock, wake }] as const;
 			},
 		);
-		return administerSagas(new Map(queues));
+		return new Map(queues);
 	}
 
 	async start(): Promise<void> {

@@ -7,10 +7,10 @@ export interface Entry {
 	/**
 	 * - `begun`: it may have had an effect. The outcome is unknown until it is asked again.
 	 * - `waits`: for a time, or for a signal until then.
-	 * - `done`, `refused`: it has a result, or a declared error.
-	 * - `undone`: it was done, then compensated. See `stored-names.ts`.
+	 * - `done`, `rejected`: it has a result, or a declared error.
+	 * - `compensated`: it was done, then compensated.
 	 */
-	readonly state: 'begun' | 'waits' | 'done' | 'refused' | 'undone';
+	readonly state: 'begun' | 'waits' | 'done' | 'rejected' | 'compensated';
 	/** The result or the error, as JSON; the end in milliseconds for `waits`. Empty for none. */
 	readonly value: string;
 	/** Whether the step says how it is compensated. */
@@ -51,7 +51,7 @@ export class Journal {
 	/** The steps with an outcome, in the order in which they got it. */
 	get known(): readonly Entry[] {
 		return [...this.#entries.values()]
-			.filter(({ state }) => state === 'done' || state === 'refused' || state === 'undone')
+			.filter(({ state }) => state === 'done' || state === 'rejected' || state === 'compensated')
 			.sort((left, right) => left.number - right.number);
 	}
 
@@ -70,7 +70,7 @@ export class Journal {
 	/** Grows with each outcome and each compensation. */
 	get progress(): number {
 		const { known } = this;
-		return known.length + known.filter(({ state }) => state === 'undone').length;
+		return known.length + known.filter(({ state }) => state === 'compensated').length;
 	}
 
 	/** Whether a step has got an outcome since the journal was read. */
@@ -121,7 +121,7 @@ export class Journal {
 			throw new TypeError(`a saga has at most ${this.#stepsMax} steps (limit 'sagaSteps')`);
 		}
 		// A step that was compensated keeps its place.
-		const number = change.state === 'undone' && known ? known.number : ++this.#number;
+		const number = change.state === 'compensated' && known ? known.number : ++this.#number;
 		return { ...change, number };
 	}
 

@@ -195,8 +195,8 @@ test('the code learns the same results in the same order, however often it runs 
 						return [...learned];
 					});
 					if (ending?.type === 'failed') throw ending.error;
-					if (ending?.type === 'answered') {
-						world.histories.push(ending.answer as readonly string[]);
+					if (ending?.type === 'completed') {
+						world.histories.push(ending.result as readonly string[]);
 						return;
 					}
 				}

@@ -17,7 +17,7 @@ import { recordOfError, recordOfResult } from '../../work/command-record.ts';
 import { commandKey } from '../../work/idempotency-key.ts';
 import type { IdempotencyRecord, RecordKey } from '../../work/idempotency-store.ts';
 import { answeredLater, compensated } from '../../work/later-answers.ts';
-import type { Refusal } from './saga.ts';
+import type { Rejection } from './saga.ts';
 import type { BegunSaga } from './saga-store.ts';
 import { stepShape } from './step-span.ts';
 import { partNameOf } from './stored-names.ts';
@@ -134,14 +134,15 @@ export class SagaCalls {
 	}
 
 	/** @throws {FlotillaError} The data of the error does not match the contract. */
-	refusal(refusal: Refusal): IdempotencyRecord {
+	rejection(rejection: Rejection): IdempotencyRecord {
 		const inputDigest = this.#inputDigest;
-		// A job has succeeded when its saga has begun. Repeated after a crash, it must not be parked.
+		// A job has succeeded when its saga has begun. Repeated after a crash, it must not fail.
 		if (this.#saga.idempotencyKey.startsWith(madeKeys.job)) {
 			return { inputDigest, outcome: answeredLater, value: undefined };
 		}
-		if ('reason' in refusal) return { inputDigest, outcome: compensated, value: refusal.reason };
-		const { code, data } = refusal;
+		if ('reason' in rejection)
+			return { inputDigest, outcome: compensated, value: rejection.reason };
+		const { code, data } = rejection;
 		return recordOfError(
 			this.call,
 			inputDigest,

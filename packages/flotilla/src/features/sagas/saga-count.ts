@@ -7,9 +7,8 @@ import type { Gauge } from '../../telemetry/series.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { sagaLimits } from './limits.ts';
 import { countSagas, deleteEndedSagas, type SagasCounted } from './saga-store.ts';
-import { sagaStateOf } from './stored-names.ts';
 
-const states = ['running', 'undoing', 'blocked'] as const;
+const states = ['running', 'compensating', 'retrying', 'failed'] as const;
 
 export interface SagaCountParts {
 	readonly database: Database;
@@ -37,7 +36,7 @@ export class SagaCount {
 				state,
 				telemetry.metrics.gauge('flotilla.sagas', 'Sagas of a service that have not ended.', {
 					'rpc.service': database.name,
-					state: sagaStateOf(state),
+					state,
 				}),
 			]),
 		);

@@ -16,6 +16,7 @@ import type { Decision } from './saga.ts';
 import type { SagaCalls } from './saga-calls.ts';
 import { type NextState, type OwnedSaga, writeSaga } from './saga-store.ts';
 import { readOutside } from './signals.ts';
+import { completedOutcome } from './stored-names.ts';
 import type { WaitInputs } from './waits.ts';
 
 export interface SagaRecorderParts {
@@ -66,14 +67,14 @@ export class SagaRecorder {
 		switch (decision.next) {
 			case 'compensate': {
 				// Refuses an error whose data the contract does not allow.
-				calls.refusal(decision.refusal);
-				const outcome = JSON.stringify(decision.refusal);
+				calls.rejection(decision.rejection);
+				const outcome = JSON.stringify(decision.rejection);
 				const changes = journal.unwritten;
-				await this.write(saga, changes, { state: 'undoing', outcome, isOwned: true });
+				await this.write(saga, changes, { state: 'compensating', outcome, isOwned: true });
 				return journal.written(changes);
 			}
-			case 'answer':
-			case 'refuse':
+			case 'complete':
+			case 'reject':
 				return this.#answer(saga, journal, decision, calls);
 			case 'wait':
 				return this.write(saga, journal.unwritten, {
@@ -82,9 +83,9 @@ export class SagaRecorder {
 					signalled: decision.signalled,
 				});
 			case 'retry':
-			case 'block': {
-				const { attempts, bugs } = decision;
-				const isBlocked = decision.next === 'block';
+			case 'fail': {
+				const { attempts, counted } = decision;
+				const hasFailed = decision.next === 'fail';
 				const error = storableText(describe(decision.error).slice(0, sagaLimits.errorLength));
 				const { telemetry, database } = this.#parts;
 				const report = (): void =>
@@ -92,20 +93,20 @@ export class SagaRecorder {
 						kind: 'saga',
 						id: saga.id,
 						name: saga.operation,
-						state: isBlocked ? 'failed' : 'retrying',
+						state: hasFailed ? 'failed' : 'retrying',
 						attempts,
 						error: stringOf(decision.error),
 					});
 				// The log line belongs to the trace of the saga.
 				runInContext(calls.call, report, undefined, undefined);
-				const isCompensating = saga.refusal !== undefined;
+				const isCompensating = saga.rejection !== undefined;
 				return this.write(saga, journal.unwritten, {
-					state: isBlocked ? 'blocked' : isCompensating ? 'undoing' : 'running',
+					state: hasFailed ? 'failed' : isCompensating ? 'compensating' : 'running',
 					// The answer to the COMMIT of a decision may have been lost. Nothing has followed from it yet.
 					...(!isCompensating && { outcome: '' }),
-					pauseMs: isBlocked ? 0 : decision.pauseMs,
+					delayMs: hasFailed ? 0 : decision.delayMs,
 					attempts,
-					bugs,
+					counted,
 					error,
 				});
 			}
@@ -116,12 +117,14 @@ export class SagaRecorder {
 	async #answer(
 		saga: OwnedSaga,
 		journal: Journal,
-		decision: Decision & { readonly next: 'answer' | 'refuse' },
+		decision: Decision & { readonly next: 'complete' | 'reject' },
 		calls: SagaCalls,
 	): Promise<void> {
-		const isAnswer = decision.next === 'answer';
-		const record = isAnswer ? await calls.answer(decision.answer) : calls.refusal(decision.refusal);
-		const outcome = isAnswer ? 'answered' : JSON.stringify(decision.refusal);
+		const isCompleted = decision.next === 'complete';
+		const record = isCompleted
+			? await calls.answer(decision.result)
+			: calls.rejection(decision.rejection);
+		const outcome = isCompleted ? completedOutcome : JSON.stringify(decision.rejection);
 		const changes = journal.unwritten;
 		const { recordKey } = calls;
 		const expiresAtMs = recordExpiry(this.#parts.clock.wallMs(), this.#parts.limits);

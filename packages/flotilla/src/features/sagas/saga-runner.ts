@@ -125,7 +125,7 @@ export class SagaRunner {
 		} finally {
 			this.#beginning.delete(id);
 		}
-		this.run({ ...saga, refusal: undefined, attempts: 0, bugs: 0, isRetry: false }, []);
+		this.run({ ...saga, rejection: undefined, attempts: 0, counted: 0, isRetry: false }, []);
 		throw new FlotillaError('FLOTILLA_CANCELLED', 'The saga answers the command.');
 	}
 
@@ -185,7 +185,7 @@ export class SagaRunner {
 		try {
 			await this.#recorder.record(saga, journal, decision, calls);
 		} catch (error) {
-			if (!['answer', 'refuse', 'compensate'].includes(decision.next)) throw error;
+			if (!['complete', 'reject', 'compensate'].includes(decision.next)) throw error;
 			// The answer may not match the contract.
 			host.onHandlerError?.(saga.operation, error);
 			const failure = decide(saga, journal, { type: 'failed', error }, retries);
@@ -193,9 +193,9 @@ export class SagaRunner {
 			return false;
 		}
 		if (decision.next !== 'compensate')
-			return decision.next === 'answer' || decision.next === 'refuse';
-		const { refusal } = decision;
-		return this.#drive({ ...saga, refusal, attempts: 0, bugs: 0 }, journal, command);
+			return decision.next === 'complete' || decision.next === 'reject';
+		const { rejection } = decision;
+		return this.#drive({ ...saga, rejection, attempts: 0, counted: 0 }, journal, command);
 	}
 
 	/** Records an attempt before it runs. Crashes count only while the saga makes no progress. */
@@ -225,7 +225,7 @@ export class SagaRunner {
 			limits: unit.limits,
 			within: calls.within,
 			hadNoEffect: calls.hadNoEffect,
-			isCompensating: saga.refusal !== undefined,
+			isCompensating: saga.rejection !== undefined,
 			look: () => this.#recorder.look(saga),
 			dropped: ({ name }, problem) => {
 				const { id, operation } = saga;

@@ -3,7 +3,8 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { Changes, Entry } from './journal.ts';
 import { sagaLimits } from './limits.ts';
-import type { Progress, Refusal } from './saga.ts';
+import type { Progress, Rejection } from './saga.ts';
+import { type SagaState, sagaStateOf, stepStateOf, storedState } from './stored-names.ts';
 
 /** Runs statements of a transaction that return no rows. */
 export interface StatementWriter {
@@ -35,24 +36,21 @@ export interface OwnedSaga extends BegunSaga, Progress {
 	readonly isRetry: boolean;
 }
 
-/** The states of a saga. One that is `blocked` waits for an operator. */
-export type SagaState = 'running' | 'undoing' | 'blocked' | 'ended';
-
 /** How the changed row of a saga goes on. */
 export interface NextState {
 	readonly state: SagaState;
-	/** The refusal or the answer, as JSON. */
+	/** The rejection or the answer, as JSON. */
 	readonly outcome?: string;
 	/** Whether the instance keeps the saga. */
 	readonly isOwned?: boolean;
 	/** The time until somebody goes on. */
-	readonly pauseMs?: number;
+	readonly delayMs?: number;
 	/** The time when somebody goes on, instead of a pause. */
 	readonly untilMs?: number;
 	/** The number of signals that had come before the pause. A later one ends it at once. */
 	readonly signalled?: number;
 	readonly attempts?: number;
-	readonly bugs?: number;
+	readonly counted?: number;
 	readonly error?: string;
 }
 
@@ -132,7 +130,7 @@ export async function writeSaga(
 	if (entries.length === 0) return;
 	const rows = entries.map(
 		({ step, state, value, isCompensable, number }) => sql`
-			(${id}, ${step}, ${state}, ${value}, ${isCompensable ? 1 : 0}, ${number}, ${now})`,
+			(${id}, ${step}, ${storedState(state)}, ${value}, ${isCompensable ? 1 : 0}, ${number}, ${now})`,
 	);
 	await session.query(sql`
 		insert into flotilla_saga_steps (saga, step, state, value, is_undoable, number, at_ms)
@@ -142,14 +140,14 @@ export async function writeSaga(
 }
 
 function nextColumns(next: NextState, now: Sql): Sql {
-	const { state, outcome, isOwned = false, pauseMs = 0, untilMs, signalled } = next;
-	const { attempts = 0, bugs = 0, error = '' } = next;
+	const { state, outcome, isOwned = false, delayMs = 0, untilMs, signalled } = next;
+	const { attempts = 0, counted = 0, error = '' } = next;
 	const wakeAt =
 		untilMs === undefined
-			? sql`${now} + ${pauseMs}`
+			? sql`${now} + ${delayMs}`
 			: sql`case when signals > ${signalled ?? 0} then 0 else cast(${untilMs} as bigint) end`;
-	return sql`state = ${state}, wake_at_ms = ${wakeAt},
-		attempts = ${attempts}, bugs = ${bugs}, error = ${error}
+	return sql`state = ${storedState(state)}, wake_at_ms = ${wakeAt},
+		attempts = ${attempts}, bugs = ${counted}, error = ${error}
 		${outcome === undefined ? sql`` : sql`, outcome = ${outcome}`}
 		${isOwned ? sql`` : sql`, owner = ''`}`;
 }
@@ -228,7 +226,7 @@ export async function findLiving(
 }
 
 export interface SagasCounted {
-	readonly state: string;
+	readonly state: SagaState | 'retrying';
 	readonly operation: string;
 	readonly sagas: number;
 }
@@ -236,10 +234,13 @@ export interface SagasCounted {
 /** Counts the sagas that have not ended, by their state and command. */
 export async function countSagas(session: SqlSession): Promise<readonly SagasCounted[]> {
 	const { rows } = await session.query(sql`
-		select state, operation, count(*) as sagas from flotilla_sagas
-		where state in ('running', 'undoing', 'blocked') group by state, operation`);
-	return rows.map(({ state, operation, sagas }) => {
-		return { state: String(state), operation: String(operation), sagas: Number(sagas) };
+		select case when state = 'running' and attempts > 0 then 'retrying' else state end as shown,
+			operation, count(*) as sagas
+		from flotilla_sagas
+		where state in ('running', 'undoing', 'blocked') group by 1, 2`);
+	return rows.map(({ shown, operation, sagas }) => {
+		const state = shown === 'retrying' ? shown : sagaStateOf(shown);
+		return { state, operation: String(operation), sagas: Number(sagas) };
 	});
 }
 
@@ -272,9 +273,9 @@ function toSaga(row: SqlRow, isOrphan: boolean): OwnedSaga {
 		idempotencyKey: String(row.idempotency_key),
 		owner: String(row.owner),
 		epoch: Number(row.epoch),
-		refusal: row.state === 'undoing' ? (JSON.parse(outcome) as Refusal) : undefined,
+		rejection: row.state === 'undoing' ? (JSON.parse(outcome) as Rejection) : undefined,
 		attempts: Number(row.attempts),
-		bugs: Number(row.bugs),
+		counted: Number(row.bugs),
 		isRetry: isOrphan || Number(row.attempts) > 0,
 	};
 }
@@ -282,7 +283,7 @@ function toSaga(row: SqlRow, isOrphan: boolean): OwnedSaga {
 export function toEntry(row: SqlRow): Entry {
 	return {
 		step: String(row.step),
-		state: String(row.state) as Entry['state'],
+		state: stepStateOf(row.state),
 		value: String(row.value),
 		isCompensable: Number(row.is_undoable) === 1,
 		number: Number(row.number),

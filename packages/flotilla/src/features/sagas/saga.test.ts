@@ -9,7 +9,12 @@ import { type Decision, decide as decideWith, type Ending, type Progress } from 
 const decide = (progress: Progress, journal: Journal, ending: Ending): Decision =>
 	decideWith(progress, journal, ending, { limits: defaultLimits, random: Math.random });
 
-const fresh: Progress = { operation: 'trips@1/book', refusal: undefined, attempts: 0, bugs: 0 };
+const fresh: Progress = {
+	operation: 'trips@1/book',
+	rejection: undefined,
+	attempts: 0,
+	counted: 0,
+};
 const declined = new DeclaredError('trips@1/book', 'declined', 7);
 const away = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'The seats are away.');
 
@@ -27,47 +32,47 @@ function decideOften(progress: Progress, ending: Ending): { last: Decision; trie
 	for (let tries = 1; ; tries++) {
 		const last = decide(now, new Journal(), ending);
 		if (last.next !== 'retry' || tries >= 1_000) return { last, tries };
-		now = { ...progress, attempts: last.attempts, bugs: last.bugs };
+		now = { ...progress, attempts: last.attempts, counted: last.counted };
 	}
 }
 
 test('a declared error compensates only outcomes that are known, and the others are asked for first', () => {
-	const refused: Ending = { type: 'refused', error: declined };
+	const rejected: Ending = { type: 'rejected', error: declined };
 	const done = entry('hold', 'done', 1);
-	const refusal = { code: 'declined', data: 7 };
-	assert.deepEqual(decide(fresh, new Journal([done]), refused), { next: 'compensate', refusal });
-	assert.deepEqual(decide(fresh, new Journal(), refused), { next: 'refuse', refusal });
+	const rejection = { code: 'declined', data: 7 };
+	assert.deepEqual(decide(fresh, new Journal([done]), rejected), { next: 'compensate', rejection });
+	assert.deepEqual(decide(fresh, new Journal(), rejected), { next: 'reject', rejection });
 	const journal = new Journal([done, entry('charge', 'begun', 2)]);
-	assert.equal(decide(fresh, journal, refused).next, 'retry');
+	assert.equal(decide(fresh, journal, rejected).next, 'retry');
 });
 
-test('a bug blocks a saga after five failures, and a service that is away never does', () => {
+test('a bug fails a saga after five attempts, and an unavailable service never does', () => {
 	const bug = decideOften(fresh, { type: 'failed', error: new TypeError('x is undefined') });
-	assert.deepEqual([bug.last.next, bug.tries], ['block', defaultLimits.sagaStepAttempts]);
+	assert.deepEqual([bug.last.next, bug.tries], ['fail', defaultLimits.sagaStepAttempts]);
 	const { tries } = decideOften(fresh, { type: 'failed', error: away });
 	assert.equal(tries, 1_000);
 });
 
-test('a compensation that fails for about an hour blocks the saga', () => {
-	const compensating = { ...fresh, refusal: { reason: 'an operator has decided so' } };
-	let pausesMs = 0;
+test('a compensation that fails for about an hour fails the saga', () => {
+	const compensating = { ...fresh, rejection: { reason: 'an operator has decided so' } };
+	let delaysMs = 0;
 	let now: Progress = compensating;
 	for (;;) {
 		const decision = decide(now, new Journal(), { type: 'failed', error: away });
 		if (decision.next !== 'retry') break;
-		pausesMs += decision.pauseMs;
-		now = { ...compensating, attempts: decision.attempts, bugs: decision.bugs };
+		delaysMs += decision.delayMs;
+		now = { ...compensating, attempts: decision.attempts, counted: decision.counted };
 	}
-	assert.ok(pausesMs > 3_500_000 && pausesMs < 4_000_000, `${pausesMs}`);
+	assert.ok(delaysMs > 3_500_000 && delaysMs < 4_000_000, `${delaysMs}`);
 });
 
 test('progress makes former failures count no more', () => {
 	const journal = new Journal();
 	journal.note({ step: 'hold', state: 'done', value: '', isCompensable: true });
-	const failing = { ...fresh, attempts: 4, bugs: 4 };
+	const failing = { ...fresh, attempts: 4, counted: 4 };
 	const failed: Ending = { type: 'failed', error: new TypeError('x is undefined') };
 	assert.equal(decide(failing, journal, failed).next, 'retry');
-	assert.equal(decide(failing, new Journal(), failed).next, 'block');
+	assert.equal(decide(failing, new Journal(), failed).next, 'fail');
 });
 
 test('steps are compensated in the reverse order of their outcomes, not of their beginnings', () => {
@@ -76,15 +81,15 @@ test('steps are compensated in the reverse order of their outcomes, not of their
 		journal.note({ step, state, value: '', isCompensable: step !== 'look' });
 	for (const step of ['a', 'b', 'look', 'c']) note(step, 'begun');
 	for (const step of ['b', 'a', 'look']) note(step, 'done');
-	note('c', 'refused');
+	note('c', 'rejected');
 	const names = (): readonly string[] => journal.compensable.map(({ step }) => step);
 	assert.deepEqual(names(), ['a', 'b']);
-	note('a', 'undone');
+	note('a', 'compensated');
 	assert.deepEqual(names(), ['b']);
 	const changes = journal.unwritten;
 	assert.deepEqual(
 		changes.entries.map(({ step, state }) => `${step} ${state}`),
-		['a undone', 'b done', 'look done', 'c refused'],
+		['a compensated', 'b done', 'look done', 'c rejected'],
 	);
 	journal.written(changes);
 	assert.deepEqual(journal.unwritten, { entries: [], taken: [] });

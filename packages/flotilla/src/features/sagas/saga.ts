@@ -6,7 +6,7 @@ import { type RetryPolicy, retryDelayMs, withDefaults } from '../../work/retry-p
 import type { Journal } from './journal.ts';
 
 /** Why a saga is compensated, which is also the answer of its command. */
-export type Refusal =
+export type Rejection =
 	| { readonly code: string; readonly data: unknown }
 	/** Without a declared error: the reason as text. */
 	| { readonly reason: string };
@@ -16,15 +16,15 @@ export interface Progress {
 	/** The address of the command, whose own errors are its answers. */
 	readonly operation: string;
 	/** Set once the decision to compensate is journaled. It is final. */
-	readonly refusal: Refusal | undefined;
+	readonly rejection: Rejection | undefined;
 	/** The number of failed attempts in a row without any progress. */
 	readonly attempts: number;
-	/** How many of these failed because of a bug. */
-	readonly bugs: number;
+	/** How many of these count against `maxAttempts`: all but outages. */
+	readonly counted: number;
 }
 
 /** How long a run waits. */
-interface Pause {
+interface Wait {
 	readonly untilMs: number;
 	/** The number of signals that had come. A further one ends the wait. */
 	readonly signalled: number;
@@ -32,10 +32,10 @@ interface Pause {
 
 /** The end of an attempt to bring a run further. */
 export type Ending =
-	| { readonly type: 'answered'; readonly answer: unknown }
-	| { readonly type: 'refused'; readonly error: DeclaredError }
+	| { readonly type: 'completed'; readonly result: unknown }
+	| { readonly type: 'rejected'; readonly error: DeclaredError }
 	/** The run waits, and nothing else is in progress. */
-	| ({ readonly type: 'waits' } & Pause)
+	| ({ readonly type: 'waits' } & Wait)
 	| { readonly type: 'compensated' }
 	/** The outcome of a step is unknown, or the code has a bug. */
 	| ({ readonly type: 'failed' } & StepFailure);
@@ -54,19 +54,19 @@ export interface RetryParts {
 
 /** The next state of a run. */
 export type Decision =
-	| { readonly next: 'answer'; readonly answer: unknown }
+	| { readonly next: 'complete'; readonly result: unknown }
 	/** Journal the decision, then compensate. */
-	| { readonly next: 'compensate'; readonly refusal: Refusal }
-	/** All is compensated: answer with the refusal. */
-	| { readonly next: 'refuse'; readonly refusal: Refusal }
-	| ({ readonly next: 'wait' } & Pause)
-	/** Try again after a pause, or `block` until an operator decides. */
-	| ({ readonly next: 'retry'; readonly pauseMs: number } & Failure)
-	| ({ readonly next: 'block' } & Failure);
+	| { readonly next: 'compensate'; readonly rejection: Rejection }
+	/** All is compensated: answer with the rejection. */
+	| { readonly next: 'reject'; readonly rejection: Rejection }
+	| ({ readonly next: 'wait' } & Wait)
+	/** `retry` after a delay, or `fail` and wait for an operator. */
+	| ({ readonly next: 'retry'; readonly delayMs: number } & Failure)
+	| ({ readonly next: 'fail' } & Failure);
 
 interface Failure {
 	readonly attempts: number;
-	readonly bugs: number;
+	readonly counted: number;
 	readonly error: unknown;
 }
 
@@ -82,19 +82,19 @@ export function decide(
 	ending: Ending,
 	retries: RetryParts,
 ): Decision {
-	const before = journal.hasProgressed ? { ...progress, attempts: 0, bugs: 0 } : progress;
+	const before = journal.hasProgressed ? { ...progress, attempts: 0, counted: 0 } : progress;
 	switch (ending.type) {
-		case 'answered':
-			return { next: 'answer', answer: ending.answer };
-		case 'refused': {
+		case 'completed':
+			return { next: 'complete', result: ending.result };
+		case 'rejected': {
 			const [unknown] = journal.unknown;
 			if (unknown !== undefined)
 				return afterFailure(before, { error: forgotten(unknown.step) }, retries);
-			const refusal = refusalOf(ending.error, progress.operation);
-			return { next: journal.compensable.length > 0 ? 'compensate' : 'refuse', refusal };
+			const rejection = rejectionOf(ending.error, progress.operation);
+			return { next: journal.compensable.length > 0 ? 'compensate' : 'reject', rejection };
 		}
 		case 'compensated':
-			return { next: 'refuse', refusal: progress.refusal as Refusal };
+			return { next: 'reject', rejection: progress.rejection as Rejection };
 		case 'waits':
 			return { next: 'wait', untilMs: ending.untilMs, signalled: ending.signalled };
 		case 'failed':
@@ -109,7 +109,7 @@ export function forgotten(step: string): Error {
 	);
 }
 
-function refusalOf(error: DeclaredError, operation: string): Refusal {
+function rejectionOf(error: DeclaredError, operation: string): Rejection {
 	const { code, data } = error;
 	if (error.operation === operation) return { code, data };
 	// An error of a called service is no answer of this command, but will not change either.
@@ -122,22 +122,22 @@ function afterFailure(
 	{ limits, random }: RetryParts,
 ): Decision {
 	const attempts = progress.attempts + 1;
-	const bugs = progress.bugs + (isAway(error) ? 0 : 1);
-	const isCompensating = progress.refusal !== undefined;
+	const counted = progress.counted + (isOutage(error) ? 0 : 1);
+	const isCompensating = progress.rejection !== undefined;
 	const policy = withDefaults(isCompensating ? undefined : retry, {
 		maxAttempts: isCompensating ? limits.sagaCompensationAttempts : limits.sagaStepAttempts,
 		initialDelayMs: 1_000,
 		maxDelayMs: limits.sagaBackoffMaxMs,
 		jitter: 0,
 	});
-	const counted = isCompensating ? attempts : bugs;
-	const pauseMs = retryDelayMs(policy, { attempts, counted, error }, random);
-	if (pauseMs === undefined) return { next: 'block', attempts, bugs, error };
-	return { next: 'retry', pauseMs, attempts, bugs, error };
+	const failures = { attempts, counted: isCompensating ? attempts : counted, error };
+	const delayMs = retryDelayMs(policy, failures, random);
+	if (delayMs === undefined) return { next: 'fail', attempts, counted, error };
+	return { next: 'retry', delayMs, attempts, counted, error };
 }
 
-/** Whether an error says that somebody is away or busy, rather than that the code is wrong. */
-function isAway(error: unknown): boolean {
+/** Whether an error says that a service is unavailable or busy, rather than that the code is wrong. */
+function isOutage(error: unknown): boolean {
 	if (isDeclaredError(error) || !isFlotillaError(error) || !isErrorCode(error.code)) return false;
 	return [429, 499, 502, 503, 504].includes(errorTable[error.code].status);
 }

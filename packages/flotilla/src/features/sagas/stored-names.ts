@@ -1,17 +1,40 @@
 import type { SagaTimeline } from '../../service/saga.ts';
 
-// Rows and idempotency keys spell compensation as "undo". Stored data keeps that spelling; users never see it.
+// Rows and idempotency keys keep the spellings of earlier releases. Users never see them.
+
+export type SagaState = SagaTimeline['state'];
+type StepState = SagaTimeline['steps'][number]['state'];
 
 const COMPENSATION_SUFFIX = ' undo';
 
-/** The public name of a value of `flotilla_sagas.state`. */
-export function sagaStateOf(stored: unknown): SagaTimeline['state'] {
-	return stored === 'undoing' ? 'compensating' : (stored as SagaTimeline['state']);
+/** The states of sagas and steps whose stored spelling differs. */
+const spellings: readonly (readonly [state: SagaState | StepState, stored: string])[] = [
+	['compensating', 'undoing'],
+	['failed', 'blocked'],
+	['rejected', 'refused'],
+	['compensated', 'undone'],
+];
+
+/** The value of `flotilla_sagas.outcome` for a saga that has completed. */
+export const completedOutcome = 'answered';
+
+/** The value of `flotilla_sagas.state` or `flotilla_saga_steps.state`. */
+export function storedState(state: SagaState | StepState): string {
+	return spellings.find(([one]) => one === state)?.[1] ?? state;
 }
 
-/** The public name of a value of `flotilla_saga_steps.state`. */
-export function stepStateOf(stored: unknown): SagaTimeline['steps'][number]['state'] {
-	return stored === 'undone' ? 'compensated' : (stored as SagaTimeline['steps'][number]['state']);
+/** Reads a value of `flotilla_sagas.state`. */
+export function sagaStateOf(value: unknown): SagaState {
+	return stateOf(value) as SagaState;
+}
+
+/** Reads a value of `flotilla_saga_steps.state`. */
+export function stepStateOf(value: unknown): StepState {
+	return stateOf(value) as StepState;
+}
+
+function stateOf(value: unknown): unknown {
+	return spellings.find(([, stored]) => stored === value)?.[0] ?? value;
 }
 
 /** Identifies the compensation of a step. The idempotency keys of its calls are derived from this string. */

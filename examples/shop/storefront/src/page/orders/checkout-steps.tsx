@@ -11,7 +11,7 @@ const titles: Readonly<Record<string, string>> = {
 	settle: 'Record the outcome',
 };
 
-const tones = { begun: 'warn', waits: 'warn', done: 'good', refused: 'bad', compensated: 'plain' };
+const tones = { begun: 'warn', waits: 'warn', done: 'good', rejected: 'bad', compensated: 'plain' };
 
 /** Shows the steps of the saga of an order, and reads them every second until it has ended. */
 export function CheckoutSteps({ order: { id, status } }: { readonly order: Order }) {

@@ -13,7 +13,7 @@ const Carrier = contract('carrier', {
 	events: { scanned: { data: z.object({ parcel: z.string() }), key: 'parcel' } },
 });
 
-test('an inbound connector waits at its limit of rejected messages, until an operator retries or drops some', async () => {
+test('an inbound connector waits at its limit of failed messages, until an operator retries or discards some', async () => {
 	const most = 1_000;
 	const messages = Array.from({ length: most + 1 }, (_, index) => ({
 		cursor: `${index + 1}`,
@@ -21,23 +21,23 @@ test('an inbound connector waits at its limit of rejected messages, until an ope
 		headers: {},
 		body: new TextEncoder().encode(`p${index + 1}`),
 	}));
-	const [refused, taken] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+	const [waiting, taken] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
 	const client: Omit<BrokerClient, 'publish'> = {
 		async *follow(_, { after }) {
 			if (after === undefined) yield messages.slice(0, most);
-			else refused.resolve();
+			else waiting.resolve();
 			if (after !== `${most + 1}`) yield messages.slice(most);
 			taken.resolve();
 		},
 		close: async () => {},
 	};
-	let mended = '';
+	let isValid = (_: string) => false;
 	const decode = ({ body }: BrokerMessage) => {
 		const parcel = new TextDecoder().decode(body);
-		return { type: 'scan', data: parcel === mended ? { parcel } : {} };
+		return { type: 'scan', data: isValid(parcel) ? { parcel } : {} };
 	};
 	await inFolder({}, async (folder) => {
-		const connectors = (...args: readonly string[]) => flotilla(folder, 'connectors', ...args);
+		const work = (...args: readonly string[]) => flotilla(folder, 'work', ...args);
 		const carrier = inboundConnector(Carrier, {
 			topic: 'scans',
 			types: { scan: 'scanned' },
@@ -48,24 +48,24 @@ test('an inbound connector waits at its limit of rejected messages, until an ope
 			broker: { open: () => client as BrokerClient },
 			logLevel: 'error',
 		});
-		await refused.promise;
-		const { stdout } = await connectors('rejected');
+		await waiting.promise;
+		const { stdout } = await work('--kind', 'connector');
 		assert.match(
 			stdout,
-			/^CONNECTOR +CURSOR +ERROR\ncarrier +1 +Error: It is no carrier@1\/scanned: \/parcel/,
+			/^KIND +ID +SERVICE +NAME +STATE +ATTEMPTS +LAST ERROR\nconnector +1 +carrier +scans +failed +1 +Error: It is no carrier@1\/scanned: \/parcel/,
 		);
-		assert.equal(stdout.match(/^carrier/gm)?.length, most);
-		assert.match((await connectors('retry', 'carrier', '1')).stdout, /^1 +rejected$/m);
-		mended = 'p2';
-		assert.match((await connectors('retry', 'carrier', '2')).stdout, /^2 +emitted$/m);
+		assert.equal(stdout.match(/^connector/gm)?.length, most);
+		const again = await work('retry', '1');
+		assert.match(again.stderr, /The message 1 has failed again: Error: It is no carrier/);
+		assert.notEqual(again.code, 0);
+		assert.match((await work('discard', '1')).stdout, /^payload +{"headers":{},"body":"p1"}$/m);
 		await taken.promise;
-		assert.equal(
-			(await connectors('drop', 'carrier', 'all')).stdout.match(/dropped/g)?.length,
-			most,
-		);
-		assert.match(
-			(await connectors('drop', 'carrier', '1')).stderr,
-			/carrier has no such message here/,
-		);
+
+		assert.match((await work('retry', '--all')).stderr, /--all requires --kind/);
+		isValid = (parcel) => parcel.endsWith('0');
+		const all = await work('retry', '--all', '--kind', 'connector');
+		assert.match(all.stdout, /^carrier: retried 100 messages, 900 still failed/);
+		assert.equal(all.code, 1);
+		assert.match((await work('show', '10')).stderr, /There is no failed work with the id '10'/);
 	});
 });

@@ -1,0 +1,81 @@
+import { linkTo } from '../state/location.ts';
+import { nowMs } from '../state/time.ts';
+import { Action } from '../view/action.tsx';
+import { Badge, Card, ServiceName } from '../view/elements.tsx';
+import { duration } from '../view/format.ts';
+import { Table } from '../view/table.tsx';
+import { FIRST_ROWS, failureColumns, type Work } from './queues.tsx';
+
+type Row = Work['failed'][number];
+
+/** The effect of discarding, for the kinds that allow it. */
+const DISCARD_EFFECTS: Partial<Record<Row['kind'], string>> = {
+	event: 'The subscriber will never get this event. Later events with the same key continue.',
+	job: 'The job will never run again.',
+	connector: 'The message is deleted, and no event is emitted for it.',
+};
+
+export function FailedWork({ failed }: Work) {
+	return (
+		<Card title="Failed work" note="Failed: waits for you. Retrying: another attempt is scheduled">
+			<Table
+				rows={failed}
+				first={FIRST_ROWS}
+				keyOf={({ service, kind, id }) => `${service} ${kind} ${id}`}
+				columns={[
+					['Kind', ({ kind }) => kind],
+					['Name and id', nameAndId],
+					['Service', ({ service }) => <ServiceName name={service} />],
+					['State', stateOf],
+					...failureColumns,
+					['Actions', actions],
+				]}
+			/>
+		</Card>
+	);
+}
+
+function nameAndId({ kind, name, id }: Row) {
+	return (
+		<>
+			{kind === 'saga' ? <a href={linkTo('work', { id })}>{name}</a> : name}
+			<br />
+			<code class="quiet">{id}</code>
+		</>
+	);
+}
+
+function stateOf({ state, nextAttemptAtMs = 0 }: Row) {
+	const waitMs = nextAttemptAtMs - nowMs();
+	return (
+		<Badge tone={state === 'failed' ? 'bad' : 'warn'}>
+			{waitMs > 0 ? `${state} in ${duration(waitMs)}` : state}
+		</Badge>
+	);
+}
+
+function actions({ service, kind, id, name }: Row) {
+	const isSchedule = kind === 'job' && id.startsWith('every/');
+	const discardEffect = isSchedule ? undefined : DISCARD_EFFECTS[kind];
+	return (
+		<div class="actions">
+			<Action
+				label="Retry"
+				question={`Retry ${name} now?`}
+				effect={`${id} runs again, and its attempts are reset.`}
+				command="decideWork"
+				input={{ service, kind, id, action: 'retry' }}
+			/>
+			{discardEffect && (
+				<Action
+					label="Discard"
+					isHarmful
+					question={`Discard ${id}?`}
+					effect={discardEffect}
+					command="decideWork"
+					input={{ service, kind, id, action: 'discard' }}
+				/>
+			)}
+		</div>
+	);
+}

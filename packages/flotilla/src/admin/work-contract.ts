@@ -1,0 +1,107 @@
+import { z } from 'zod';
+import type { FailedWork, WorkKind } from '../work/failed-work.ts';
+import { type AdminContract, type AdminOperation, adminContract } from './contract.ts';
+import { objectOf, type SchemaOf } from './schemas.ts';
+
+/** The kinds of work in the order of a list. Those that can be numerous come last. */
+export const workKinds: readonly WorkKind[] = ['projection', 'saga', 'event', 'connector', 'job'];
+
+/** Selects failed work. */
+export interface WorkFilter {
+	readonly kind?: WorkKind | undefined;
+	readonly state?: FailedWork['state'] | undefined;
+	readonly id?: string | undefined;
+}
+
+/** Names one piece of work within a service. */
+export type WorkId = Pick<FailedWork, 'kind' | 'id'>;
+
+/** Failed work with the data that may be personal. */
+export interface FailedWorkDetails extends FailedWork {
+	/** The input of a job or saga, the data of an event, or the `headers` and the first 1,024 bytes of the `body` of a message. */
+	readonly payload?: unknown;
+}
+
+/** The result of retrying all work of one kind in one service. */
+export interface RetrySummary {
+	readonly retried: number;
+	/** The number of messages that are still invalid, or of projections that need a rebuild. */
+	readonly stillFailed: number;
+}
+
+const kind = z.enum(workKinds);
+const state = z.enum(['retrying', 'failed']);
+const id = z.string().min(1);
+
+const fields = {
+	kind,
+	id,
+	name: z.string(),
+	state,
+	attempts: z.int(),
+	error: z.string(),
+	nextAttemptAtMs: z.number().optional(),
+};
+
+/** The schema of a `FailedWork`. */
+export const FailedWorkSchema: SchemaOf<FailedWork> = objectOf<FailedWork>(fields);
+
+const Details = objectOf<FailedWorkDetails>({ ...fields, payload: z.unknown().optional() });
+const WorkId = objectOf<WorkId>({ kind, id });
+
+/**
+ * The admin operations behind `flotilla work`. The `service` of a call or an item is the one whose database has the work:
+ * for an event the emitter, for a job the service that enqueued it.
+ *
+ * `retry` and `discard` return the work as it was before, or nothing if there is no such failed work. They reject with
+ * `FLOTILLA_WORK_STILL_FAILED` if they cannot resolve it.
+ */
+export const WorkAdmin: AdminContract<{
+	scope: 'service';
+	queries: {
+		list: AdminOperation<WorkFilter, FailedWork>;
+		show: AdminOperation<WorkId, FailedWorkDetails>;
+	};
+	commands: {
+		retry: AdminOperation<WorkId, FailedWork>;
+		retryAll: AdminOperation<
+			{ kind: WorkKind; state?: FailedWork['state'] | undefined },
+			RetrySummary
+		>;
+		discard: AdminOperation<WorkId, FailedWorkDetails>;
+	};
+}> = adminContract('work', {
+	scope: 'service',
+	queries: {
+		list: {
+			description: 'List the work whose last attempt has failed.',
+			input: objectOf<WorkFilter>({
+				kind: kind.optional(),
+				state: state.optional(),
+				id: id.optional(),
+			}),
+			output: FailedWorkSchema,
+		},
+		show: { description: 'Show failed work with its payload.', input: WorkId, output: Details },
+	},
+	commands: {
+		retry: {
+			description: 'Retry one piece of failed work now.',
+			requiresService: true,
+			input: WorkId,
+			output: FailedWorkSchema,
+		},
+		retryAll: {
+			description: 'Retry all failed work of one kind now.',
+			timeoutMs: 600_000,
+			input: z.object({ kind, state: state.optional() }),
+			output: objectOf<RetrySummary>({ retried: z.int(), stillFailed: z.int() }),
+		},
+		discard: {
+			description: 'Give up a failed job, event or message.',
+			requiresService: true,
+			input: WorkId,
+			output: Details,
+		},
+	},
+});

@@ -1,0 +1,143 @@
+import {
+	adminClient,
+	allPages,
+	type FailedWork,
+	type FailedWorkDetails,
+	WorkAdmin,
+	type WorkFilter,
+} from 'flotilla/admin';
+import { exitCodes } from '../exit-codes.ts';
+import { printRows } from '../terminal/print-rows.ts';
+import { printable } from '../terminal/printable.ts';
+import { duration, quantity } from '../terminal/quantity.ts';
+import { details, firstLine, table } from '../terminal/table.ts';
+import { UsageError } from '../usage-error.ts';
+import { connectTo, type TargetArguments } from './operations-port.ts';
+import { found, type ListArguments, printList, printPage } from './print-page.ts';
+
+interface ChoiceArguments extends TargetArguments, Pick<WorkFilter, 'kind'> {
+	readonly service?: string;
+	readonly instance?: string;
+}
+
+interface RetryArguments extends ChoiceArguments, Pick<WorkFilter, 'state'> {
+	readonly all?: boolean;
+}
+
+type Located<Work> = Work & { readonly service: string };
+
+const workOf = (options: TargetArguments) => adminClient(WorkAdmin, connectTo(options));
+
+export async function list(options: ListArguments & WorkFilter): Promise<void> {
+	const client = workOf(options);
+	const { kind, state, service } = options;
+	await printList(
+		(page) => client.list({ kind, state }, page),
+		options,
+		(items) => {
+			if (items.length === 0)
+				return (kind ?? state ?? service) ? 'No failed work matches.' : 'There is no failed work.';
+			const rows = items.map((work) => [
+				work.kind,
+				work.id,
+				work.service,
+				work.name,
+				stateOf(work),
+				String(work.attempts),
+				firstLine(work.error),
+			]);
+			return table([['KIND', 'ID', 'SERVICE', 'NAME', 'STATE', 'ATTEMPTS', 'LAST ERROR'], ...rows]);
+		},
+	);
+}
+
+export async function show(id: string, options: ChoiceArguments): Promise<void> {
+	const items = await callOnOne('show', id, options);
+	printRows(items, options.json, () => items.map(description).join('\n\n'));
+}
+
+export async function retry(id: string | undefined, options: RetryArguments): Promise<void> {
+	if (id === undefined && options.all) return retryAll(options);
+	if (id === undefined || options.all || options.state !== undefined) {
+		throw new UsageError('Give either an id, or --all with --kind and optionally --state.');
+	}
+	const items = await callOnOne('retry', id, options);
+	printRows(items, options.json, () =>
+		items.map((work) => `Retried the ${nameOf(work)}.`).join('\n'),
+	);
+}
+
+export async function discard(id: string, options: ChoiceArguments): Promise<void> {
+	const items = await callOnOne('discard', id, options);
+	printRows(items, options.json, () =>
+		items.map((work) => `Discarded the ${nameOf(work)}.\n\n${description(work)}`).join('\n'),
+	);
+}
+
+async function retryAll(options: RetryArguments): Promise<void> {
+	const { kind, state, service, instance } = options;
+	if (kind === undefined) throw new UsageError('--all requires --kind. Nothing was retried.');
+	const page = await workOf(options).retryAll({ kind, state }, { service, instance });
+	printPage(page, options, (summaries) => {
+		const lines = summaries.map(({ service: name, retried, stillFailed }) => {
+			const rest = stillFailed > 0 ? `, ${stillFailed} still failed (see \`flotilla work\`)` : '';
+			return `${name}: retried ${quantity(retried, nounOf(kind))}${rest}.`;
+		});
+		return lines.join('\n') || 'No failed work matches.';
+	});
+	if (page.items.some(({ stillFailed }) => stillFailed > 0)) process.exitCode = exitCodes.found;
+}
+
+/** Finds the one piece of work with an id, and calls an operation on it. */
+async function callOnOne(
+	operation: 'show' | 'retry' | 'discard',
+	id: string,
+	options: ChoiceArguments,
+): Promise<readonly Located<FailedWorkDetails>[]> {
+	const client = workOf(options);
+	const { service, instance } = options;
+	const missing = `There is no failed work with the id '${id}'. See \`flotilla work\`.`;
+	const page = await allPages((next) => client.list({ id, kind: options.kind }, next), {
+		service,
+		instance,
+	});
+	const matches = found(page, missing);
+	const choices = new Set(matches.map((one) => `--kind ${one.kind} --service ${one.service}`));
+	// A service that is unavailable may have the same id.
+	if (matches.length > 1 || (!page.isComplete && service === undefined)) {
+		const reason = matches.length > 1 ? 'is ambiguous' : 'may also exist in an unavailable process';
+		const how = choices.size < matches.length ? '--instance, and ' : '';
+		throw new UsageError(
+			`The id '${id}' ${reason}. Nothing was changed. Choose with ${how}${[...choices].join(', or ')}.`,
+		);
+	}
+	const [work] = matches;
+	const place = { service: work.service, instance };
+	return found(await client[operation]({ kind: work.kind, id }, place), missing);
+}
+
+function nounOf(kind: FailedWork['kind']): string {
+	return kind === 'connector' ? 'message' : kind;
+}
+
+function nameOf({ kind, id, service }: Located<FailedWork>): string {
+	return `${nounOf(kind)} ${printable(id)} of ${service}`;
+}
+
+function stateOf({ state, nextAttemptAtMs = 0 }: FailedWork): string {
+	const waitMs = nextAttemptAtMs - Date.now();
+	return waitMs > 0 ? `${state} in ${duration(waitMs)}` : state;
+}
+
+function description(work: Located<FailedWorkDetails>): string {
+	return details({
+		kind: work.kind,
+		id: work.id,
+		service: work.service,
+		name: work.name,
+		state: stateOf(work),
+		attempts: String(work.attempts),
+		payload: JSON.stringify(work.payload),
+		'last error': work.error,
+	});
+}

@@ -47,7 +47,7 @@ test('each instance is a process; one that is killed fails no call, and is repla
 		await callers;
 		assert.match(restarted.stdout, /^(who: process \d+ has replaced \d+\n){2}$/, restarted.stderr);
 		const { stdout } = await flotilla(directory, 'status');
-		assert.equal(stdout.match(/^processes +\d+ +.* who@1$/gm)?.length, 2, stdout);
+		assert.equal(stdout.match(/^processes +\d+ +.* who@1 +\S+$/gm)?.length, 2, stdout);
 		assert.match(stdout, /the gateway/);
 		assert.equal(await up.stop('SIGTERM'), 0);
 		for (const one of seen) await gone(one);
@@ -150,8 +150,8 @@ test('commands find a fleet by its data folder, and tell of a process that is fr
 		process.kill(who, 'SIGSTOP');
 		const { stdout } = await flotilla(directory, 'status', ...place);
 		process.kill(who, 'SIGCONT');
-		assert.match(stdout, /asker@1\n/);
-		assert.match(stdout, /^The process on elsewhere\/who-1 does not answer: .* timeout\.$/m);
+		assert.match(stdout, /^processes .* asker@1 /m);
+		assert.match(stdout, /elsewhere\/who-1 does not respond: no response within/);
 		assert.equal(await up.stop('SIGTERM'), 0);
 	});
 });

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openConsole } from '@flotilla/console';
 import { bearerToken, credentials, type Verifier } from '@flotilla/gateway';
@@ -13,6 +14,7 @@ import { checkOperatorToken, type OperatorToken, operatorToken } from './operato
 import { defaultSettings, type ShopSettings } from './settings.ts';
 import { transforms } from './transforms.ts';
 
+const lockFile = new URL('../contracts.lock.json', import.meta.url);
 const operatorPrincipal = { subject: 'operator', issuer: tokenIssuer, scopes: ['operator'] };
 
 /** The running shop with its gateway. */
@@ -82,11 +84,12 @@ export async function openShop(
 
 function configOf(requestsPerMinute: number): Config {
 	return {
-		projectDir: join(import.meta.dirname, '..'),
+		// Not the directory of the lock, which `serve` would enforce: it lacks the optional mailer.
+		projectDir: import.meta.dirname,
 		dataDir: '.flotilla/shop',
 		telemetry: 'local',
 		transforms,
-		grpc: true,
+		grpc: { lock: JSON.parse(readFileSync(lockFile, 'utf8')) },
 		graphql: { links },
 		pages: [{ at: '/', directory: storefront, fallback }],
 		rates: [

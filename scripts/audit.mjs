@@ -10,7 +10,7 @@ const SEVERE = ['high', 'critical'];
 const root = fileURLToPath(new URL('..', import.meta.url));
 const manifest = (file) => JSON.parse(readFileSync(join(root, file), 'utf8'));
 const published = manifest('package.json')
-	.workspaces.flatMap((folder) => globSync(`${folder}/package.json`, { cwd: root }))
+	.workspaces.flatMap((directory) => globSync(`${directory}/package.json`, { cwd: root }))
 	.map(manifest)
 	.filter((one) => !one.private)
 	.map(({ name }) => `--workspace=${name}`);

@@ -13,10 +13,10 @@ import { fileURLToPath } from 'node:url';
 const script = fileURLToPath(new URL('audit.mjs', import.meta.url));
 
 /** Runs the audit against a registry that answers questions for vulnerabilities like this. */
-async function audit(answer: RequestListener): Promise<{ code: unknown; output: string }> {
+async function audit(result: RequestListener): Promise<{ code: unknown; output: string }> {
 	const registry = createServer((request, response) => {
 		request.resume();
-		if (request.method === 'POST') answer(request, response);
+		if (request.method === 'POST') result(request, response);
 		else response.writeHead(404).end('{}');
 	});
 	await once(registry.listen(0, '127.0.0.1'), 'listening');

@@ -8,7 +8,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { fencesOf, type Program, programsOf } from './doctest/fences.ts';
+import { fencesOf, type Example, examplesOf } from './doctest/fences.ts';
 
 const RUN_LIMIT_MS = 60_000;
 const OUTPUT_BYTES = 16 * 1024 * 1024;
@@ -18,7 +18,7 @@ const execute = promisify(execFile);
 const root = fileURLToPath(new URL('..', import.meta.url));
 const bin = join(root, 'node_modules/.bin');
 // Inside the checkout, so that its packages are found.
-const folder = join(root, '.flotilla/doctest');
+const directory = join(root, '.flotilla/doctest');
 
 async function run(
 	command: string,
@@ -41,27 +41,27 @@ async function run(
 }
 
 /** Compiles all programs in one run. Returns the lines of its complaints. */
-async function typeCheck(programs: readonly Program[]): Promise<string[]> {
-	rmSync(folder, { recursive: true, force: true });
-	for (const { path, text } of programs) {
-		mkdirSync(dirname(join(folder, path)), { recursive: true });
-		writeFileSync(join(folder, path), text);
+async function typeCheck(scripts: readonly Example[]): Promise<string[]> {
+	rmSync(directory, { recursive: true, force: true });
+	for (const { path, text } of scripts) {
+		mkdirSync(dirname(join(directory, path)), { recursive: true });
+		writeFileSync(join(directory, path), text);
 	}
 	const config = {
 		extends: '../../tsconfig.base.json',
 		compilerOptions: { types: ['node'], composite: false, noEmit: true, declarationMap: false },
-		files: programs.map(({ path }) => path),
+		files: scripts.map(({ path }) => path),
 	};
-	writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(config));
-	const { isGood, output } = await run(join(bin, 'tsc'), ['-p', folder, '--pretty', 'false']);
+	writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify(config));
+	const { isGood, output } = await run(join(bin, 'tsc'), ['-p', directory, '--pretty', 'false']);
 	return isGood ? [] : output.split('\n').filter(Boolean);
 }
 
 const textOf = (page: string): string => readFileSync(join(root, page), 'utf8');
 const pages = globSync(['README.md', 'ARCHITECTURE.md', 'docs/**/*.md'], { cwd: root }).sort();
 const fences = pages.flatMap((page) => fencesOf(page, textOf(page)));
-const programs = programsOf(fences);
-const complaints = programs.length > 0 ? await typeCheck(programs) : [];
+const examples = examplesOf(fences);
+const complaints = examples.length > 0 ? await typeCheck(examples) : [];
 
 /** A page that reads the address of an engine must work with and without that engine. */
 function environmentsOf(page: string): NodeJS.ProcessEnv[] {
@@ -74,7 +74,7 @@ function environmentsOf(page: string): NodeJS.ProcessEnv[] {
 
 // Each runs in a process of its own, so there is one for each core.
 describe('fences', { concurrency: availableParallelism() }, () => {
-	for (const { path, fences: parts } of programs) {
+	for (const { path, fences: parts } of examples) {
 		const [first] = parts;
 		test(`${first?.page}:${first?.line} ts`, async () => {
 			const own = complaints.filter((complaint) => complaint.includes(`doctest/${path}(`));
@@ -82,8 +82,8 @@ describe('fences', { concurrency: availableParallelism() }, () => {
 			if (!parts.some(({ words }) => words.includes('run'))) return;
 			for (const env of environmentsOf(first?.page ?? '')) {
 				// An empty directory, so that the code finds no data of another fence or an earlier run.
-				const cwd = mkdtempSync(join(folder, 'cwd-'));
-				const args = ['--conditions=flotilla-src', join(folder, path)];
+				const cwd = mkdtempSync(join(directory, 'cwd-'));
+				const args = ['--conditions=flotilla-src', join(directory, path)];
 				const { isGood, output } = await run('node', args, cwd, env);
 				assert.ok(isGood, `does not run:\n${output}`);
 			}
@@ -102,6 +102,6 @@ describe('fences', { concurrency: availableParallelism() }, () => {
 
 test(`${fences.length} fences in ${pages.length} pages`, () => {
 	const strange = complaints.filter((complaint) => !complaint.includes('doctest/'));
-	const isOurs = programs.length > 0 && complaints.length === strange.length;
+	const isOurs = examples.length > 0 && complaints.length === strange.length;
 	assert.equal(isOurs ? strange.join('\n') : '', '', 'the compiler complains about something else');
 });

@@ -104,9 +104,9 @@ const ENGINES = {
 	},
 };
 
-function findIn(folders, binary) {
+function findIn(directories, binary) {
 	const path = (process.env.PATH ?? '').split(delimiter);
-	return [...folders, ...path].map((folder) => join(folder, binary)).find(existsSync);
+	return [...directories, ...path].map((directory) => join(directory, binary)).find(existsSync);
 }
 
 /** A program of a Debian package. The command gets its path in `variable`, if there is one. */
@@ -135,14 +135,14 @@ function apt(name) {
 
 /** A program that Debian lacks. Micromamba installs it inside of the clone. */
 function condaForge(name, binary = name) {
-	const folder = join(root, '.flotilla', name);
+	const directory = join(root, '.flotilla', name);
 	return {
-		find: () => findIn([join(folder, 'bin')], binary),
+		find: () => findIn([join(directory, 'bin')], binary),
 		install() {
 			const micromamba = findIn([], 'micromamba');
 			if (micromamba === undefined) return;
-			say(`installing ${name} into ${folder} ...`);
-			spawnSync(micromamba, ['create', '-qy', '-p', folder, '-c', 'conda-forge', name], {
+			say(`installing ${name} into ${directory} ...`);
+			spawnSync(micromamba, ['create', '-qy', '-p', directory, '-c', 'conda-forge', name], {
 				stdio: 'inherit',
 			});
 		},
@@ -150,12 +150,12 @@ function condaForge(name, binary = name) {
 }
 
 /** The packages of a folder, with which only benchmarks compare. */
-function packagesOf(folder) {
-	const cwd = join(root, folder);
+function packagesOf(directory) {
+	const cwd = join(root, directory);
 	return {
 		find: () => [join(cwd, 'node_modules')].find(existsSync),
 		install() {
-			say(`installing the packages of ${folder} ...`);
+			say(`installing the packages of ${directory} ...`);
 			spawnSync('npm', ['ci', '--ignore-scripts'], { cwd, stdio: 'inherit' });
 		},
 		start: () => ({}),
@@ -168,25 +168,25 @@ function installNode24() {
 	const suffix = `-${process.platform}-${process.arch}`;
 	const name = Object.keys(optionalDependencies).find((one) => one.endsWith(suffix));
 	if (name === undefined) return;
-	const folder = join(root, '.flotilla/node-24');
-	say(`installing ${name}@24 into ${folder} ...`);
-	mkdirSync(folder, { recursive: true });
-	writeFileSync(join(folder, 'package.json'), '{ "private": true }\n');
+	const directory = join(root, '.flotilla/node-24');
+	say(`installing ${name}@24 into ${directory} ...`);
+	mkdirSync(directory, { recursive: true });
+	writeFileSync(join(directory, 'package.json'), '{ "private": true }\n');
 	const args = ['install', '--ignore-scripts', '--no-audit', '--no-fund', `${name}@^24.21.0`];
-	spawnSync('npm', args, { cwd: folder, stdio: 'inherit' });
+	spawnSync('npm', args, { cwd: directory, stdio: 'inherit' });
 }
 
 async function startPostgres(initdb) {
 	const tool = (name) => join(initdb, '..', name);
-	const folder = mkdtempSync(join(tmpdir(), 'flotilla-postgres-'));
-	const data = join(folder, 'data');
-	const log = join(folder, 'log');
+	const directory = mkdtempSync(join(tmpdir(), 'flotilla-postgres-'));
+	const data = join(directory, 'data');
+	const log = join(directory, 'log');
 	const options = { cwd: '/', env: { ...process.env, LC_ALL: 'C' }, encoding: 'utf8' };
 	if (isRoot) {
 		// PostgreSQL refuses to run as root.
 		const id = (flag) => Number(spawnSync('id', [flag, 'postgres'], { encoding: 'utf8' }).stdout);
 		Object.assign(options, { uid: id('-u'), gid: id('-g') });
-		chownSync(folder, options.uid, options.gid);
+		chownSync(directory, options.uid, options.gid);
 	}
 	const cluster = ['-D', data, '-A', 'trust', '-U', 'postgres', '--no-sync'];
 	const made = spawnSync(initdb, [...cluster, '--encoding=UTF8', '--locale=C'], options);
@@ -207,7 +207,7 @@ async function startPostgres(initdb) {
 	];
 	const output = openSync(log, 'w');
 	const server = startServer(command, { ...options, stdio: ['ignore', output, output] });
-	const stop = () => server.stop().then(() => rmSync(folder, { recursive: true, force: true }));
+	const stop = () => server.stop().then(() => rmSync(directory, { recursive: true, force: true }));
 	const startedMs = Date.now();
 	while (spawnSync(tool('pg_isready'), ['-q', '-h', '127.0.0.1', '-p', `${port}`]).status !== 0) {
 		if (server.child.exitCode !== null || Date.now() - startedMs > READY_LIMIT_MS) {

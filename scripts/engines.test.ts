@@ -12,17 +12,17 @@ function engines(mode: string, ...args: string[]) {
 }
 
 test('off: the command runs without an engine, loudly, and its exit code counts', () => {
-	const program = 'console.log(`url ${process.env.FLOTILLA_POSTGRES_URL}`); process.exit(7)';
-	const { status, stdout, stderr } = engines('off', 'postgres', '--', 'node', '-e', program);
+	const source = 'console.log(`url ${process.env.FLOTILLA_POSTGRES_URL}`); process.exit(7)';
+	const { status, stdout, stderr } = engines('off', 'postgres', '--', 'node', '-e', source);
 	assert.equal(status, 7);
 	assert.equal(stdout, 'url undefined\n');
 	assert.match(stderr, /SKIPPED: every postgres suite/);
 });
 
 test('a browser that FLOTILLA_CHROMIUM names is taken', () => {
-	const program = 'console.log(process.env.FLOTILLA_CHROMIUM)';
+	const source = 'console.log(process.env.FLOTILLA_CHROMIUM)';
 	const run = (mode: string, given: string) =>
-		spawnSync(process.execPath, [script, 'chromium', '--', 'node', '-e', program], {
+		spawnSync(process.execPath, [script, 'chromium', '--', 'node', '-e', source], {
 			env: { ...process.env, FLOTILLA_ENGINES: mode, FLOTILLA_CHROMIUM: given },
 			encoding: 'utf8',
 		});

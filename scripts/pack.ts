@@ -14,7 +14,7 @@ import { isStale, type Package, publishedPackages, removeLeftovers } from './pac
 const TURN_MS = 5 * 60_000;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const folder = join(root, '.flotilla/packages');
+const directory = join(root, '.flotilla/packages');
 
 function npm(...args: readonly string[]): void {
 	const { status, error } = spawnSync('npm', args, {
@@ -38,7 +38,7 @@ async function main(): Promise<string> {
 	npm('run', '--silent', 'build');
 	const packages = publishedPackages(root);
 	for (const one of packages) removeLeftovers(one);
-	const stale = packages.filter((one) => isStale(one, join(folder, one.file)));
+	const stale = packages.filter((one) => isStale(one, join(directory, one.file)));
 	// Somebody may be installing from the folder, so a new tarball takes its place as a whole.
 	using packing = mkdtempDisposableSync(join(root, '.flotilla/packing-'));
 	const beside = packing.path;
@@ -46,16 +46,16 @@ async function main(): Promise<string> {
 	const options = ['--ignore-scripts', '--silent', '--pack-destination', beside];
 	if (stale.length > 0) npm('pack', ...options, ...workspaces);
 	await Promise.all(stale.map((one) => lint(one, beside)));
-	for (const { file } of stale) renameSync(join(beside, file), join(folder, file));
+	for (const { file } of stale) renameSync(join(beside, file), join(directory, file));
 	const index = packages.map(({ name, file, needs }) => [name, { file, needs }]);
 	writeFileSync(join(beside, 'index.json'), JSON.stringify(Object.fromEntries(index), null, '\t'));
-	renameSync(join(beside, 'index.json'), join(folder, 'index.json'));
+	renameSync(join(beside, 'index.json'), join(directory, 'index.json'));
 	return `${packages.length} packages in .flotilla/packages, ${stale.length} of them new`;
 }
 
-mkdirSync(folder, { recursive: true });
+mkdirSync(directory, { recursive: true });
 // A command must not pack what another one is compiling. SQLite releases the lock of a process that died.
-const turn = new DatabaseSync(join(folder, 'lock'), { timeout: TURN_MS });
+const turn = new DatabaseSync(join(directory, 'lock'), { timeout: TURN_MS });
 try {
 	turn.exec('begin exclusive');
 	console.log(await main());

@@ -37,19 +37,19 @@ const { values, positionals } = parseArgs({
 
 function chosen() {
 	const entries = globSync('{packages,examples/*}/*/src/page/index.html', { cwd: root }).sort();
-	const folders = entries.map((entry) => join(entry, '../../..'));
-	const found = folders.filter(
+	const directories = entries.map((entry) => join(entry, '../../..'));
+	const found = directories.filter(
 		(directory) => positionals.length === 0 || positionals.some((word) => directory.includes(word)),
 	);
 	if (found.length > 0) return found;
-	throw new Error(`no page is called ${positionals.join(', ')}; there are: ${folders.join(', ')}`);
+	throw new Error(`no page is called ${positionals.join(', ')}; there are: ${directories.join(', ')}`);
 }
 
 try {
-	const folders = chosen();
-	if (values.watch && folders.length !== 1)
+	const directories = chosen();
+	if (values.watch && directories.length !== 1)
 		throw new Error('name one page, as in --watch storefront');
-	for (const directory of folders) {
+	for (const directory of directories) {
 		if (!values.watch && isFresh(root, join(root, directory, 'dist/page'))) continue;
 		// Only now: it takes longer to load than to find out that nothing is to do.
 		const { buildPage, watchPage } = await import('./pages/vite.mjs');

@@ -130,9 +130,9 @@ test('the command runs on the installed Node, after the pages, and its exit code
 test('a signal reaches the command', async () => {
 	using checkout = new Checkout();
 	await checkout.setup();
-	const program =
+	const script =
 		"process.on('SIGTERM', () => process.exit(5)); setInterval(() => {}, 1e6); console.log('up')";
-	const child = spawn(process.execPath, ['scripts/setup.mjs', 'node', '-e', program], {
+	const child = spawn(process.execPath, ['scripts/setup.mjs', 'node', '-e', script], {
 		cwd: checkout.directory,
 		stdio: ['ignore', 'pipe', 'inherit'],
 	});

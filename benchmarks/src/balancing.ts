@@ -20,7 +20,7 @@ const sooner = (against: string, words: string, atLeast?: number): Ratio[] =>
 		of: 'one slow',
 		against,
 		concurrency,
-		figure: 'p99Ms',
+		metric: 'p99Ms',
 		atLeast,
 	}));
 

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { bench as whole } from './checkout.ts';
 import { withoutPeers } from './harness/bench.ts';
-import type { Row } from './harness/figures.ts';
+import type { Row } from './harness/metrics.ts';
 import type { Observation } from './harness/subject.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));

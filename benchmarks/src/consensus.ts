@@ -7,7 +7,7 @@ import { startWithScratch } from './load/scratch.ts';
 const concurrencies = [1, 64];
 const etcd = process.env.FLOTILLA_ETCD;
 
-function inFolder(open: (directory: string) => Promise<Subject>): BenchSubject['start'] {
+function inDirectory(open: (directory: string) => Promise<Subject>): BenchSubject['start'] {
 	return () => startWithScratch(false, ({ directory }) => open(directory));
 }
 
@@ -19,7 +19,7 @@ function flotilla(words: string, way: Way): BenchSubject {
 		group,
 		subject: 'Flotilla',
 		variant,
-		start: inFolder(async (directory) =>
+		start: inDirectory(async (directory) =>
 			(await import('./consensus/flotilla.ts')).open(directory, way),
 		),
 		...(way.databases === 'postgres' && { missing: noPostgres }),
@@ -58,7 +58,7 @@ export const bench: Bench = {
 			group: 'put',
 			subject: 'etcd',
 			variant: 'put',
-			start: inFolder(async (directory) => (await import('./consensus/etcd.ts')).open(directory)),
+			start: inDirectory(async (directory) => (await import('./consensus/etcd.ts')).open(directory)),
 			missing: () => (etcd ? undefined : 'there is no etcd (as root: npm run engines -- etcd)'),
 		},
 		flotilla('Raft', { command: 'writeThree', databases: 'raft' }),

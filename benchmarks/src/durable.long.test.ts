@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { bench as append } from './append.ts';
 import { withoutPeers } from './harness/bench.ts';
-import type { Row } from './harness/figures.ts';
+import type { Row } from './harness/metrics.ts';
 import { bench as projection } from './projection.ts';
 import { bench as queue } from './queue.ts';
 import { bench as saga } from './saga.ts';

@@ -36,12 +36,12 @@ npm run evidence -- sagas
 async function writers(): Promise<void> {
 	for (const system of [onPostgres, emmett]) {
 		let endMs: number | undefined;
-		const goesOn = (): boolean => {
+		const shouldContinue = (): boolean => {
 			endMs ??= performance.now() + 60_000;
 			return performance.now() < endMs;
 		};
 		const missing = system.missing?.();
-		const counts = missing === undefined ? await raceWriters(system, goesOn) : undefined;
+		const counts = missing === undefined ? await raceWriters(system, shouldContinue) : undefined;
 		console.log(JSON.stringify({ subject: system.subject, missing, ...counts }));
 		if (system === onPostgres && (counts?.skipped !== 0 || counts.repeated !== 0))
 			process.exitCode = 1;
@@ -64,7 +64,7 @@ async function sagas(): Promise<void> {
 }
 
 async function mesh(): Promise<void> {
-	const counts = await shopInMesh({ certificateSeconds: 1_500, outageMs: 600_000, pauseMs: 250 });
+	const counts = await shopInMesh({ certificateSeconds: 1_500, outageMs: 600_000, delayMs: 250 });
 	console.log(JSON.stringify(counts));
 	if (counts.failures.length > 0) process.exitCode = 1;
 }

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { bench } from './gateway.ts';
-import type { Comparison, Row } from './harness/figures.ts';
+import type { Comparison, Row } from './harness/metrics.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
 

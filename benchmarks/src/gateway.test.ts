@@ -8,9 +8,9 @@ for (const method of ['GET', 'POST'] as const) {
 		const subject = await gatewaySubject({ server, method, namesRequests: true });
 		try {
 			const operations = [7, 8, 9];
-			const answers = await Promise.all(operations.map((n) => subject.operate(n)));
-			assert.ok(operations.every((n, index) => subject.isRight(n, answers[index] as never)));
-			assert.ok(!subject.isRight(10, answers[0] as never), 'another answer is a wrong one');
+			const responses = await Promise.all(operations.map((n) => subject.operate(n)));
+			assert.ok(operations.every((n, index) => subject.isRight(n, responses[index] as never)));
+			assert.ok(!subject.isRight(10, responses[0] as never), 'another answer is a wrong one');
 			assert.equal(await subject.handlerRuns(), 3);
 			assert.ok(!subject.processes?.().roots.includes(process.pid));
 			await subject.prove?.();

@@ -1,7 +1,7 @@
 import type { GatewaySubjectOptions } from './gateway/gateway-subject.ts';
 import type { Bench, Ratio } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
-import { noProgram, versionOf } from './load/missing.ts';
+import { noExecutable, versionOf } from './load/missing.ts';
 import { compiledNestjs, compileNestjs } from './peers/compile-nestjs.ts';
 
 const concurrencies = [1, 64];
@@ -28,7 +28,7 @@ const servers: readonly Listed[] = [
 		server: import.meta.resolve('./gateway/fastify.ts'),
 		behindNginx: true,
 		namesRequests: true,
-		missing: () => noProgram('nginx'),
+		missing: () => noExecutable('nginx'),
 	},
 	{
 		id: 'flotilla',
@@ -74,7 +74,7 @@ function cheaper(id: string, words: string, atLeast?: number): Ratio[] {
 			of: `flotilla ${method}`,
 			against: `${id} ${method}`,
 			concurrency,
-			figure: 'cpuUsPerOp' as const,
+			metric: 'cpuUsPerOp' as const,
 			atLeast,
 		})),
 	);

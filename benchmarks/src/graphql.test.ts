@@ -6,9 +6,9 @@ test('the gateway answers the documents of the benchmark, and refuses wrong vari
 	const server = import.meta.resolve('./gateway/flotilla.ts');
 	const subject = await graphqlSubject({ server, field: 'quotesQuote' });
 	try {
-		const answer = await subject.operate(7);
-		assert.ok(subject.isRight(7, answer));
-		assert.ok(!subject.isRight(8, answer));
+		const response = await subject.operate(7);
+		assert.ok(subject.isRight(7, response));
+		assert.ok(!subject.isRight(8, response));
 		await subject.prove?.();
 		assert.equal(await subject.handlerRuns(), 2);
 	} finally {

@@ -45,7 +45,7 @@ function cheaper(id: string, words: string, atLeast?: number): Ratio[] {
 		of: 'flotilla',
 		against: id,
 		concurrency,
-		figure: 'cpuUsPerOp' as const,
+		metric: 'cpuUsPerOp' as const,
 		atLeast,
 	}));
 }

@@ -47,7 +47,7 @@ export const bench: Bench = {
 		of: 'flotilla',
 		against: 'grpc-js',
 		concurrency,
-		figure: 'cpuUsPerOp',
+		metric: 'cpuUsPerOp',
 		atLeast: 1,
 	})),
 	packages: ['flotilla', '@flotilla/gateway', 'zod'],

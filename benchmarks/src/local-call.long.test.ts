@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { Comparison, Row } from './harness/figures.ts';
+import type { Comparison, Row } from './harness/metrics.ts';
 import { bench } from './local-call.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));

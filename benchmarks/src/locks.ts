@@ -1,6 +1,6 @@
 import type { Bench } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
-import { noPeers, noPostgres, noProgram, peerVersions, serverVersions } from './load/missing.ts';
+import { noPeers, noPostgres, noExecutable, peerVersions, serverVersions } from './load/missing.ts';
 import { startWithScratch } from './load/scratch.ts';
 import type { LockModule, Store } from './locks/lock-subject.ts';
 
@@ -10,8 +10,8 @@ const flotilla = './locks/flotilla.ts';
 const missingServers: Readonly<Record<Store, () => string | undefined>> = {
 	SQLite: () => undefined,
 	PostgreSQL: noPostgres,
-	Redis: () => noProgram('redis-server', 'redis'),
-	etcd: () => noProgram('etcd'),
+	Redis: () => noExecutable('redis-server', 'redis'),
+	etcd: () => noExecutable('etcd'),
 };
 
 const peers = [

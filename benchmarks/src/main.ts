@@ -13,7 +13,7 @@ import { type Bench, withoutPeers } from './harness/bench.ts';
 import { documentText } from './harness/document.ts';
 import { fullPlan, smokePlan } from './harness/plan.ts';
 import { type BenchResult, runBench } from './harness/run-bench.ts';
-import { figuresTable, observationsTable, plainText, ratiosTable } from './harness/table.ts';
+import { metricsTable, observationsTable, plainText, ratiosTable } from './harness/table.ts';
 import { runWithEngines } from './harness/with-engines.ts';
 import { bench as levels } from './levels.ts';
 import { bench as localCall } from './local-call.ts';
@@ -104,7 +104,7 @@ function show(result: BenchResult, json: boolean): void {
 	const { machine, versions } = result.comparison;
 	const versionText = Object.entries(versions).map(([name, version]) => `${name} ${version}`);
 	console.log(`${result.bench.name}: ${machine}\n${versionText.join(', ')}\n`);
-	console.log(`${plainText(figuresTable(result))}\n\n${plainText(ratiosTable(result))}`);
+	console.log(`${plainText(metricsTable(result))}\n\n${plainText(ratiosTable(result))}`);
 	if (result.observations.length === 0) return;
 	console.log(`\n${plainText(observationsTable(result.observations))}`);
 }

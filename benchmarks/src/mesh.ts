@@ -52,7 +52,7 @@ export const bench: Bench = {
 				of: 'mesh',
 				against,
 				concurrency,
-				figure: 'cpuUsPerOp' as const,
+				metric: 'cpuUsPerOp' as const,
 			})),
 	),
 	packages: ['flotilla', 'zod'],

@@ -32,7 +32,7 @@ export const bench: Bench = {
 			of: 'resilient',
 			against: 0.1,
 			concurrency: 1,
-			figure: 'cpuUsPerOp',
+			metric: 'cpuUsPerOp',
 			atLeast: 1,
 		},
 	],

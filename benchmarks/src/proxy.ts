@@ -1,7 +1,7 @@
 import { startNginx } from './gateway/nginx.ts';
 import type { Bench, Ratio } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
-import { noProgram, versionOf } from './load/missing.ts';
+import { noExecutable, versionOf } from './load/missing.ts';
 import { forkServer } from './load/server-child.ts';
 import { startCaddy } from './proxy/caddy.ts';
 
@@ -26,7 +26,7 @@ function subjectsOf(method: 'GET' | 'POST'): BenchSubject[] {
 		subject,
 		variant: `${method}: ${variant}`,
 		start: async () => (await import('./proxy/proxy-subject.ts')).proxySubject(method, start),
-		missing: () => (id === 'flotilla' ? undefined : noProgram(id)),
+		missing: () => (id === 'flotilla' ? undefined : noExecutable(id)),
 	}));
 }
 
@@ -36,7 +36,7 @@ function ratiosWith(peer: string, atLeast: number): Ratio[] {
 		of: `flotilla-${method}`,
 		against: `${peer.toLowerCase()}-${method}`,
 		concurrency,
-		figure: 'cpuUsPerOp',
+		metric: 'cpuUsPerOp',
 		atLeast,
 	}));
 }

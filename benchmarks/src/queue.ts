@@ -1,6 +1,6 @@
 import type { Bench } from './harness/bench.ts';
 import type { BenchSubject } from './harness/subject.ts';
-import { noPeers, noPostgres, noProgram, peerVersions, serverVersions } from './load/missing.ts';
+import { noPeers, noPostgres, noExecutable, peerVersions, serverVersions } from './load/missing.ts';
 import { startWithScratch } from './load/scratch.ts';
 import type { QueueModule } from './queue/messages.ts';
 
@@ -45,7 +45,7 @@ export const bench: Bench = {
 				id: 'bullmq',
 				subject: 'BullMQ',
 				variant: 'Redis, appendfsync always',
-				missing: () => noPeers('durable') ?? noProgram('redis-server', 'redis'),
+				missing: () => noPeers('durable') ?? noExecutable('redis-server', 'redis'),
 			},
 			import.meta.resolve('./peers/durable/bullmq.mjs'),
 		),

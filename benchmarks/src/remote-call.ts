@@ -66,7 +66,7 @@ function cheaper(id: string, words: string, atLeast?: number): Ratio[] {
 			of: `flotilla, ${size}`,
 			against: `${id}, ${size}`,
 			concurrency,
-			figure: 'cpuUsPerOp' as const,
+			metric: 'cpuUsPerOp' as const,
 			atLeast,
 		})),
 	);

@@ -68,7 +68,7 @@ export const bench: Bench = {
 			of: 'kept',
 			against: 'off',
 			concurrency,
-			figure: 'cpuUsPerOp',
+			metric: 'cpuUsPerOp',
 			atLeast: 0.91,
 		},
 		{
@@ -76,7 +76,7 @@ export const bench: Bench = {
 			of: 'span',
 			against: 'sdk',
 			concurrency,
-			figure: 'cpuUsPerOp',
+			metric: 'cpuUsPerOp',
 			atLeast: 5,
 		},
 	],

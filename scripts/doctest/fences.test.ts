@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fencesOf, programsOf } from './fences.ts';
+import { fencesOf, examplesOf } from './fences.ts';
 
 const PAGE = `# Title
 
@@ -48,19 +48,19 @@ test('fences are found with their place, words and code', () => {
 });
 
 test('programs keep the lines of their page', () => {
-	const programs = programsOf(fencesOf('docs/page.md', PAGE));
+	const examples = examplesOf(fencesOf('docs/page.md', PAGE));
 	assert.deepEqual(
-		programs.map(({ path, fences }) => [path, fences.length]),
+		examples.map(({ path, fences }) => [path, fences.length]),
 		[
 			['docs-page/L3.ts', 2],
 			['docs-page/orders.ts', 1],
 		],
 	);
-	const lines = programs[0]?.text.split('\n');
+	const lines = examples[0]?.text.split('\n');
 	assert.equal(lines?.[3], 'const one = 1;');
 	assert.equal(lines?.[9], 'if (one) {');
 });
 
 test('a page without fences has no programs', () => {
-	assert.deepEqual(programsOf(fencesOf('README.md', 'text')), []);
+	assert.deepEqual(examplesOf(fencesOf('README.md', 'text')), []);
 });

@@ -26,7 +26,7 @@ export function fencesOf(page: string, markdown: string): Fence[] {
 	});
 }
 
-export interface Program {
+export interface Example {
 	/** Relative to the folder of all programs: `docs-tutorial/L12.ts`. */
 	readonly path: string;
 	/** Its lines have the numbers that they have in the page, so that errors name the right one. */
@@ -35,10 +35,10 @@ export interface Program {
 }
 
 /** Makes a program of each `ts` fence; one that `continues` is added to the program before it. */
-export function programsOf(fences: readonly Fence[]): Program[] {
-	const programs: { path: string; lines: string[]; fences: Fence[] }[] = [];
+export function examplesOf(fences: readonly Fence[]): Example[] {
+	const examples: { path: string; lines: string[]; fences: Fence[] }[] = [];
 	for (const fence of fences.filter(({ language }) => language === 'ts')) {
-		const last = programs.at(-1);
+		const last = examples.at(-1);
 		if (fence.words.includes('continues') && last?.fences[0]?.page === fence.page) {
 			last.fences.push(fence);
 			place(fence, last.lines);
@@ -46,10 +46,10 @@ export function programsOf(fences: readonly Fence[]): Program[] {
 		}
 		const lines: string[] = [];
 		place(fence, lines);
-		programs.push({ path: pathOf(fence), lines, fences: [fence] });
+		examples.push({ path: pathOf(fence), lines, fences: [fence] });
 	}
 	// An export makes it a module: `await` is allowed, and names stay apart from other pages.
-	return programs.map(({ path, lines, fences: parts }) => ({
+	return examples.map(({ path, lines, fences: parts }) => ({
 		path,
 		text: `${lines.join('\n')}\nexport {};\n`,
 		fences: parts,

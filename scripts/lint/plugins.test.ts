@@ -11,7 +11,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Lints the samples with the plugins of biome.json, one statement a line; returns `path:line` of each finding. */
 function lint(files: Readonly<Record<string, readonly string[]>>): string[] {
-	const folder = mkdtempSync(join(tmpdir(), 'flotilla-lint-'));
+	const directory = mkdtempSync(join(tmpdir(), 'flotilla-lint-'));
 	try {
 		const { plugins } = JSON.parse(readFileSync(join(root, 'biome.json'), 'utf8'));
 		const placed = plugins.map((plugin: { path: string }) => ({
@@ -19,23 +19,23 @@ function lint(files: Readonly<Record<string, readonly string[]>>): string[] {
 			path: join(root, plugin.path),
 		}));
 		const config = { plugins: placed, linter: { rules: { preset: 'none' } } };
-		writeFileSync(join(folder, 'biome.json'), JSON.stringify(config));
+		writeFileSync(join(directory, 'biome.json'), JSON.stringify(config));
 		for (const [path, lines] of Object.entries(files)) {
-			mkdirSync(dirname(join(folder, path)), { recursive: true });
-			writeFileSync(join(folder, path), lines.join('\n'));
+			mkdirSync(dirname(join(directory, path)), { recursive: true });
+			writeFileSync(join(directory, path), lines.join('\n'));
 		}
 		const { stdout, error } = spawnSync(
 			join(root, 'node_modules/.bin/biome'),
 			['lint', '--reporter=github', '--max-diagnostics=none', '.'],
-			{ cwd: folder, encoding: 'utf8' },
+			{ cwd: directory, encoding: 'utf8' },
 		);
 		assert.equal(error, undefined);
 		const found = stdout.matchAll(/file=(?<path>[^,]*),line=(?<line>\d+)/g);
 		return [...found].map(
-			({ groups }) => `${groups?.path?.split(`${folder}/`).at(-1)}:${groups?.line}`,
+			({ groups }) => `${groups?.path?.split(`${directory}/`).at(-1)}:${groups?.line}`,
 		);
 	} finally {
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(directory, { recursive: true, force: true });
 	}
 }
 

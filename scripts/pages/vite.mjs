@@ -6,8 +6,8 @@ import { isFresh, writeStamp } from './freshness.mjs';
 /** Paths that a page may ask the gateway for. */
 const OF_THE_GATEWAY = '^/(?:v\\d+/|openapi\\.json$|graphql$|health/|metrics$)';
 
-const settingsOf = (root, folder) => ({
-	root: join(root, folder, 'src/page'),
+const settingsOf = (root, directory) => ({
+	root: join(root, directory, 'src/page'),
 	configFile: false,
 	envDir: false,
 	publicDir: false,
@@ -20,14 +20,14 @@ const settingsOf = (root, folder) => ({
 });
 
 /** Bundles a page. Commands that do this at the same time leave one whole bundle. */
-export async function buildPage(root, folder) {
+export async function buildPage(root, directory) {
 	const startedMs = performance.now();
-	const bundle = join(root, folder, 'dist/page');
+	const bundle = join(root, directory, 'dist/page');
 	const fresh = join(root, '.flotilla', `page-${process.pid}`);
 	let sources = [];
 	try {
 		await build({
-			...settingsOf(root, folder),
+			...settingsOf(root, directory),
 			logLevel: 'warn',
 			plugins: [
 				{
@@ -56,9 +56,9 @@ export async function buildPage(root, folder) {
 				reportCompressedSize: false,
 			},
 		});
-		refuseForeign(join(fresh, 'index.html'));
+		rejectExternal(join(fresh, 'index.html'));
 		// An imported style sheet is not among the modules.
-		const styles = globSync(join(root, folder, 'src/page/**/*.css'));
+		const styles = globSync(join(root, directory, 'src/page/**/*.css'));
 		writeStamp(root, fresh, [...sources, ...styles]);
 		mkdirSync(dirname(bundle), { recursive: true });
 		rmSync(bundle, { recursive: true, force: true });
@@ -70,27 +70,27 @@ export async function buildPage(root, folder) {
 	} finally {
 		rmSync(fresh, { recursive: true, force: true });
 	}
-	console.error(`pages: built ${folder} in ${Math.round(performance.now() - startedMs)} ms`);
+	console.error(`pages: built ${directory} in ${Math.round(performance.now() - startedMs)} ms`);
 }
 
 /** A page loads from its own origin only. The gateway allows inline code by its hash, but not attributes. */
-function refuseForeign(html) {
+function rejectExternal(html) {
 	const text = readFileSync(html, 'utf8').replaceAll(/<a\s[^>]*>/gi, '');
-	const [foreign] =
+	const [external] =
 		/\s(?:src|href)\s*=\s*["']?(?:[a-z][a-z0-9+.-]*:)?\/\/[^"'\s>]*/i.exec(text) ?? [];
-	if (foreign) throw new Error(`${html} loads something from elsewhere:${foreign}`);
+	if (external) throw new Error(`${html} loads something from elsewhere:${external}`);
 	const [inline] = /\son[a-z]+\s*=|\sstyle\s*=/i.exec(text) ?? [];
 	if (inline) throw new Error(`${html} has ${inline.trim()} inline, which browsers would refuse`);
 }
 
 /** Serves the sources of a page, reloading as they change, until the process is told to stop. */
-export async function watchPage(root, folder, target) {
+export async function watchPage(root, directory, target) {
 	const server = await createServer({
-		...settingsOf(root, folder),
+		...settingsOf(root, directory),
 		cacheDir: join(root, '.flotilla/vite'),
 		server: { host: '127.0.0.1', proxy: { [OF_THE_GATEWAY]: { target, changeOrigin: true } } },
 	});
 	await server.listen();
 	server.printUrls();
-	console.error(`pages: ${folder} asks ${target}, which must be running (npm start)`);
+	console.error(`pages: ${directory} asks ${target}, which must be running (npm start)`);
 }

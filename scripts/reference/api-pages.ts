@@ -4,7 +4,7 @@ import { type Declaration, PackageDeclarations } from './api/declarations.ts';
 import { compileEntries, type Entry } from './api/entries.ts';
 import { table } from './markdown.ts';
 
-const FOLDER = 'docs/reference/api';
+const DIRECTORY = 'docs/reference/api';
 
 /** Entries for authors of packages, who read the interfaces themselves: exports need no comment. */
 const FOR_PACKAGES = new Set(['flotilla/engine', 'flotilla/gateway']);
@@ -12,25 +12,25 @@ const FOR_PACKAGES = new Set(['flotilla/engine', 'flotilla/gateway']);
 /** Makes docs/reference/api: the exports of each entry of each package, so that a change shows in a diff. */
 export function apiPages(root: string): Map<string, string> {
 	mkdirSync(join(root, '.flotilla'), { recursive: true });
-	using folder = mkdtempDisposableSync(join(root, '.flotilla/api-'));
-	const entries = compileEntries(root, folder.path);
+	using directory = mkdtempDisposableSync(join(root, '.flotilla/api-'));
+	const entries = compileEntries(root, directory.path);
 	const pages = new Map<string, string>();
 	const rows: string[][] = [];
 	for (const own of Object.values(Object.groupBy(entries, ({ packageName }) => packageName))) {
 		const declarations = new PackageDeclarations((own ?? []).map((entry) => entry.declarations));
 		for (const entry of own ?? []) {
 			const exported = declarations.exportedBy(entry.declarations);
-			refuseUnexplained(entry, exported);
+			rejectUnexplained(entry, exported);
 			const file = `${entry.name.replace(/^@/, '').replaceAll('/', '-')}.md`;
 			const mentioned = declarations.mentionedBy(entry.declarations);
-			pages.set(`${FOLDER}/${file}`, page(entry.name, exported, mentioned));
+			pages.set(`${DIRECTORY}/${file}`, page(entry.name, exported, mentioned));
 			rows.push([`[\`${entry.name}\`](${file})`, `${exported.length}`, entry.description]);
 		}
 	}
-	return pages.set(`${FOLDER}/README.md`, overview(rows));
+	return pages.set(`${DIRECTORY}/README.md`, overview(rows));
 }
 
-function refuseUnexplained({ name }: Entry, exported: readonly Declaration[]): void {
+function rejectUnexplained({ name }: Entry, exported: readonly Declaration[]): void {
 	const silent = exported.filter(({ hasComment }) => !hasComment).map((one) => one.name);
 	if (silent.length === 0 || FOR_PACKAGES.has(name)) return;
 	throw new Error(`${name} exports ${silent.join(', ')} without a doc comment`);

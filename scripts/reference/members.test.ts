@@ -20,9 +20,9 @@ export interface Silent { a: 1 }
 `;
 
 test('members are read with their comments, and refused without', () => {
-	const folder = mkdtempSync(join(tmpdir(), 'flotilla-members-'));
+	const directory = mkdtempSync(join(tmpdir(), 'flotilla-members-'));
 	try {
-		const file = join(folder, 'a.ts');
+		const file = join(directory, 'a.ts');
 		writeFileSync(file, SOURCE);
 		assert.deepEqual(membersOf(file, 'Options'), [
 			{ name: 'place', isOptional: false, value: '', comment: 'Where it is: here; or there.' },
@@ -34,6 +34,6 @@ test('members are read with their comments, and refused without', () => {
 		assert.throws(() => membersOf(file, 'Nothing'), /has no Nothing/);
 		assert.throws(() => membersOf(file, 'Silent'), /no comment on a of Silent/);
 	} finally {
-		rmSync(folder, { recursive: true });
+		rmSync(directory, { recursive: true });
 	}
 });

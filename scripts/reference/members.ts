@@ -18,8 +18,8 @@ export interface Member {
  */
 export function membersOf(file: string, name: string): Member[] {
 	const text = readFileSync(file, 'utf8');
-	const { program, comments } = parseSync(file, text);
-	const declared = program.body.flatMap((statement) =>
+	const { program: ast, comments } = parseSync(file, text);
+	const declared = ast.body.flatMap((statement) =>
 		statement.type === 'ExportNamedDeclaration' ? [statement.declaration] : [],
 	);
 	const members = declared.flatMap((declaration): readonly ESTree.Node[] => {

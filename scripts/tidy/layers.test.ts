@@ -54,7 +54,7 @@ test('the code map lists every layer, in this order', () => {
 		const [rows = ''] = table.split('\n\n').filter((part) => part.startsWith('|'));
 		const listed = rows.split('\n').flatMap((row) => {
 			const [, name = ''] = row.split('|');
-			return [...name.matchAll(/`([\w/-]+)\/`/g)].map(([, folder]) => folder);
+			return [...name.matchAll(/`([\w/-]+)\/`/g)].map(([, directory]) => directory);
 		});
 		assert.deepEqual(
 			listed,

@@ -79,11 +79,11 @@ function layerOf(path: string): string | undefined {
 
 /** Inside the packages with layers, imports point downwards only. */
 export function checkLayers({ sources }: Repository): Finding[] {
-	return Object.entries(LAYERS).flatMap(([src, folders]) =>
+	return Object.entries(LAYERS).flatMap(([src, directories]) =>
 		sources
 			.filter(({ path }) => path.startsWith(src))
 			.flatMap((file) => [
-				...checkFile(file, src, [LIMITS, ...folders]),
+				...checkFile(file, src, [LIMITS, ...directories]),
 				...(src === CORE ? checkOptional(file) : []),
 			]),
 	);
@@ -122,12 +122,12 @@ function checkFile(file: SourceFile, src: string, layers: readonly string[]): Fi
 		if (!isRelative(specifier)) return [];
 		const target = posix.join(posix.dirname(path), specifier);
 		if (!target.startsWith(src)) return [];
-		const complaint = judge(layers, layer, layerOf(target.slice(src.length)), specifier);
+		const complaint = check(layers, layer, layerOf(target.slice(src.length)), specifier);
 		return complaint ? [{ path, line, ...complaint }] : [];
 	});
 }
 
-function judge(
+function check(
 	layers: readonly string[],
 	layer: string,
 	target: string | undefined,

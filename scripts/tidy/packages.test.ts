@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { checkPackages, checkPlaces } from './packages.ts';
 import { sample } from './testing-sample.ts';
 
-const FOLDERS = [
+const DIRECTORIES = [
 	'packages/flotilla',
 	'packages/simulator',
 	'packages/gateway',
@@ -16,7 +16,7 @@ const FOLDERS = [
 ];
 
 function check(from: string, to: string, field = 'dependencies'): readonly string[] {
-	const workspaces = FOLDERS.map((directory) => ({
+	const workspaces = DIRECTORIES.map((directory) => ({
 		directory,
 		manifest: { name: directory, ...(directory === from ? { [field]: { [to]: '1' } } : {}) },
 	}));

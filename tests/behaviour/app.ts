@@ -25,8 +25,8 @@ const callee = service(
 			day: ({ date }) => ({
 				next: new Date(date.getTime() + 86_400_000).toISOString().slice(0, 10),
 			}),
-			refuse: ({ reason }, { errors }) => {
-				throw errors.refused({ reason });
+			reject: ({ reason }, { errors }) => {
+				throw errors.rejected({ reason });
 			},
 			fail: () => {
 				throw new Error('something that nobody declared');
@@ -102,9 +102,9 @@ const front = service(
 	({ call, read, saga, tx }) => ({
 		queries: {
 			ask: () => call.callee.who(),
-			askRefused: async ({ reason }) => {
-				const refused = await call.callee.try.refuse({ reason });
-				return { said: refused.ok ? 'nothing' : refused.error.data.reason };
+			askRejected: async ({ reason }) => {
+				const rejected = await call.callee.try.reject({ reason });
+				return { said: rejected.ok ? 'nothing' : rejected.error.data.reason };
 			},
 			askSlow: async ({ forMs, timeoutMs }) => {
 				try {
@@ -133,11 +133,11 @@ const front = service(
 						const added = await s.step('add', () => call.callee.try.add({ key, value }), {
 							compensate: ({ ok }) => ok && call.callee.add({ key, value: 100 + value }),
 						});
-						if (!added.ok) throw errors.refused(added.error.data);
+						if (!added.ok) throw errors.rejected(added.error.data);
 						entries.push(added.value.entries);
 					}
 					await s.tx(
-						'tell',
+						'notify',
 						(t) => t.run`insert into sagas (key, id) values (${key}, ${commandId})`,
 					);
 					return { entries, word: await s.wait('end', z.string()) };

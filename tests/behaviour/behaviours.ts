@@ -50,7 +50,7 @@ export const behaviours: readonly Behaviour[] = [
 		run: async (world) => {
 			const callee = world.client(Callee);
 			const wrong = { text: 7 } as unknown as { text: string };
-			await refuses(callee.echo(wrong), 'FLOTILLA_INPUT_INVALID', 'none');
+			await rejects(callee.echo(wrong), 'FLOTILLA_INPUT_INVALID', 'none');
 			const more = { text: 'x', colour: 'red' } as { text: string };
 			assert.deepEqual(await callee.echo(more), { text: 'x' });
 		},
@@ -58,19 +58,19 @@ export const behaviours: readonly Behaviour[] = [
 	{
 		name: 'a declared error arrives with its data',
 		run: async (world) => {
-			const refused = await world.client(Callee).try.refuse({ reason: 'no time' });
-			assert.ok(!refused.ok);
-			assert.equal(refused.error.code, 'refused');
-			assert.deepEqual(refused.error.data, { reason: 'no time' });
-			assert.ok(isDeclaredError(refused.error));
-			const { said } = await world.client(Front).askRefused({ reason: 'twice' });
+			const rejected = await world.client(Callee).try.reject({ reason: 'no time' });
+			assert.ok(!rejected.ok);
+			assert.equal(rejected.error.code, 'rejected');
+			assert.deepEqual(rejected.error.data, { reason: 'no time' });
+			assert.ok(isDeclaredError(rejected.error));
+			const { said } = await world.client(Front).askRejected({ reason: 'twice' });
 			assert.equal(said, 'twice');
 		},
 	},
 	{
 		name: 'a bug is reported without its inside',
 		run: async (world) => {
-			const error = await refuses(world.client(Callee).fail(), 'FLOTILLA_HANDLER_FAILED', 'none');
+			const error = await rejects(world.client(Callee).fail(), 'FLOTILLA_HANDLER_FAILED', 'none');
 			assert.ok(!error.message.includes('nobody declared'), error.message);
 		},
 	},
@@ -78,7 +78,7 @@ export const behaviours: readonly Behaviour[] = [
 		name: 'a deadline ends the wait, also below',
 		run: async (world) => {
 			const slow = world.client(Callee).slow({ forMs: 30_000 }, { timeoutMs: 200 });
-			await refuses(slow, 'FLOTILLA_DEADLINE_EXCEEDED', 'none');
+			await rejects(slow, 'FLOTILLA_DEADLINE_EXCEEDED', 'none');
 			const { code } = await world.client(Front).askSlow({ forMs: 30_000, timeoutMs: 200 });
 			assert.equal(code, 'FLOTILLA_DEADLINE_EXCEEDED');
 			const { remainingMs } = await world.client(Callee).slow({ forMs: 10 }, { timeoutMs: 5_000 });
@@ -90,10 +90,10 @@ export const behaviours: readonly Behaviour[] = [
 		run: async (world) => {
 			const controller = new AbortController();
 			const slow = world.client(Callee).slow({ forMs: 30_000 }, { signal: controller.signal });
-			const refused = refuses(slow, 'FLOTILLA_CANCELLED', 'none');
+			const rejected = rejects(slow, 'FLOTILLA_CANCELLED', 'none');
 			await world.sleep(50);
 			controller.abort();
-			await refused;
+			await rejected;
 		},
 	},
 	{
@@ -135,7 +135,7 @@ export const behaviours: readonly Behaviour[] = [
 			const read = async (): Promise<void> => {
 				for await (const { number } of world.client(Callee).countAndFail()) numbers.push(number);
 			};
-			await refuses(read(), 'FLOTILLA_UNAVAILABLE', 'none');
+			await rejects(read(), 'FLOTILLA_UNAVAILABLE', 'none');
 			assert.deepEqual(numbers, [1]);
 		},
 	},
@@ -162,9 +162,9 @@ export const behaviours: readonly Behaviour[] = [
 			const both = await Promise.all([add('k2'), add('k2'), add('k2')]);
 			assert.deepEqual(both, [{ entries: 2 }, { entries: 2 }, { entries: 2 }]);
 			const other = callee.add({ key: 'once', value: 2 }, { idempotencyKey: 'k1' });
-			await refuses(other, 'FLOTILLA_IDEMPOTENCY_KEY_REUSED', 'none');
-			const refused = await callee.try.add({ key: 'once', value: -1 });
-			assert.ok(!refused.ok);
+			await rejects(other, 'FLOTILLA_IDEMPOTENCY_KEY_REUSED', 'none');
+			const rejected = await callee.try.add({ key: 'once', value: -1 });
+			assert.ok(!rejected.ok);
 			assert.deepEqual((await callee.entries({ key: 'once' })).values, [1, 1]);
 		},
 	},
@@ -211,10 +211,10 @@ export const behaviours: readonly Behaviour[] = [
 				front.try.addAll({ key, values }, { idempotencyKey: key });
 			const [first, second] = [add('saga', [1, 2]), add('saga', [1, 2])];
 			await eventually(world, () => front.endAll({ key: 'saga', word: 'done' }));
-			const answer = { ok: true, value: { entries: [1, 2], word: 'done' } };
-			assert.deepEqual([await first, await second], [answer, answer]);
-			const refused = await add('compensated', [1, 2, -1]);
-			assert.deepEqual(!refused.ok && refused.error.data, { value: -1 });
+			const result = { ok: true, value: { entries: [1, 2], word: 'done' } };
+			assert.deepEqual([await first, await second], [result, result]);
+			const rejected = await add('compensated', [1, 2, -1]);
+			assert.deepEqual(!rejected.ok && rejected.error.data, { value: -1 });
 			const { entries } = world.client(Callee);
 			assert.deepEqual((await entries({ key: 'compensated' })).values, [1, 2, 102, 101]);
 			assert.deepEqual((await entries({ key: 'saga' })).values, [1, 2]);
@@ -235,9 +235,9 @@ export const behaviours: readonly Behaviour[] = [
 			const callee = world.client(Callee);
 			await callee.add({ key: 'gone', value: 1 });
 			await world.kill?.('callee');
-			const refused = await callee.echo({ text: 'x' }, { timeoutMs: 3_000 }).catch(errorOf);
+			const rejected = await callee.echo({ text: 'x' }, { timeoutMs: 3_000 }).catch(errorOf);
 			assert.match(
-				(refused as FlotillaError).code,
+				(rejected as FlotillaError).code,
 				/^FLOTILLA_(UNAVAILABLE|DEADLINE_EXCEEDED|CONNECTION_LOST)$/,
 			);
 			await world.start?.('callee');
@@ -315,12 +315,12 @@ export const behaviours: readonly Behaviour[] = [
 	},
 ];
 
-async function refuses(
-	answer: Promise<unknown>,
+async function rejects(
+	result: Promise<unknown>,
 	code: string,
 	effect: string,
 ): Promise<FlotillaError> {
-	const error = (await answer.then(
+	const error = (await result.then(
 		() => assert.fail(`it was answered instead of ${code}`),
 		errorOf,
 	)) as FlotillaError;
@@ -335,12 +335,12 @@ function errorOf(error: unknown): unknown {
 
 /** Retries `check` until it no longer throws, for at most 30 seconds of the app's time. */
 async function eventually(world: World, check: () => Promise<void>): Promise<void> {
-	for (let tries = 0; ; tries++) {
+	for (let attempts = 0; ; attempts++) {
 		try {
 			await check();
 			return;
 		} catch (error) {
-			if (tries >= 300) throw error;
+			if (attempts >= 300) throw error;
 			await world.sleep(100);
 		}
 	}

@@ -14,10 +14,10 @@ export const Callee = contract('callee', {
 			input: z.object({ date: z.codec(z.iso.date(), z.date(), isoDate()) }),
 			output: z.object({ next: z.codec(z.iso.date(), z.date(), isoDate()) }),
 		},
-		refuse: {
+		reject: {
 			input: z.object({ reason: z.string() }),
 			output: z.object({}),
-			errors: { refused: error(z.object({ reason: z.string() }), { status: 409 }) },
+			errors: { rejected: error(z.object({ reason: z.string() }), { status: 409 }) },
 		},
 		fail: { output: z.object({}) },
 		slow: {
@@ -56,7 +56,7 @@ export const Front = contract('front', {
 		ask: {
 			output: z.object({ subject: z.string(), scopes: z.array(z.string()), peer: z.string() }),
 		},
-		askRefused: { input: z.object({ reason: z.string() }), output: z.object({ said: z.string() }) },
+		askRejected: { input: z.object({ reason: z.string() }), output: z.object({ said: z.string() }) },
 		askSlow: {
 			input: z.object({ forMs: z.int(), timeoutMs: z.int() }),
 			output: z.object({ code: z.string() }),
@@ -78,7 +78,7 @@ export const Front = contract('front', {
 		addAll: {
 			input: z.object({ key: z.string(), values: z.array(z.int()) }),
 			output: z.object({ entries: z.array(z.int()), word: z.string() }),
-			errors: { refused: z.object({ value: z.int() }) },
+			errors: { rejected: z.object({ value: z.int() }) },
 			timeoutMs: 60_000,
 		},
 		/** Tells the saga of this key to end. */

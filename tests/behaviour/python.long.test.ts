@@ -15,7 +15,7 @@ import { type Fleet, fileRegistry, run } from 'flotilla/run';
 import { type Running, startInShell } from '../packages/running.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const folder = 'examples/shop/recommendations';
+const directory = 'examples/shop/recommendations';
 const token = 'the token of this test fleet';
 
 const hasPython = spawnSync('python3', ['-c', 'import asyncio; asyncio.timeout']).status === 0;
@@ -24,7 +24,7 @@ const skip = !hasPython && 'there is no python3 from 3.11 on here, so its servic
 test('the wire in Python passes its own tests', { skip }, () => {
 	const { status, stderr } = spawnSync(
 		'python3',
-		['-W', 'ignore', '-m', 'unittest', 'discover', folder],
+		['-W', 'ignore', '-m', 'unittest', 'discover', directory],
 		{ cwd: root, encoding: 'utf8' },
 	);
 	assert.equal(status, 0, stderr);
@@ -41,7 +41,7 @@ test('a service in Python is a member of the fleet, and each event counts once a
 	await writeFile(elsewhere, JSON.stringify({ recommendations: [wire.address] }));
 	const registry = join(data, 'shop.instances.json');
 	const python = async (secret = token): Promise<Running> => {
-		const line = `python3 ${folder}/main.py --listen 127.0.0.1:0 --registry ${registry} --data ${data}/python.db`;
+		const line = `python3 ${directory}/main.py --listen 127.0.0.1:0 --registry ${registry} --data ${data}/python.db`;
 		const running = startInShell(line, root, { ...process.env, FLOTILLA_FLEET_TOKEN: secret });
 		opened.use(running);
 		const [, port] = await running.says(/listens at 127\.0\.0\.1:(\d+)/);
@@ -107,7 +107,7 @@ test('a service in Python is a member of the fleet, and each event counts once a
 	await third.says(/refused: FLOTILLA_UNAUTHENTICATED/);
 	for (const service of ['recommendations@1', 'orders@1']) {
 		const [address] = fileRegistry(registry).instancesOf(service);
-		assert.match(await answerToNonsense(address?.port ?? 0), /FLOTILLA_FRAME_MALFORMED/);
+		assert.match(await responseToNonsense(address?.port ?? 0), /FLOTILLA_FRAME_MALFORMED/);
 	}
 	assert.deepEqual(known(await overHttp()), expected);
 
@@ -176,13 +176,13 @@ async function openWire(opened: AsyncDisposableStack): Promise<Wire> {
 }
 
 /** Sends what is no frame, and returns everything that the other side sends until it closes. */
-async function answerToNonsense(port: number): Promise<string> {
+async function responseToNonsense(port: number): Promise<string> {
 	const socket = connect(port, '127.0.0.1');
-	let answer = '';
+	let result = '';
 	socket.setEncoding('latin1').on('data', (text) => {
-		answer += text;
+		result += text;
 	});
 	socket.write('GET / HTTP/1.1\r\n\r\n');
 	await once(socket, 'close');
-	return answer;
+	return result;
 }

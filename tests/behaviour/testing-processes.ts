@@ -35,8 +35,8 @@ export async function openProcesses(
 	opened: AsyncDisposableStack,
 	{ instances, postgres: server }: ProcessesOptions,
 ): Promise<World> {
-	const folder = await mkdtemp(join(tmpdir(), 'behaviour-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'behaviour-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const free = [...(await freePorts(services.length * instances))];
 	const ports = Object.fromEntries(services.map((name) => [name, free.splice(0, instances)]));
 	const children = new Map<string, readonly ChildProcess[]>();
@@ -48,7 +48,7 @@ export async function openProcesses(
 	});
 	const start = async (service: string): Promise<void> => {
 		const started = (ports[service] ?? []).map((port, index) => {
-			const own = { serve: [service], port, dataDir: join(folder, `${service}-${index}`) };
+			const own = { serve: [service], port, dataDir: join(directory, `${service}-${index}`) };
 			const options: ProcessOptions = { ...own, ports, postgres: server };
 			return fork(main, [JSON.stringify(options)], { stdio: 'inherit' });
 		});
@@ -58,7 +58,7 @@ export async function openProcesses(
 	await Promise.all(services.map(start));
 	const fleet = opened.use(
 		await run(app, {
-			dataDir: join(folder, 'client'),
+			dataDir: join(directory, 'client'),
 			serve: [],
 			logLevel: 'error',
 			transport: {

@@ -23,7 +23,7 @@ test('the client of the page calls a service in a process of its own', { skip },
 	const ask = await openClient(opened);
 
 	assert.deepEqual(JSON.parse(await ask(token, 'callee@1/echo', { text: 'ä𝄞' })), { text: 'ä𝄞' });
-	await assert.rejects(ask(token, 'callee@1/refuse', { reason: 'no' }), /"code":"refused"/);
+	await assert.rejects(ask(token, 'callee@1/reject', { reason: 'no' }), /"code":"rejected"/);
 	await assert.rejects(ask(token, 'callee@1/absent', {}), /FLOTILLA_UNAVAILABLE/);
 	await assert.rejects(ask('a token that is another one', 'callee@1/echo', {}), /UNAUTHENTICATED/);
 });
@@ -48,16 +48,16 @@ type Ask = (token: string, address: string, input: object, key?: string) => Prom
  * program.
  */
 async function openClient(opened: AsyncDisposableStack): Promise<Ask> {
-	const folder = await mkdtemp(join(tmpdir(), 'wire-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'wire-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const [, python = ''] = /^```python\n([\s\S]*?)^```$/m.exec(readFileSync(page, 'utf8')) ?? [];
-	const program = join(folder, 'client.py');
-	await writeFile(program, python);
+	const script = join(directory, 'client.py');
+	await writeFile(script, python);
 	const port = await freePort();
 	const options: ProcessOptions = {
 		serve: ['callee'],
 		port,
-		dataDir: join(folder, 'data'),
+		dataDir: join(directory, 'data'),
 		ports: { callee: [port] },
 	};
 	const child = fork(main, [JSON.stringify(options)], { stdio: 'inherit' });
@@ -67,7 +67,7 @@ async function openClient(opened: AsyncDisposableStack): Promise<Ask> {
 	});
 	await once(child, 'message');
 	return async (...[secret, address, input, ...key]) => {
-		const args = [program, '127.0.0.1', String(port), secret, address, JSON.stringify(input)];
+		const args = [script, '127.0.0.1', String(port), secret, address, JSON.stringify(input)];
 		const { stdout } = await promisify(execFile)('python3', [...args, ...key.filter(isGiven)]);
 		return stdout;
 	};

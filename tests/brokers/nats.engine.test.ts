@@ -40,9 +40,9 @@ describe('NATS JetStream', { skip, concurrency: 3 }, () => {
 		await assertPassed(site, fleet, 1);
 		site.signal('SIGSTOP');
 		// The length of the fault: beyond every timeout of the client.
-		const away = setTimeout(30_000);
+		const outage = setTimeout(30_000);
 		for (const scan of scans(1, 10)) await fleet.client(Tracking).scan(scan);
-		await away;
+		await outage;
 		site.signal('SIGCONT');
 		await site.publish(messages(10, 12));
 		await assertPassed(site, fleet, 12);

@@ -12,8 +12,8 @@ import { type Broker, type LogRecord, nodeHost } from 'flotilla/engine';
 import { type Fleet, type RunOptions, run } from 'flotilla/run';
 import parcels from '../simulation/parcels/app.ts';
 
-const program = process.env.FLOTILLA_NATS_SERVER;
-export const skip = program === undefined && 'needs nats-server: npm run test:all';
+const executable = process.env.FLOTILLA_NATS_SERVER;
+export const skip = executable === undefined && 'needs nats-server: npm run test:all';
 
 const token = 'the token of the test';
 const streams = {
@@ -40,7 +40,7 @@ export class Site implements AsyncDisposable {
 			'-sd',
 			join(this.directory, 'nats'),
 		];
-		const server = spawn(program as string, args, { stdio: ['ignore', 'ignore', 'pipe'] });
+		const server = spawn(executable as string, args, { stdio: ['ignore', 'ignore', 'pipe'] });
 		this.#server = server;
 		let log = '';
 		await new Promise<void>((resolve, reject) => {

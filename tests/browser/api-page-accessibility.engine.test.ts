@@ -1,5 +1,5 @@
 import { after, before, suite, test } from 'node:test';
-import { type ApiPage, answered, choose, openApiPage, send, titled } from './testing-api-page.ts';
+import { type ApiPage, onResponse, choose, openApiPage, send, titled } from './testing-api-page.ts';
 import { colourSchemes, noBrowser, viewports } from './testing-browser.ts';
 
 suite('the API page is accessible in all colours and sizes', { skip: noBrowser }, () => {
@@ -28,15 +28,15 @@ suite('the API page is accessible in all colours and sizes', { skip: noBrowser }
 				}
 				await choose(page, 'orders.place');
 				for (const status of ['401', '422']) {
-					await page.locator('.answer > summary', { hasText: status }).click();
+					await page.locator('.response > summary', { hasText: status }).click();
 				}
 				await check('operation');
 				const jump = page.getByRole('main').getByRole('button', { name: 'Try it' });
 				if (await jump.isVisible()) await jump.click();
 				await send(page);
-				await answered(page, '401');
+				await onResponse(page, '401');
 				await page.getByRole('region', { name: 'Body of the response' }).scrollIntoViewIfNeeded();
-				await check('answer');
+				await check('response');
 			});
 		}
 	}

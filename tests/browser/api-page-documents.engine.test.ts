@@ -100,7 +100,7 @@ suite('the page of any contract', { skip: noBrowser }, () => {
 		const request = await asked;
 		assert.equal(request.url(), `${api.url}/trees/oak?tag=a%20b&tag=c&deep=true`);
 		assert.deepEqual(request.postDataJSON(), { name: 'Ada' });
-		await page.locator('.answer-head').getByText('204').waitFor();
+		await page.locator('.response-head').getByText('204').waitFor();
 		await page.locator('.outcome').getByText('Without a body.').waitFor();
 	});
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import type { Page } from 'playwright-core';
-import { type ApiPage, answered, openApiPage, send, titled } from './testing-api-page.ts';
+import { type ApiPage, onResponse, openApiPage, send, titled } from './testing-api-page.ts';
 import { colourSchemes, noBrowser, viewports } from './testing-browser.ts';
 
 suite('the form for GraphQL', { skip: noBrowser }, () => {
@@ -14,7 +14,7 @@ suite('the form for GraphQL', { skip: noBrowser }, () => {
 	const document = (page: Page) => page.getByLabel('Document');
 	const variables = (page: Page) => page.getByLabel('Variables');
 
-	async function answer(page: Page): Promise<Record<string, unknown>> {
+	async function respond(page: Page): Promise<Record<string, unknown>> {
 		const text = await page.getByRole('region', { name: 'Body of the response' }).innerText();
 		return JSON.parse(text);
 	}
@@ -23,8 +23,8 @@ suite('the form for GraphQL', { skip: noBrowser }, () => {
 		await page.getByRole('button', { name: field, exact: true }).click();
 		await variables(page).fill(JSON.stringify(values));
 		await send(page);
-		await answered(page, '200');
-		return answer(page);
+		await onResponse(page, '200');
+		return respond(page);
 	}
 
 	test('a visitor of /graphql signs in, orders, and watches the order, with the documents of the page', async () => {
@@ -54,7 +54,7 @@ suite('the form for GraphQL', { skip: noBrowser }, () => {
 		await titled(page, 'GraphQL');
 		await document(page).fill('{ nothing }');
 		await send(page);
-		await answered(page, '400');
+		await onResponse(page, '400');
 		await page.getByText('Cannot query field').waitFor();
 		await variables(page).fill('{ a: 1');
 		await send(page);
@@ -68,7 +68,7 @@ suite('the form for GraphQL', { skip: noBrowser }, () => {
 				await titled(tab.page, 'GraphQL');
 				await tab.page.getByRole('button', { name: 'productsCategories', exact: true }).click();
 				await send(tab.page);
-				await answered(tab.page, '200');
+				await onResponse(tab.page, '200');
 				await tab.picture(`graphql-${name}-${colourScheme}`);
 				await tab.checkFits();
 				await tab.checkAccessible();

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { after, before, suite, test } from 'node:test';
 import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
-import { type ApiPage, answered, choose, openApiPage, send, titled } from './testing-api-page.ts';
+import { type ApiPage, onResponse, choose, openApiPage, send, titled } from './testing-api-page.ts';
 import { noBrowser } from './testing-browser.ts';
 
 suite('the page of the interface', { skip: noBrowser }, () => {
@@ -13,7 +13,7 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 	});
 	after(() => api?.[Symbol.asyncDispose]());
 
-	async function answer(page: Page): Promise<Record<string, unknown>> {
+	async function respond(page: Page): Promise<Record<string, unknown>> {
 		const text = await page.getByRole('region', { name: 'Body of the response' }).innerText();
 		return JSON.parse(text);
 	}
@@ -24,11 +24,11 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		await choose(page, 'users.register');
 		await page.getByLabel('Body application/json').fill(JSON.stringify({ ...body, name: 'Ada' }));
 		await send(page);
-		await answered(page, '201');
+		await onResponse(page, '201');
 		await choose(page, 'users.signIn');
 		await page.getByLabel('Body application/json').fill(JSON.stringify(body));
 		await send(page);
-		await answered(page, '201');
+		await onResponse(page, '201');
 		await page.getByRole('button', { name: 'Use its token from now on' }).click();
 		await page.getByRole('button', { name: 'Token set' }).waitFor();
 	}
@@ -124,9 +124,9 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		await page.getByLabel('Body application/json').fill(JSON.stringify(order));
 		await page.getByLabel('Prefer').fill('wait=10');
 		await send(page);
-		await answered(page, '201');
+		await onResponse(page, '201');
 		await tab.picture('placed');
-		const { id, status } = await answer(page);
+		const { id, status } = await respond(page);
 		assert.equal(status, 'confirmed');
 		await page.getByText(/^\d+ headers$/).click();
 		await page.locator('.headers.plain').getByText('preference-applied').waitFor();
@@ -168,7 +168,7 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		await page.getByLabel('id path').fill('x');
 		await page.getByText('It wants a token, and none is set.').waitFor();
 		await send(page);
-		await answered(page, '401');
+		await onResponse(page, '401');
 		await page.locator('.problem').getByText('no valid credentials').waitFor();
 
 		await choose(page, 'users.register');
@@ -178,10 +178,10 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		assert.equal(await body.getAttribute('aria-invalid'), 'true');
 		await send(page);
 		await page.locator('#input-body:focus').waitFor();
-		assert.equal(await page.locator('.answer-head').count(), 0);
+		assert.equal(await page.locator('.response-head').count(), 0);
 		await body.fill('{"email": "nobody", "password": "short", "name": ""}');
 		await send(page);
-		await answered(page, '422');
+		await onResponse(page, '422');
 		const problem = page.locator('.problem');
 		await problem.locator('li', { hasText: '/email' }).waitFor();
 		await problem.locator('li', { hasText: '/password' }).waitFor();
@@ -279,7 +279,7 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		await page.getByLabel('sku path').focus();
 		await page.keyboard.type('COF-002');
 		await page.keyboard.press('Enter');
-		await answered(page, '200');
+		await onResponse(page, '200');
 	});
 
 	test('the colours follow the system until the reader chooses others', async () => {

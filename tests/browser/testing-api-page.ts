@@ -36,8 +36,8 @@ export const send = (page: Page): Promise<void> =>
 	page.getByRole('button', { name: 'Send' }).click();
 
 /** Waits for a response with this status. */
-export const answered = (page: Page, status: string): Promise<void> =>
-	page.locator('.answer-head .status', { hasText: status }).waitFor();
+export const onResponse = (page: Page, status: string): Promise<void> =>
+	page.locator('.response-head .status', { hasText: status }).waitFor();
 
 /** Selects an operation in the list. */
 export async function choose(page: Page, operation: string): Promise<void> {

@@ -110,7 +110,7 @@ async function openTab(browser: Browser, url: string, options: TabOptions = {}):
 	context.setDefaultTimeout(STEP_LIMIT_MS);
 	const { origin } = new URL(url);
 	const complaints: string[] = [];
-	await refuseOtherOrigins(context, origin, complaints);
+	await rejectOtherOrigins(context, origin, complaints);
 	const page = await context.newPage();
 	noteErrors(page, complaints, options.losesRequests ?? false);
 	await page.goto(url);
@@ -128,7 +128,7 @@ async function openTab(browser: Browser, url: string, options: TabOptions = {}):
 	};
 }
 
-async function refuseOtherOrigins(
+async function rejectOtherOrigins(
 	context: BrowserContext,
 	origin: string,
 	complaints: string[],
@@ -190,8 +190,8 @@ async function checkFits(page: Page): Promise<void> {
 }
 
 async function picture(page: Page, name: string): Promise<void> {
-	const folder = process.env.FLOTILLA_SCREENSHOTS;
-	if (folder === undefined || folder === '') return;
-	await mkdir(folder, { recursive: true });
-	await page.screenshot({ path: join(folder, `${name}.png`) });
+	const directory = process.env.FLOTILLA_SCREENSHOTS;
+	if (directory === undefined || directory === '') return;
+	await mkdir(directory, { recursive: true });
+	await page.screenshot({ path: join(directory, `${name}.png`) });
 }

@@ -29,12 +29,12 @@ const page = `
 test('a contract and its client are small, and want nothing of Node', async () => {
 	// Inside the checkout, so that imports find its packages.
 	await mkdir(join(root, '.flotilla'), { recursive: true });
-	const folder = await mkdtemp(join(root, '.flotilla', 'bundle-'));
+	const directory = await mkdtemp(join(root, '.flotilla', 'bundle-'));
 	try {
-		const entry = join(folder, 'page.ts');
+		const entry = join(directory, 'page.ts');
 		await writeFile(entry, page);
 		const result = await build({
-			root: folder,
+			root: directory,
 			configFile: false,
 			logLevel: 'error',
 			resolve: { conditions: ['flotilla-src', 'browser', 'module'] },
@@ -48,6 +48,6 @@ test('a contract and its client are small, and want nothing of Node', async () =
 		const bytes = gzipSync(chunk.code).length;
 		assert.ok(bytes > 2_000 && bytes < GZIP_BYTES_MAX, `${bytes} bytes`);
 	} finally {
-		await rm(folder, { recursive: true });
+		await rm(directory, { recursive: true });
 	}
 });

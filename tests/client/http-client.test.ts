@@ -103,7 +103,7 @@ test('an error in the middle of a streaming result arrives unchanged', async () 
 });
 
 test('a command whose response was lost is retried under its key, and takes effect once', async () => {
-	await using proxy = await cuttingProxy(api.address.port, { answersCut: 2 });
+	await using proxy = await cuttingProxy(api.address.port, { responsesCut: 2 });
 	const first = await clientOf(proxy.url).write({ id: 'lost', text: 'once' });
 	const next = await notes.write({ id: 'lost', text: 'twice' });
 	assert.equal(proxy.cut, 2);
@@ -111,7 +111,7 @@ test('a command whose response was lost is retried under its key, and takes effe
 });
 
 test('when all tries were in vain the effect is unknown, of a query none', async () => {
-	await using proxy = await cuttingProxy(api.address.port, { answersCut: 100 });
+	await using proxy = await cuttingProxy(api.address.port, { responsesCut: 100 });
 	const impatient = clientOf(proxy.url, { attemptsMax: 2 });
 	const unknown = { code: 'FLOTILLA_CONNECTION_LOST', effect: 'unknown' };
 	await assert.rejects(impatient.write({ id: 'a', text: 'b' }), unknown);
@@ -120,11 +120,11 @@ test('when all tries were in vain the effect is unknown, of a query none', async
 });
 
 test('a refusal after an attempt of unknown effect does not claim that nothing took effect', async () => {
-	let tries = 0;
+	let attempts = 0;
 	const client = httpClient(Notes, {
 		baseUrl: api.url,
 		fetch: (url, init) =>
-			++tries === 1 ? Promise.reject(new TypeError('reset')) : fetch(`${url}?odd=1`, init),
+			++attempts === 1 ? Promise.reject(new TypeError('reset')) : fetch(`${url}?odd=1`, init),
 	});
 	await assert.rejects(client.write({ id: 'a', text: 'b' }), (error) => {
 		assert.ok(isFlotillaError(error, 'FLOTILLA_INPUT_INVALID'));
@@ -143,32 +143,32 @@ test('a client over its rate is told so, and does not try again by itself', asyn
 		return fetch(url, init);
 	};
 	const client = httpClient(Notes, { baseUrl: limited.url, fetch: counted });
-	const refused = { code: 'FLOTILLA_RATE_LIMITED', effect: 'none' };
+	const rejected = { code: 'FLOTILLA_RATE_LIMITED', effect: 'none' };
 	await assert.rejects(async () => {
 		for (;;) await client.find({});
-	}, refused);
+	}, rejected);
 	const before = sent;
-	await assert.rejects(client.write({ id: 'a', text: 'b' }), refused);
+	await assert.rejects(client.write({ id: 'a', text: 'b' }), rejected);
 	assert.equal(sent, before + 1);
 });
 
 test('responses of a proxy are not mistaken for those of the gateway', async () => {
 	const statuses = [502, 404];
-	await using other = await foreignServer((_, response) => {
+	await using other = await externalServer((_, response) => {
 		response.writeHead(statuses.shift() ?? 200, { 'content-type': 'text/html' }).end('<p>Log in');
 	});
 	const client = clientOf(other.url);
-	const foreign = (effect: string) => ({ code: 'FLOTILLA_HTTP_FAILED', effect });
+	const external = (effect: string) => ({ code: 'FLOTILLA_HTTP_FAILED', effect });
 	// The client retries after 502, but not after 404.
-	await assert.rejects(client.find({}), foreign('none'));
-	await assert.rejects(client.write({ id: 'a', text: 'b' }), foreign('unknown'));
-	await assert.rejects(client.forget({ id: 'a' }), foreign('unknown'));
+	await assert.rejects(client.find({}), external('none'));
+	await assert.rejects(client.write({ id: 'a', text: 'b' }), external('unknown'));
+	await assert.rejects(client.forget({ id: 'a' }), external('unknown'));
 	// A web server that sends a page for every path must not look like an ended stream.
-	await assert.rejects(client.count({ to: 1 })[Symbol.asyncIterator]().next(), foreign('none'));
+	await assert.rejects(client.count({ to: 1 })[Symbol.asyncIterator]().next(), external('none'));
 });
 
 test('an answer that the contract does not know says so, and not that it took effect', async () => {
-	await using other = await foreignServer((_, response) => {
+	await using other = await externalServer((_, response) => {
 		response.writeHead(200, { 'content-type': 'application/json' }).end('{}');
 	});
 	await assert.rejects(clientOf(other.url).write({ id: 'a', text: 'b' }), {
@@ -179,7 +179,7 @@ test('an answer that the contract does not know says so, and not that it took ef
 
 test('a redirection is not followed: it would make a query of a command', async () => {
 	const methods: (string | undefined)[] = [];
-	await using other = await foreignServer(({ method }, response) => {
+	await using other = await externalServer(({ method }, response) => {
 		methods.push(method);
 		response.writeHead(302, { location: '/login' }).end();
 	});
@@ -191,7 +191,7 @@ test('a redirection is not followed: it would make a query of a command', async 
 });
 
 test('an endless response is aborted', async () => {
-	await using other = await foreignServer((_, response) => {
+	await using other = await externalServer((_, response) => {
 		response.writeHead(200, { 'content-type': 'application/json' });
 		const block = Buffer.alloc(1_048_576, ' ');
 		const more = (): void => {
@@ -207,7 +207,7 @@ test('an endless response is aborted', async () => {
 });
 
 test('until something is sent nothing can have taken effect', async () => {
-	await using other = await foreignServer(() => assert.fail('nothing may be sent'));
+	await using other = await externalServer(() => assert.fail('nothing may be sent'));
 	const write = (options: object, more: object = {}) =>
 		httpClient(Notes, { baseUrl: other.url, ...more }).write({ id: 'a', text: 'b' }, options);
 	const never = { token: () => new Promise<string>(() => {}) };
@@ -234,7 +234,7 @@ test('timeouts above the limit of timers work, and a call without a token is ano
 });
 
 test('an aborted call and a call beyond its deadline reject immediately', async () => {
-	await using silent = await foreignServer(() => {});
+	await using silent = await externalServer(() => {});
 	const client = clientOf(silent.url);
 	await assert.rejects(client.find({}, { timeoutMs: 5 }), { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
 	const leaving = new AbortController();
@@ -255,7 +255,7 @@ test('outside of a page, a client needs the address of the gateway', () => {
 });
 
 /** Forwards requests to the gateway, and drops the first responses to commands. */
-async function cuttingProxy(port: number, { answersCut }: { readonly answersCut: number }) {
+async function cuttingProxy(port: number, { responsesCut }: { readonly responsesCut: number }) {
 	let cut = 0;
 	const sockets = new Set<Socket>();
 	const server = createTcpServer((near) => {
@@ -266,7 +266,7 @@ async function cuttingProxy(port: number, { answersCut }: { readonly answersCut:
 		}
 		near.pipe(far);
 		far.on('data', (bytes) => {
-			if (cut < answersCut) {
+			if (cut < responsesCut) {
 				cut++;
 				near.destroy();
 				far.destroy();
@@ -290,11 +290,11 @@ async function cuttingProxy(port: number, { answersCut }: { readonly answersCut:
 }
 
 /** A server that is not a gateway. */
-async function foreignServer(answer: RequestListener) {
+async function externalServer(reply: RequestListener) {
 	const asked = Promise.withResolvers<void>();
 	const server: Server = createServer((request, response) => {
 		if (request.method === 'PUT') asked.resolve();
-		answer(request, response);
+		reply(request, response);
 	});
 	const url = await listening(server);
 	return {

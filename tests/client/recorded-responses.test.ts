@@ -55,10 +55,10 @@ function version({ order, errors, note }: typeof before | typeof after) {
 
 test('responses that were recorded before a deployment are returned as they were given', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'recorded-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'recorded-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const logLevel = 'error';
-	const dataDir = join(folder, 'orders');
+	const dataDir = join(directory, 'orders');
 	const keys = (name: string) => ({ idempotencyKey: name });
 	const old = version(before);
 	{
@@ -76,7 +76,7 @@ test('responses that were recorded before a deployment are returned as they were
 	const registry = staticRegistry({ orders: [fleet.address as NonNullable<typeof fleet.address>] });
 	const front = opened.use(
 		await run(next.shop, {
-			dataDir: join(folder, 'front'),
+			dataDir: join(directory, 'front'),
 			logLevel,
 			serve: [],
 			transport: { registry, token },
@@ -91,8 +91,8 @@ test('responses that were recorded before a deployment are returned as they were
 		for (const client of clients) {
 			const order = await client.place({ id: 'a' }, keys('placed'));
 			assert.equal(order.id, 'a');
-			const refused = await client.try.place({ id: 'none' }, keys('refused'));
-			assert.deepEqual(!refused.ok && [refused.error.code, refused.error.data], [
+			const rejected = await client.try.place({ id: 'none' }, keys('refused'));
+			assert.deepEqual(!rejected.ok && [rejected.error.code, rejected.error.data], [
 				'soldOut',
 				{ sku: 'tea' },
 			]);

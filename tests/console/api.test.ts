@@ -88,21 +88,21 @@ test('a change needs a confirmation and an entry in the audit log, and happens o
 	await assert.rejects(api.decideWork({ ...discard, id: 'bob' }, once), {
 		code: 'FLOTILLA_IDEMPOTENCY_KEY_REUSED',
 	});
-	await assert.rejects(api.decideWork({ ...discard, service: 'hotels' }), { code: 'refused' });
+	await assert.rejects(api.decideWork({ ...discard, service: 'hotels' }), { code: 'rejected' });
 	// Only one of the two events is gone so far.
 	await failedEvent();
 	await api.decideWork(discard);
-	await assert.rejects(api.decideWork(discard), { code: 'refused' });
+	await assert.rejects(api.decideWork(discard), { code: 'rejected' });
 	await assert.rejects(
 		api.beginFault({ ...confirmed, process: 'travel', kind: 'kill', forSeconds: 1 }),
 		{
-			code: 'refused',
+			code: 'rejected',
 		},
 	);
 	const { rows } = await api.audit({});
 	assert.deepEqual(
 		rows.map(({ action, outcome }) => `${action} ${outcome}`),
-		['kill refused', 'discard refused', 'discard done', 'discard refused', 'discard done'],
+		['kill rejected', 'discard rejected', 'discard done', 'discard rejected', 'discard done'],
 	);
 	assert.partialDeepStrictEqual(rows[1], {
 		subject: 'console-token',
@@ -112,14 +112,14 @@ test('a change needs a confirmation and an entry in the audit log, and happens o
 
 test('a process that is unreachable hides no other, and is reported', async () => {
 	await using app = await troubledApp();
-	const away = join(app.data, '../away');
-	await mkdir(away);
+	const moved = join(app.data, '../away');
+	await mkdir(moved);
 	await writeFile(
-		join(away, 'operations.json'),
+		join(moved, 'operations.json'),
 		JSON.stringify({ url: 'http://127.0.0.1:2', token: '', processId: 0 }),
 	);
 	// The same folder twice answers like two instances on one database.
-	app.folders.push(away, app.data);
+	app.directories.push(moved, app.data);
 	const { readers } = await found(
 		() => app.api.work({}),
 		(work) => work.unreachable.join() === 'away' && work,
@@ -176,7 +176,7 @@ test('the failures of a saga are logged in its own trace, also those of later tr
 	for (const { traceId, fields } of lines) {
 		const saga = await found(
 			() => app.api.saga({ id: String(fields.id) }),
-			(answer) => answer.saga ?? undefined,
+			(result) => result.saga ?? undefined,
 		);
 		assert.equal(traceId, saga.traceId);
 	}

@@ -36,7 +36,7 @@ test('the pages about a whole fleet', { skip: noBrowser }, async (t) => {
 	const row = (name: RegExp) => page.getByRole('row', { name }).first().waitFor();
 	const watched = (name: string) => {
 		const dataDir = join(own.data, '..', name);
-		own.folders.push(dataDir);
+		own.directories.push(dataDir);
 		return { dataDir, logLevel: 'error' } as const;
 	};
 

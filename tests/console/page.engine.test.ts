@@ -92,7 +92,7 @@ test('the shop under load, with a broken service', { skip }, async (t) => {
 		'delay, freeze and kill take effect and end, at the latest with the fleet',
 		async () => {
 			const { timeMs: fromMs } = await begin('wallets-1', 'delay', 300);
-			await assert.rejects(begin('wallets-1', 'kill', 1), { code: 'refused' });
+			await assert.rejects(begin('wallets-1', 'kill', 1), { code: 'rejected' });
 			await found(
 				() => api.traces({ service: 'wallets', minMs: 490, fromMs }),
 				({ rows }) => rows[0],

@@ -37,7 +37,7 @@ const order = await found(
 );
 const failed = await found(
 	() => api.saga({ id: saga.id }),
-	(answer) => answer.saga ?? undefined,
+	(result) => result.saga ?? undefined,
 );
 await api.beginFault({ process: 'products-1', kind: 'delay', forSeconds: 300, confirm: true });
 await setTimeout(25_000);

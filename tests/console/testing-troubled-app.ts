@@ -73,13 +73,13 @@ export async function troubledApp(changes: Partial<ConsoleOptions> = {}) {
 	);
 	const directory = join(data, 'telemetry');
 	const collector = opened.use(await openCollector({ directory, port: 0 }));
-	const folders = [data];
+	const directories = [data];
 	opened.use(
 		openConsole({
 			collector,
 			directory,
 			isDevelopment: true,
-			dataDirectories: () => folders,
+			dataDirectories: () => directories,
 			warn: console.warn,
 			...changes,
 		}),
@@ -99,21 +99,21 @@ export async function troubledApp(changes: Partial<ConsoleOptions> = {}) {
 		token,
 		api,
 		data,
-		folders,
+		directories,
 		plan: fleet.client(Trips).plan,
 	});
 }
 
 /** Asks until the answer has what is looked for. */
-export async function found<Answer, Found>(
-	ask: () => Promise<Answer>,
-	find: (answer: Answer) => Found | undefined | false,
+export async function found<Result, Found>(
+	ask: () => Promise<Result>,
+	find: (result: Result) => Found | undefined | false,
 ): Promise<Found> {
 	for (const lateMs = performance.now() + LATE_MS; ; await setTimeout(200)) {
-		const answer = await ask();
-		const wanted = find(answer);
+		const result = await ask();
+		const wanted = find(result);
 		if (wanted) return wanted;
 		if (performance.now() > lateMs)
-			throw new Error(`${find} finds nothing in ${JSON.stringify(answer)}`);
+			throw new Error(`${find} finds nothing in ${JSON.stringify(result)}`);
 	}
 }

@@ -103,8 +103,8 @@ for (const [moment, unheard] of Object.entries(deaf)) {
 		assert.ok((await inDoubt()) > 0, 'the events of others did not wait for it');
 
 		await start('never');
-		const answer = await untilAnswered(change);
-		assert.deepEqual(answer, { amount: 5 });
+		const result = await untilResponse(change);
+		assert.deepEqual(result, { amount: 5 });
 		while ((await inDoubt()) > 0) await sleep(50);
 		const { amount: euros } = await fleet.client(Euros).balance();
 		const { amount: dollars } = await fleet.client(Dollars).balance();
@@ -112,7 +112,7 @@ for (const [moment, unheard] of Object.entries(deaf)) {
 	});
 }
 
-async function untilAnswered<T>(call: () => Promise<T>): Promise<T> {
+async function untilResponse<T>(call: () => Promise<T>): Promise<T> {
 	for (;;) {
 		try {
 			return await call();

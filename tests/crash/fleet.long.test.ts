@@ -22,13 +22,13 @@ export default { ...fleet, app: '${shop}/fleet.ts', dataDir: 'data', port: 0, ra
 test('the shop loses no acknowledged order when each of its processes is killed once', {
 	timeout: 600_000,
 }, async (t) => {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'shop-fleet-'));
-	const file = join(folder.path, 'flotilla.config.mjs');
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'shop-fleet-'));
+	const file = join(directory.path, 'flotilla.config.mjs');
 	await writeFile(file, configuration);
 	const line = [process.execPath, ...flotilla, 'up', '--config', file].join(' ');
 	await using up = startInShell(line, root, process.env);
 	const [, url = ''] = await up.says(/OpenAPI +(http:\S+)\/openapi\.json/);
-	const victims = await processIds(join(folder.path, 'data'));
+	const victims = await processIds(join(directory.path, 'data'));
 	assert.ok(victims.length >= 6, `only ${victims.length} processes`);
 	const client = new PersistentClient(url);
 	t.after(() => {

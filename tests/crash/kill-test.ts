@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { freePort } from '../../benchmarks/src/load/ports.ts';
 import { type Order, type OrderPlan, planOrder, scarceStock, skus } from './order-plan.ts';
-import { type Answer, PersistentClient } from './persistent-client.ts';
+import { type Reply, PersistentClient } from './persistent-client.ts';
 import { SeededRandom } from './seeded-random.ts';
 import { ShopProcess } from './shop-process.ts';
 
@@ -229,19 +229,19 @@ class KillTest {
 
 	async #cancel(promised: Promised): Promise<void> {
 		const { plan, customer, id } = promised;
-		const answer: Answer = await this.#client.ask(`/v1/orders/${id}/cancel`, {
+		const result: Reply = await this.#client.ask(`/v1/orders/${id}/cancel`, {
 			method: 'POST',
 			token: customer.token,
 			headers: { 'idempotency-key': `cancel-${plan.key}` },
 		});
-		if (answer.status === 409) {
+		if (result.status === 409) {
 			// The order was rejected, which is a final status.
-			assert.equal(answer.body.code, 'notCancellable', JSON.stringify(answer.body));
+			assert.equal(result.body.code, 'notCancellable', JSON.stringify(result.body));
 			return;
 		}
-		assert.equal(answer.status, 200, JSON.stringify(answer.body));
+		assert.equal(result.status, 200, JSON.stringify(result.body));
 		promised.cancelled = true;
-		learn(promised, answer.body);
+		learn(promised, result.body);
 	}
 
 	/** Checks continuously that no stock is negative. */

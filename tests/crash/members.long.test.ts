@@ -61,8 +61,8 @@ class Load implements AsyncDisposable {
 		const [key, value] = [`${number}`, `${process},`];
 		this.events.push({ process, call: { kind, key, ...(kind === 'append' && { value }) } });
 		try {
-			const answer = await (kind === 'get' ? client.get({ key }) : client.append({ key, value }));
-			this.events.push({ process, return: answer ?? null });
+			const result = await (kind === 'get' ? client.get({ key }) : client.append({ key, value }));
+			this.events.push({ process, return: result ?? null });
 			return true;
 		} catch (error) {
 			if (!isFlotillaError(error)) throw error;

@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import type { Order } from './order-plan.ts';
 
-export interface Answer {
+export interface Reply {
 	readonly status: number;
 	// biome-ignore lint/suspicious/noExplicitAny: whatever the shop says.
 	readonly body: any;
@@ -30,14 +30,14 @@ export class PersistentClient {
 		this.#url = url;
 	}
 
-	async ask(path: string, request: Request = {}): Promise<Answer> {
+	async ask(path: string, request: Request = {}): Promise<Reply> {
 		const deadline = performance.now() + 60_000;
 		for (;;) {
 			this.requests++;
-			const answer = await this.#once(path, request).catch(() => undefined);
-			if (answer !== undefined && answer.status < 500) return answer;
+			const response = await this.#once(path, request).catch(() => undefined);
+			if (response !== undefined && response.status < 500) return response;
 			if (this.stopped || performance.now() > deadline) {
-				throw new Error(`${path} was not answered: ${JSON.stringify(answer)}`);
+				throw new Error(`${path} was not answered: ${JSON.stringify(response)}`);
 			}
 			this.retries++;
 			await wait(30 + Math.random() * 120);
@@ -45,10 +45,10 @@ export class PersistentClient {
 	}
 
 	/** Retries until the response has this status. */
-	async want(status: number, path: string, request: Request = {}): Promise<Answer['body']> {
-		const answer = await this.ask(path, request);
-		if (answer.status === status) return answer.body;
-		throw new Error(`${path} answered ${answer.status}: ${JSON.stringify(answer.body)}`);
+	async want(status: number, path: string, request: Request = {}): Promise<Reply['body']> {
+		const response = await this.ask(path, request);
+		if (response.status === status) return response.body;
+		throw new Error(`${path} answered ${response.status}: ${JSON.stringify(response.body)}`);
 	}
 
 	/** Registers a customer of the shop. @returns Her token. */
@@ -68,7 +68,7 @@ export class PersistentClient {
 		return { ...order, id };
 	}
 
-	async #once(path: string, { method, token, body, headers }: Request): Promise<Answer> {
+	async #once(path: string, { method, token, body, headers }: Request): Promise<Reply> {
 		const response = await fetch(this.#url + path, {
 			method: method ?? (body === undefined ? 'GET' : 'POST'),
 			headers: {

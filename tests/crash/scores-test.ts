@@ -23,12 +23,12 @@ export async function scoresTest(
 	shares: readonly number[],
 	database?: ScoresOptions['database'],
 ): Promise<void> {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'scores-kill-'));
-	const options = { dataDir: join(folder.path, 'data'), rounds: 12, version: 1, database };
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'scores-kill-'));
+	const options = { dataDir: join(directory.path, 'data'), rounds: 12, version: 1, database };
 	for (const share of shares) assert.equal(await scoreUntil(options, share), 'SIGKILL');
 	const last = [scoreUntil({ ...options, version: 2 }, Infinity)];
 	// On a server, the old version runs beside the new one.
-	if (database) last.push(scoreUntil({ ...options, dataDir: join(folder.path, 'old') }, Infinity));
+	if (database) last.push(scoreUntil({ ...options, dataDir: join(directory.path, 'old') }, Infinity));
 	for (const code of await Promise.all(last)) assert.equal(code, 0);
 }
 

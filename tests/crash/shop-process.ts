@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { setTimeout as wait } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
-const program = fileURLToPath(new URL('../../examples/shop/app/src/main.ts', import.meta.url));
+const script = fileURLToPath(new URL('../../examples/shop/app/src/main.ts', import.meta.url));
 const killer = fileURLToPath(new URL('./kill-inside-commit.ts', import.meta.url));
 
 /** The shop in a process of its own. The test uses only its command line and its port. */
@@ -21,7 +21,7 @@ export class ShopProcess {
 				'--conditions=flotilla-src',
 				'--import',
 				killer,
-				program,
+				script,
 				'--port',
 				String(port),
 				'--data',

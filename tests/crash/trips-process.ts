@@ -18,18 +18,18 @@ const fleet = await run(app, {
 
 const { book } = fleet.client(Trips).try;
 const booked: string[] = [];
-let answered = 0;
+let responded = 0;
 await Promise.all(
 	Array.from({ length: trips }, async (_, number) => {
 		const id = `trip-${String(number).padStart(4, '0')}`;
 		const trip = { id, traveller: `traveller-${number % (trips / 5)}`, amount: 300 };
 		for (;;) {
-			const answer = await book(trip, { idempotencyKey: id, timeoutMs: 60_000 }).catch(() => {});
-			if (answer === undefined) continue;
-			if (answer.ok) booked.push(id);
+			const result = await book(trip, { idempotencyKey: id, timeoutMs: 60_000 }).catch(() => {});
+			if (result === undefined) continue;
+			if (result.ok) booked.push(id);
 			break;
 		}
-		process.send?.(++answered);
+		process.send?.(++responded);
 	}),
 );
 const idsOf = (rows: readonly { readonly trip: string }[]) => rows.map(({ trip }) => trip);

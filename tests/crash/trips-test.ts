@@ -30,12 +30,12 @@ const main = fileURLToPath(new URL('./trips-process.ts', import.meta.url));
  * the same trips all the time, and takes over those that the killed one had begun.
  */
 export async function tripsTest(options: Omit<TripsOptions, 'dataDir'>): Promise<void> {
-	const folder = await mkdtemp(join(tmpdir(), 'trips-kill-'));
+	const directory = await mkdtemp(join(tmpdir(), 'trips-kill-'));
 	try {
 		const { trips } = options;
-		const all = { ...options, dataDir: join(folder, 'data') };
+		const all = { ...options, dataDir: join(directory, 'data') };
 		const surviving =
-			options.database && bookUntil({ ...all, dataDir: join(folder, 'surviving') }, Infinity);
+			options.database && bookUntil({ ...all, dataDir: join(directory, 'surviving') }, Infinity);
 		for (const share of [0.01, 0.2, 0.4, 0.6, 0.8]) {
 			const report = await bookUntil(all, Math.ceil(trips * share));
 			assert.equal(report, undefined, 'the process ended before it was killed');
@@ -43,7 +43,7 @@ export async function tripsTest(options: Omit<TripsOptions, 'dataDir'>): Promise
 		agree(await bookUntil(all, Infinity), trips);
 		if (surviving !== undefined) agree(await surviving, trips);
 	} finally {
-		await rm(folder, { recursive: true, force: true });
+		await rm(directory, { recursive: true, force: true });
 	}
 }
 
@@ -59,12 +59,12 @@ function agree(report: TripsReport | undefined, trips: number): void {
 }
 
 /** Runs a process until it has this many answers, then kills it. Returns the report of one that ends by itself. */
-async function bookUntil(options: TripsOptions, answers: number): Promise<TripsReport | undefined> {
+async function bookUntil(options: TripsOptions, results: number): Promise<TripsReport | undefined> {
 	const child = fork(main, [JSON.stringify(options)], { stdio: 'inherit' });
 	let report: TripsReport | undefined;
 	child.on('message', (message: number | TripsReport) => {
 		if (typeof message !== 'number') report = message;
-		else if (message >= answers) child.kill('SIGKILL');
+		else if (message >= results) child.kill('SIGKILL');
 	});
 	const [code] = await once(child, 'exit');
 	assert.ok(code === null || code === 0, `the process ended with ${code}`);

@@ -14,25 +14,25 @@ import { Letters, Members } from '../simulation/members/contracts.ts';
 test('an erasure leaves no byte of a name or its key in the files or the logs of a running app', {
 	timeout: 120_000,
 }, async ({ signal }) => {
-	using folder = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
 	const lines: unknown[] = [];
 	const host = {
 		...nodeHost(),
 		logs: { write: (line: unknown) => void lines.push(line), flush: async () => {} },
 	};
-	await using fleet = await run(club, { dataDir: folder.path, host, logLevel: 'debug' });
+	await using fleet = await run(club, { dataDir: directory.path, host, logLevel: 'debug' });
 	const members = fleet.client(Members);
 	/** Waits for a row. */
 	const found = async (name: string, statement: string): Promise<string> => {
-		using file = new DatabaseSync(join(folder.path, `${name}.sqlite`), { readOnly: true });
+		using file = new DatabaseSync(join(directory.path, `${name}.sqlite`), { readOnly: true });
 		for (; ; await setImmediate(undefined, { signal })) {
 			const [row] = file.prepare(statement).all();
 			if (row !== undefined) return Object.values(row).join();
 		}
 	};
 	const holders = (bytes: string | Buffer) => {
-		const files = readdirSync(folder.path).filter((file) =>
-			readFileSync(join(folder.path, file)).includes(bytes),
+		const files = readdirSync(directory.path).filter((file) =>
+			readFileSync(join(directory.path, file)).includes(bytes),
 		);
 		return [...new Set(files.map((file) => file.split('.')[0]))].sort();
 	};
@@ -72,13 +72,13 @@ test('an erasure leaves no byte of a name or its key in the files or the logs of
 });
 
 test('a subscriber of personal fields must handle their erasure', async () => {
-	using folder = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
 	const careless = service(Letters, { needs: { members: Members }, migrations: [] }, () => ({
 		on: { members: { signed: () => {} } },
 	}));
 	const services = club.services.map((one) => (one.contract === Letters ? careless : one));
 	await assert.rejects(
-		run(app('club', services), { dataDir: folder.path }),
+		run(app('club', services), { dataDir: directory.path }),
 		/must also handle 'forgotten'/,
 	);
 });

@@ -82,14 +82,14 @@ async function publish(dataDir: string, version: number, by: string): Promise<st
 }
 
 test('projections and streams keep their history through a new major version and its rollback', async () => {
-	using folder = mkdtempDisposableSync(join(tmpdir(), 'evolution-'));
-	await publish(folder.path, 9, 'ada');
-	assert.deepEqual(await publish(folder.path, 10, 'bea'), ['ada,bea', 'ada,bea']);
-	assert.deepEqual(await publish(folder.path, 9, 'cyd'), ['ada,bea,cyd', 'ada,bea,cyd']);
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'evolution-'));
+	await publish(directory.path, 9, 'ada');
+	assert.deepEqual(await publish(directory.path, 10, 'bea'), ['ada,bea', 'ada,bea']);
+	assert.deepEqual(await publish(directory.path, 9, 'cyd'), ['ada,bea,cyd', 'ada,bea,cyd']);
 });
 
 test('a private event that joins the contract brings its history, and a retired namesake stays private', async () => {
-	using folder = mkdtempDisposableSync(join(tmpdir(), 'evolution-'));
-	await notePrivately(folder.path);
-	assert.deepEqual(await publish(folder.path, 1, 'bea'), ['ada,bea', 'ada,bea']);
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'evolution-'));
+	await notePrivately(directory.path);
+	assert.deepEqual(await publish(directory.path, 1, 'bea'), ['ada,bea', 'ada,bea']);
 });

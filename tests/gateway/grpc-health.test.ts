@@ -43,7 +43,7 @@ test('checks share one look at the databases a second', async (t) => {
 
 test('a service whose process has ended is not serving, while the others are', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = opened.adopt(await mkdtemp(join(tmpdir(), 'health-')), (path) =>
+	const directory = opened.adopt(await mkdtemp(join(tmpdir(), 'health-')), (path) =>
 		rm(path, { recursive: true }),
 	);
 	const sounding = (name: string) =>
@@ -55,7 +55,7 @@ test('a service whose process has ended is not serving, while the others are', a
 	const start = async (serve: string[], transport: RunOptions['transport']) =>
 		opened.use(
 			await run(band, {
-				dataDir: join(folder, `of-${serve}`),
+				dataDir: join(directory, `of-${serve}`),
 				serve,
 				logLevel: 'error',
 				transport: { token, registry: staticRegistry({}), ...transport },

@@ -140,7 +140,7 @@ const all = {
 	'odd-name': 'odd',
 };
 
-function refused(code: number, details: RegExp) {
+function rejected(code: number, details: RegExp) {
 	return (error: ServiceError): boolean => {
 		assert.equal(error.code, code, error.message);
 		assert.match(error.details, details);
@@ -157,13 +157,13 @@ test('values of every kind travel through a foreign client and back', async () =
 test('a forgotten field is refused, never taken for 0 or false', async () => {
 	for (const name of ['text', 'flag', 'small', 'large', 'real', 'color', 'part', 'either']) {
 		const { [name as 'text']: _, ...rest } = all;
-		await assert.rejects(client.call(`${SERVICE}/Echo`, rest), refused(3, new RegExp(name)));
+		await assert.rejects(client.call(`${SERVICE}/Echo`, rest), rejected(3, new RegExp(name)));
 	}
 });
 
 test('an unknown field is refused, also where a message takes any value', async () => {
 	const typo = { ...all, either: { a: null, b: 1 } };
-	await assert.rejects(client.call(`${SERVICE}/Echo`, typo), refused(3, /either\/b/));
+	await assert.rejects(client.call(`${SERVICE}/Echo`, typo), rejected(3, /either\/b/));
 });
 
 test('a streaming result arrives message by message', async () => {
@@ -176,7 +176,7 @@ test('a streaming result arrives message by message', async () => {
 test('credentials, and their lack, are those of every protocol', async () => {
 	const authorization = 'Bearer the-token-of-ada-0123456789';
 	assert.deepEqual(await client.call(`${SERVICE}/Who`, {}, { authorization }), { subject: 'ada' });
-	await assert.rejects(client.call(`${SERVICE}/Who`, {}), refused(16, /credentials/));
+	await assert.rejects(client.call(`${SERVICE}/Who`, {}), rejected(16, /credentials/));
 });
 
 test('a declared error has its status, its code and its data', async () => {
@@ -197,7 +197,7 @@ test('a command runs once for each idempotency key', async () => {
 	const first = await client.call(`${SERVICE}/Add`, { by: 2 }, headers);
 	assert.deepEqual(await client.call(`${SERVICE}/Add`, { by: 2 }, headers), first);
 	assert.equal(sum, 2);
-	await assert.rejects(client.call(`${SERVICE}/Add`, { by: 3 }, headers), refused(3, /key/));
+	await assert.rejects(client.call(`${SERVICE}/Add`, { by: 3 }, headers), rejected(3, /key/));
 });
 
 test('the deadline of a client ends the call', async () => {
@@ -257,7 +257,7 @@ test('messages have up to 4 MiB, also many at once', async () => {
 	await Promise.all(Array.from({ length: 5 }, keep));
 	await assert.rejects(
 		client.call(`${SERVICE}/Keep`, { text: `${text}x` }),
-		refused(8, /more than/),
+		rejected(8, /more than/),
 	);
 });
 
@@ -267,7 +267,7 @@ test('a map may have as many entries as an object of JSON', async () => {
 			any: Object.fromEntries(Array.from({ length }, (_, key) => [key, 0])),
 		});
 	await keep(9_999);
-	await assert.rejects(keep(10_000), refused(3, /too many/));
+	await assert.rejects(keep(10_000), rejected(3, /too many/));
 });
 
 test('an error fits the 8 KiB of metadata that clients take', async () => {
@@ -337,8 +337,8 @@ test('health tells of each service, and of a gateway that closes', async () => {
 			const same = (bytes: Buffer): Buffer => bytes;
 			const asked = Buffer.from([10, service.length, ...Buffer.from(service)]);
 			const path = '/grpc.health.v1.Health/Check';
-			health.makeUnaryRequest(path, same, same, asked, (error, answer) =>
-				error ? reject(error) : resolve(answer),
+			health.makeUnaryRequest(path, same, same, asked, (error, response) =>
+				error ? reject(error) : resolve(response),
 			);
 		});
 	assert.deepEqual(await ask(''), Buffer.from([8, 1]));
@@ -382,7 +382,7 @@ test('a forgotten field is refused by every operation of the shop', async () => 
 			if (needed.length === 0) continue;
 			const authorization = 'Bearer the-token-for-all-0123456789';
 			const call = caller.call(`${service}/${capitalized(operation.name)}`, {}, { authorization });
-			const missing = refusedFields(
+			const missing = rejectedFields(
 				await call.then(
 					() => assert.fail(operation.address),
 					(error) => error,
@@ -403,7 +403,7 @@ test('a forgotten field is refused by every operation of the shop', async () => 
 });
 
 /** The fields that an error names. */
-function refusedFields(error: ServiceError): string[] {
+function rejectedFields(error: ServiceError): string[] {
 	assert.equal(error.code, 3);
 	return fieldsOf(detailsOf(error).get('google.rpc.BadRequest') as Buffer, 1).map((violation) =>
 		String(fieldsOf(violation, 1)),

@@ -33,18 +33,18 @@ test('clients of gRPC in JavaScript, Python and Go call the shop on the TLS port
 	skip,
 }, async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = opened.adopt(await mkdtemp(join(tmpdir(), 'one-port-')), (path) =>
+	const directory = opened.adopt(await mkdtemp(join(tmpdir(), 'one-port-')), (path) =>
 		rm(path, { recursive: true }),
 	);
 	const servers = testAuthority();
 	const { authority } = servers;
 	const { certificate, privateKey } = servers.issue('DNS:localhost');
-	const [tls, trusted] = [join(folder, 'shop.pem'), join(folder, 'authority.pem')];
+	const [tls, trusted] = [join(directory, 'shop.pem'), join(directory, 'authority.pem')];
 	await writeFile(tls, `${certificate}\n${privateKey}`);
 	await writeFile(trusted, authority);
 	const settings = {
 		port: 0,
-		dataDir: join(folder, 'data'),
+		dataDir: join(directory, 'data'),
 		tls: { certificate: tls, privateKey: tls },
 		logLevel: 'error',
 	} as const;

@@ -56,7 +56,7 @@ test('clients of real processes get each level on both sides of a partition', {
 }, async (t) => {
 	await using opened = new AsyncDisposableStack();
 	const [a, , c] = await startMembers(opened);
-	const [causal, refused] = [{ consistency: 'causal' } as const, { code: 'FLOTILLA_UNAVAILABLE' }];
+	const [causal, rejected] = [{ consistency: 'causal' } as const, { code: 'FLOTILLA_UNAVAILABLE' }];
 	const kept = new Map<string, string>();
 	const storage = { getItem: (key: string) => kept.get(key) ?? null, setItem: kept.set.bind(kept) };
 	const stays = causalSession();
@@ -66,9 +66,9 @@ test('clients of real processes get each level on both sides of a partition', {
 	await c.network('cut');
 	await a.votes(causalSession({ storage })).vote(undefined, { timeoutMs: 60_000 });
 	const reloaded = causalSession({ storage });
-	await assert.rejects(c.votes(stays, 1).count(), refused);
-	await assert.rejects(c.votes(reloaded, 1).count(undefined, causal), refused);
-	await assert.rejects(c.votes(fetch, 1).count(undefined, causal), refused);
+	await assert.rejects(c.votes(stays, 1).count(), rejected);
+	await assert.rejects(c.votes(reloaded, 1).count(undefined, causal), rejected);
+	await assert.rejects(c.votes(fetch, 1).count(undefined, causal), rejected);
 	assert.deepEqual(await c.votes(stays).count(undefined, causal), { count: 1 });
 	assert.deepEqual(await c.votes(reloaded).count(undefined, { consistency: 'eventual' }), {
 		count: 1,

@@ -23,7 +23,7 @@ const as = (token: string, more: Texts = {}) => ({
 	headers: { authorization: `Bearer ${token}`, ...more },
 });
 const ada = (more?: Texts) => as('user-token-ada', more);
-const refusal = (code: string) => ({ code, effect: 'none', tellsWait: false });
+const rejection = (code: string) => ({ code, effect: 'none', hasRetryDelay: false });
 
 function operationOf({ fleet }: TestGateway, name: string): Operation {
 	return fleet.contracts.flatMap(({ operations }) => operations.get(name) ?? [])[0] as Operation;
@@ -34,20 +34,20 @@ type Call = (name: string, input: Texts, options?: CallOptions) => Promise<Resul
 const behaviours: Readonly<Record<string, (call: Call, api: TestGateway) => Promise<void>>> = {
 	async 'credentials name the principal, and wrong ones never count as none'(call) {
 		assert.equal((await call('member', {}, ada())).value?.subject, 'ada');
-		assert.deepEqual(await call('member', {}), refusal('FLOTILLA_UNAUTHENTICATED'));
+		assert.deepEqual(await call('member', {}), rejection('FLOTILLA_UNAUTHENTICATED'));
 		assert.deepEqual(
 			await call('member', {}, as('guest-token-bob')),
-			refusal('FLOTILLA_FORBIDDEN'),
+			rejection('FLOTILLA_FORBIDDEN'),
 		);
 		assert.deepEqual(
 			await call('find', { id: 'a' }, as('forged')),
-			refusal('FLOTILLA_UNAUTHENTICATED'),
+			rejection('FLOTILLA_UNAUTHENTICATED'),
 		);
 	},
 
 	async 'an error has its code and its effect'(call) {
-		assert.deepEqual(await call('find', { id: 'missing' }), refusal('notFound'));
-		assert.deepEqual(await call('find', { id: 'x'.repeat(21) }), refusal('FLOTILLA_INPUT_INVALID'));
+		assert.deepEqual(await call('find', { id: 'missing' }), rejection('notFound'));
+		assert.deepEqual(await call('find', { id: 'x'.repeat(21) }), rejection('FLOTILLA_INPUT_INVALID'));
 		assert.equal((await call('broken', {})).code, 'FLOTILLA_HANDLER_FAILED');
 	},
 
@@ -59,7 +59,7 @@ const behaviours: Readonly<Record<string, (call: Call, api: TestGateway) => Prom
 	async 'guesses of a password are limited'(call, { handlers }) {
 		const guess = () => call('enter', { name: 'ada', secret: 'guess' });
 		const codes = (await Promise.all([guess(), guess(), guess()])).map(({ code }) => code);
-		assert.ok(codes.includes('refused') && codes.includes('FLOTILLA_RATE_LIMITED'), `${codes}`);
+		assert.ok(codes.includes('rejected') && codes.includes('FLOTILLA_RATE_LIMITED'), `${codes}`);
 		assert.equal(handlers.ran.filter((name) => name === 'enter').length, 1);
 	},
 
@@ -69,7 +69,7 @@ const behaviours: Readonly<Record<string, (call: Call, api: TestGateway) => Prom
 		assert.equal(first.value?.status, 'pending');
 		assert.deepEqual(await call('start', { id: 'once' }, options), first);
 		assert.match((await call('start', { id: 'other' }, options)).code ?? '', /KEY_REUSED/);
-		assert.deepEqual(await call('start', { id: 'once' }, ada()), refusal('taken'));
+		assert.deepEqual(await call('start', { id: 'once' }, ada()), rejection('taken'));
 	},
 
 	async 'a client may wait for the outcome of a command'(call, api) {
@@ -107,8 +107,8 @@ const behaviours: Readonly<Record<string, (call: Call, api: TestGateway) => Prom
 		const many = (options?: CallOptions) =>
 			Promise.all(Array.from({ length: 16 }, () => call('member', {}, options)));
 		await many();
-		const refused = (await many(ada())).find(({ code }) => code !== undefined);
-		assert.deepEqual(refused, { ...refusal('FLOTILLA_RATE_LIMITED'), tellsWait: true });
+		const rejected = (await many(ada())).find(({ code }) => code !== undefined);
+		assert.deepEqual(rejected, { ...rejection('FLOTILLA_RATE_LIMITED'), hasRetryDelay: true });
 		assert.equal(handlers.ran.filter((name) => name === 'member').length, 10);
 	},
 };

@@ -161,8 +161,8 @@ function rateStoreSuite(engine: Engine): void {
 		]);
 		assert.equal(await served(both, 64), 40);
 		assert.equal(await served(both, 8), 0);
-		const refused = await fetch(`${both.gateways[0]?.url}/v1/ring`);
-		assert.match(refused.headers.get('ratelimit') ?? '', /^"address";a=0;w=(?:90|[78]\d)$/);
+		const rejected = await fetch(`${both.gateways[0]?.url}/v1/ring`);
+		assert.match(rejected.headers.get('ratelimit') ?? '', /^"address";a=0;w=(?:90|[78]\d)$/);
 		assert.deepEqual(both.warnings, []);
 	});
 

@@ -51,8 +51,8 @@ export class ReflectingClient implements Disposable {
 	): Promise<JsonValue> {
 		const { path, encode, decode } = this.#method(name);
 		return new Promise((resolve, reject) => {
-			const settle = (error: ServiceError | null, answer?: JsonValue): void =>
-				error ? reject(error) : resolve(answer as JsonValue);
+			const settle = (error: ServiceError | null, response?: JsonValue): void =>
+				error ? reject(error) : resolve(response as JsonValue);
 			const sent = metadataOf(headers);
 			const call = this.#client.makeUnaryRequest(
 				path,
@@ -119,9 +119,9 @@ async function reflected(client: Client, symbol: string) {
 	const call = client.makeBidiStreamRequest(path, same, same);
 	const asked = new BinaryWriter().tag(4, WireType.LengthDelimited).string(symbol).finish();
 	call.write(Buffer.from(asked));
-	const [answer] = (await once(call, 'data')) as [Buffer];
+	const [response] = (await once(call, 'data')) as [Buffer];
 	call.end();
-	const [file] = fieldsOf(answer, 4).flatMap((files) => fieldsOf(files, 1));
+	const [file] = fieldsOf(response, 4).flatMap((files) => fieldsOf(files, 1));
 	if (file === undefined) throw new Error(`reflection does not know ${symbol}`);
 	return fromBinary(FileDescriptorProtoSchema, file);
 }

@@ -26,7 +26,7 @@ export interface Result {
 	readonly code?: string;
 	readonly effect?: string;
 	/** Whether the error says how long to wait. */
-	readonly tellsWait?: boolean;
+	readonly hasRetryDelay?: boolean;
 }
 
 export interface ProtocolClient extends Disposable {
@@ -39,7 +39,7 @@ interface Transport extends Disposable {
 		path: string,
 		body: string | undefined,
 		options: CallOptions,
-	): Promise<{ isOk: boolean; tellsWait: boolean; text: string }>;
+	): Promise<{ isOk: boolean; hasRetryDelay: boolean; text: string }>;
 }
 
 const json = { 'content-type': 'application/json' };
@@ -56,7 +56,7 @@ function http1(url: string, pool?: Agent.Options): Transport {
 			});
 			return {
 				isOk: response.statusCode < 300,
-				tellsWait: 'retry-after' in response.headers,
+				hasRetryDelay: 'retry-after' in response.headers,
 				text: await response.body.text(),
 			};
 		},
@@ -81,7 +81,7 @@ function http2(url: string): Transport {
 			if (head === undefined) return this.send(path, body, options);
 			return {
 				isOk: head[':status'] < 300,
-				tellsWait: 'retry-after' in head,
+				hasRetryDelay: 'retry-after' in head,
 				text: await text(stream),
 			};
 		},
@@ -95,11 +95,11 @@ function rest(transport: Transport): ProtocolClient {
 		async call({ http, kind }, input, options) {
 			const path = http?.path.replace(/\{(\w+)\}/, (_, name) => input[name] ?? '') ?? '';
 			const query = http?.pathFields.length === 0 ? new URLSearchParams(input) : '';
-			const { isOk, tellsWait, text } = await (kind === 'query'
+			const { isOk, hasRetryDelay, text } = await (kind === 'query'
 				? transport.send(`${path}?${query}`, undefined, options)
 				: transport.send(path, JSON.stringify(input), options));
 			const value = JSON.parse(text);
-			return isOk ? { value } : { code: value.code, effect: value.effect, tellsWait };
+			return isOk ? { value } : { code: value.code, effect: value.effect, hasRetryDelay };
 		},
 	};
 }
@@ -118,7 +118,7 @@ function graphql(transport: Transport): ProtocolClient {
 			const { data, errors } = JSON.parse(text);
 			if (errors === undefined) return data;
 			const { code, effect, retryAfterMs } = errors[0].extensions;
-			return { code, effect, tellsWait: retryAfterMs > 0 };
+			return { code, effect, hasRetryDelay: retryAfterMs > 0 };
 		},
 	};
 }
@@ -131,7 +131,7 @@ function connectJson(transport: Transport): ProtocolClient {
 	return {
 		...transport,
 		async call(operation, input, options) {
-			const { isOk, tellsWait, text } = await transport.send(
+			const { isOk, hasRetryDelay, text } = await transport.send(
 				`/${methodOf(operation)}`,
 				JSON.stringify(input),
 				options,
@@ -139,7 +139,7 @@ function connectJson(transport: Transport): ProtocolClient {
 			const value = JSON.parse(text);
 			return isOk
 				? { value }
-				: { ...errorInfoOf(Buffer.from(value.details[0].value, 'base64')), tellsWait };
+				: { ...errorInfoOf(Buffer.from(value.details[0].value, 'base64')), hasRetryDelay };
 		},
 	};
 }
@@ -155,7 +155,7 @@ async function grpc(url: string): Promise<ProtocolClient> {
 					if (info === undefined) throw error;
 					return {
 						...errorInfoOf(info),
-						tellsWait: error.metadata.get('grpc-retry-pushback-ms').length > 0,
+						hasRetryDelay: error.metadata.get('grpc-retry-pushback-ms').length > 0,
 					};
 				},
 			),

@@ -59,10 +59,10 @@ async function openGateway(
 	auth?: (authority: string) => GatewayOptions['auth'],
 ): Promise<TestGateway> {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'tls-'));
-	opened.defer(() => rm(folder, { recursive: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'tls-'));
+	opened.defer(() => rm(directory, { recursive: true }));
 	const [certificate, privateKey, authority] = ['gateway.pem', 'gateway.key', 'clients.pem'].map(
-		(name) => join(folder, name),
+		(name) => join(directory, name),
 	) as [string, string, string];
 	const log = new EventEmitter();
 	const renew = async (next: TestCertificate): Promise<void> => {
@@ -73,7 +73,7 @@ async function openGateway(
 	await writeFile(authority, clients.authority);
 	const fleet = opened.use(
 		await run(app('doors', [door]), {
-			dataDir: join(folder, 'data'),
+			dataDir: join(directory, 'data'),
 			host: {
 				...nodeHost(),
 				logs: { write: ({ message }) => void log.emit(message), flush: async () => {} },
@@ -96,7 +96,7 @@ async function openGateway(
 	return { gateway: server, renew, logged, [Symbol.asyncDispose]: () => close.disposeAsync() };
 }
 
-interface Answer {
+interface Reply {
 	readonly status: number | undefined;
 	readonly body: { readonly subject?: string; readonly detail?: string };
 }
@@ -105,7 +105,7 @@ async function ask(
 	{ gateway: server }: TestGateway,
 	path: string,
 	{ headers = {}, client }: { headers?: Record<string, string>; client?: TestCertificate } = {},
-): Promise<Answer> {
+): Promise<Reply> {
 	const sent = request(`${server.url.replace('127.0.0.1', 'localhost')}${path}`, {
 		headers,
 		agent: false,
@@ -162,9 +162,9 @@ test('a certificate of a known client is a credential, and no other is', async (
 		testAuthority().issue('URI:spiffe://shop/warehouse'),
 	]) {
 		for (const path of ['/v1/enter', '/v1/knock']) {
-			const refused = await ask(door, path, { client });
-			assert.equal(refused.status, 401);
-			assert.match(refused.body.detail ?? '', /certificate of the client is not accepted/);
+			const rejected = await ask(door, path, { client });
+			assert.equal(rejected.status, 401);
+			assert.match(rejected.body.detail ?? '', /certificate of the client is not accepted/);
 		}
 	}
 	const two = await ask(door, '/v1/knock', { client: warehouse, headers });
@@ -239,9 +239,9 @@ test('client certificates need TLS, and TLS needs its files', async () => {
 	const dataDir = await mkdtemp(join(tmpdir(), 'tls-'));
 	opened.defer(() => rm(dataDir, { recursive: true }));
 	const fleet = opened.use(await run(app('doors', [door]), { dataDir, logLevel: 'error' }));
-	const refused = { code: 'FLOTILLA_CONFIGURATION' };
+	const rejected = { code: 'FLOTILLA_CONFIGURATION' };
 	const auth = clientCertificates({ authority: 'clients.pem', scopes: {} });
-	await assert.rejects(gateway(fleet, { port: 0, auth }), refused);
+	await assert.rejects(gateway(fleet, { port: 0, auth }), rejected);
 	const tls = { certificate: join(dataDir, 'none.pem'), privateKey: join(dataDir, 'none.key') };
-	await assert.rejects(gateway(fleet, { port: 0, tls }), refused);
+	await assert.rejects(gateway(fleet, { port: 0, tls }), rejected);
 });

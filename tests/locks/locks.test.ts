@@ -11,7 +11,7 @@ import { nodeHost } from 'flotilla/engine';
 import { type HeldLock, locks, SqlLocks } from 'flotilla/locks';
 import { run } from 'flotilla/run';
 import { startInstance } from './testing-instance.ts';
-import { insist } from './testing-servers.ts';
+import { retry } from './testing-servers.ts';
 
 /** As docs/reference/limits.md states them. */
 const lockLimits = { waiters: 1_000, locksPerInstance: 10_000, locksPerCall: 100 };
@@ -62,7 +62,7 @@ test('invalid names and options are refused, and those at the bounds are not', a
 			{ code: 'FLOTILLA_CALL_IN_TX' },
 		);
 		await using _long = await lock('x'.repeat(255), patient);
-		await using _short = await insist(() => lock('a', { ttlMs: 1_000, waitMs: 0 }));
+		await using _short = await retry(() => lock('a', { ttlMs: 1_000, waitMs: 0 }));
 	});
 });
 
@@ -121,7 +121,7 @@ test('a call that asks for its own lock is in a deadlock', async () => {
 
 test('a lock that its handler forgot expires', async () => {
 	await using instance = await startInstance();
-	const forgotten = await instance.act(({ lock }) => insist(() => lock('a', { ttlMs: 1_000 })));
+	const forgotten = await instance.act(({ lock }) => retry(() => lock('a', { ttlMs: 1_000 })));
 	await instance.act(({ lock }) => lock('a', patient));
 	assert.equal(forgotten.signal.reason.code, 'FLOTILLA_LOCK_LOST');
 });
@@ -147,14 +147,14 @@ test('a lock has 1,000 waiters, which operators see, and which leave with their 
 			callers.signal,
 		),
 	);
-	await insist(() => hasWaiters(lockLimits.waiters));
+	await retry(() => hasWaiters(lockLimits.waiters));
 	await assert.rejects(
 		instance.act(({ lock }) => lock('a/b', patient)),
 		overloaded,
 	);
 	callers.abort();
 	await Promise.all(waits);
-	await insist(() => hasWaiters(0));
+	await retry(() => hasWaiters(0));
 });
 
 test('a call has 100 locks, and an instance 10,000', async () => {
@@ -179,7 +179,7 @@ test('a call has 100 locks, and an instance 10,000', async () => {
 test('a leader that fails stands again, and the process waits for the end of the last one', async () => {
 	const tokens: number[] = [];
 	const led = Promise.withResolvers<void>();
-	let refusal: unknown;
+	let rejection: unknown;
 	await using instance = await startInstance(
 		{},
 		{
@@ -189,7 +189,7 @@ test('a leader that fails stands again, and the process waits for the end of the
 					await tx((t) => t.run`insert into notes (note) values ('led')`);
 					led.resolve();
 					await once(signal, 'abort');
-					refusal = await tx(() => 'written').catch((error) => error.code);
+					rejection = await tx(() => 'written').catch((error) => error.code);
 				},
 			},
 		},
@@ -197,7 +197,7 @@ test('a leader that fails stands again, and the process waits for the end of the
 	await led.promise;
 	assert.deepEqual(await instance.notes(), ['led']);
 	await instance.fleet.close();
-	assert.equal(refusal, 'FLOTILLA_CANCELLED');
+	assert.equal(rejection, 'FLOTILLA_CANCELLED');
 	assert.ok(Number(tokens[1]) > Number(tokens[0]));
 });
 

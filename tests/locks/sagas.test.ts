@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { app, contract, type Environment, service } from 'flotilla';
 import { locks } from 'flotilla/locks';
 import { run } from 'flotilla/run';
-import { insist } from './testing-servers.ts';
+import { retry } from './testing-servers.ts';
 
 const Trips = contract('trips', { version: 1, commands: { book: {} } });
 
@@ -16,8 +16,8 @@ async function book(
 	const trips = service(Trips, { migrations: [], uses: [locks] }, (tools) => ({
 		commands: { book: () => handler(tools) },
 	}));
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-locks-'));
-	await using fleet = await run(app('trips', [trips]), { dataDir: folder.path, logLevel: 'error' });
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-locks-'));
+	await using fleet = await run(app('trips', [trips]), { dataDir: directory.path, logLevel: 'error' });
 	await fleet.client(Trips).book(undefined, { timeoutMs: 30_000 });
 }
 
@@ -42,7 +42,7 @@ test('a saga takes no lock between its steps', async () => {
 test('a lock that a step forgot expires', () =>
 	book(({ lock, saga }) =>
 		saga(async (s) => {
-			await s.step('forget', async () => void (await insist(() => lock('seat', { ttlMs: 1_000 }))));
+			await s.step('forget', async () => void (await retry(() => lock('seat', { ttlMs: 1_000 }))));
 			await s.step('take', async () => (await lock('seat')).release());
 		}),
 	));

@@ -15,7 +15,7 @@ import { freePort } from '../../benchmarks/src/load/ports.ts';
 import { freeAddresses } from '../../packages/flotilla/src/features/consensus/testing-group.ts';
 import { testAuthority } from '../../packages/flotilla/src/node/testing-certificates.ts';
 import { optionsOf, type Site, serversOf, startInstance } from './testing-instance.ts';
-import { engines, etcdCommand, insist, LockServer, linkTo } from './testing-servers.ts';
+import { engines, etcdCommand, retry, LockServer, linkTo } from './testing-servers.ts';
 
 const postgresUrl = process.env.FLOTILLA_POSTGRES_URL;
 const missing = 'needs its server and PostgreSQL: npm run test:all';
@@ -42,8 +42,8 @@ function siteOf(engine: string, port: number): Site {
 }
 
 async function stoppedHolder(site: Site | ReplicatedOptions, ofHolder = site): Promise<void> {
-	const program = fileURLToPath(import.meta.resolve('./late-holder.ts'));
-	const args = ['--conditions=flotilla-src', program, JSON.stringify(ofHolder)];
+	const script = fileURLToPath(import.meta.resolve('./late-holder.ts'));
+	const args = ['--conditions=flotilla-src', script, JSON.stringify(ofHolder)];
 	const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
 	using _killed = { [Symbol.dispose]: () => child.kill('SIGKILL') };
 	const exited = once(child, 'exit');
@@ -51,13 +51,13 @@ async function stoppedHolder(site: Site | ReplicatedOptions, ofHolder = site): P
 	await using instance = await startInstance(optionsOf(site));
 	const lateToken = Number((await lines.next()).value);
 	await instance.act(async ({ lock }) => {
-		await using held = await insist(() => lock('stopped', patient));
+		await using held = await retry(() => lock('stopped', patient));
 		assert.ok(held.token > lateToken);
 		// The successor has written nothing yet, so a fence that only remembered the highest token would be open.
 		child.kill('SIGCONT');
 		assert.equal((await lines.next()).value, 'effect none, aborted true');
 		assert.deepEqual(await exited, [0, null]);
-		await insist(() => instance.write('successor', held));
+		await retry(() => instance.write('successor', held));
 	});
 	assert.deepEqual(await instance.notes(), ['late, not fenced', 'successor']);
 }
@@ -67,7 +67,7 @@ async function partition(site: Site): Promise<void> {
 	await using near = await startInstance(optionsOf(site));
 	await using far = await startInstance(optionsOf({ ...site, port: link.port }));
 	await far.act(async ({ lock }) => {
-		await using late = await insist(() => lock('cut', { ttlMs: 3_000 }));
+		await using late = await retry(() => lock('cut', { ttlMs: 3_000 }));
 		link.cut(true);
 		await assert.rejects(lock('other', { waitMs: 1_000 }), {
 			code: 'FLOTILLA_UNAVAILABLE',
@@ -78,8 +78,8 @@ async function partition(site: Site): Promise<void> {
 			assert.equal(late.signal.reason?.code, 'FLOTILLA_LOCK_LOST');
 		});
 		link.cut(false);
-		await insist(() => assert.rejects(far.write('late', late), { code: 'FLOTILLA_LOCK_LOST' }));
-		await using _again = await insist(() => lock('other', patient));
+		await retry(() => assert.rejects(far.write('late', late), { code: 'FLOTILLA_LOCK_LOST' }));
+		await using _again = await retry(() => lock('other', patient));
 	});
 	assert.deepEqual(await near.notes(), []);
 }
@@ -107,7 +107,7 @@ async function slowCommit(site: Site): Promise<void> {
 	const caller = new AbortController();
 	const fenced = Promise.withResolvers<void>();
 	const slow = instance.act(async ({ lock, tx }) => {
-		await using held = await insist(() => lock('slow', { ttlMs: 2_000 }));
+		await using held = await retry(() => lock('slow', { ttlMs: 2_000 }));
 		return tx(async (t) => {
 			await t.fence(held);
 			fenced.resolve();
@@ -235,7 +235,7 @@ for (const [name, { isInstalled, keepsLocks, command, store }] of Object.entries
 				startInstance({ lockStore: store(port) }, { hasDatabase: false, elect: { heir() {} } });
 			await using _leader = await start();
 			await using candidate = await start();
-			await insist(async () => assert.equal(await count(), 2));
+			await retry(async () => assert.equal(await count(), 2));
 			await candidate.fleet.close();
 			assert.equal(await count(), 1);
 		});
@@ -248,13 +248,13 @@ for (const [name, { isInstalled, keepsLocks, command, store }] of Object.entries
 				await instance.act(async (tools) => {
 					if (keepsLocks) {
 						const busy = { code: 'FLOTILLA_LOCK_BUSY' };
-						await insist(() =>
+						await retry(() =>
 							assert.rejects(tools.lock('killed', { ...patient, waitMs: 0 }), busy),
 						);
 						await instance.write('old', old);
 						await old.release();
 					}
-					await using next = await insist(() => tools.lock('killed', patient));
+					await using next = await retry(() => tools.lock('killed', patient));
 					assert.ok(next.token > old.token);
 					if (!keepsLocks)
 						await assert.rejects(instance.write('old', old), { code: 'FLOTILLA_LOCK_LOST' });

@@ -70,11 +70,11 @@ export class LockServer implements AsyncDisposable {
 	#process: ChildProcess | undefined;
 
 	/** Kills the server if it runs, starts it on the same data, and waits for its first answer. */
-	async start([program = '', ...args]: readonly string[], store: LockStore): Promise<void> {
+	async start([executable = '', ...args]: readonly string[], store: LockStore): Promise<void> {
 		await this.#kill();
-		this.#process = spawn(program, args, { cwd: this.directory, stdio: 'ignore' });
+		this.#process = spawn(executable, args, { cwd: this.directory, stdio: 'ignore' });
 		const queues = store.openLocks('probe');
-		await insist(() => queues.list()).finally(() => queues.close());
+		await retry(() => queues.list()).finally(() => queues.close());
 	}
 
 	async [Symbol.asyncDispose](): Promise<void> {
@@ -116,7 +116,7 @@ export async function linkTo(port: number) {
 }
 
 /** Repeats work until it succeeds, for up to a minute. */
-export async function insist<T>(work: () => Promise<T>): Promise<T> {
+export async function retry<T>(work: () => Promise<T>): Promise<T> {
 	for (const late = AbortSignal.timeout(60_000); ; await sleep(200)) {
 		try {
 			return await work();

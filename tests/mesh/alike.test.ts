@@ -119,10 +119,10 @@ test('the transport and the gRPC server decide as `decide` does', async () => {
 						(error) => resolve(error?.code),
 					);
 				});
-				const isRefused = decide(given, from, 'products', operation) === 'denied';
+				const isRejected = decide(given, from, 'products', operation) === 'denied';
 				assert.deepEqual(
 					[overTransport, overGrpc],
-					isRefused ? ['FLOTILLA_FORBIDDEN', status.PERMISSION_DENIED] : [undefined, undefined],
+					isRejected ? ['FLOTILLA_FORBIDDEN', status.PERMISSION_DENIED] : [undefined, undefined],
 				);
 			}
 		}),

@@ -99,12 +99,12 @@ test('calls follow the split, whatever the number of instances', async () => {
 	const products = (await mesh.run('gateway')).client(Products);
 	await until(async () => /stable/.test(await outcome(products.where())));
 	await until(async () => /next/.test(await outcome(products.where())));
-	const answers: string[] = [];
-	while (answers.length < 2_000)
-		answers.push(
+	const responses: string[] = [];
+	while (responses.length < 2_000)
+		responses.push(
 			...(await Promise.all(Array.from({ length: 20 }, () => outcome(products.where())))),
 		);
-	assert.ok(Math.abs(answers.filter((one) => one.includes('stable')).length - 1_900) <= 60);
+	assert.ok(Math.abs(responses.filter((one) => one.includes('stable')).length - 1_900) <= 60);
 });
 
 test('without the control plane a process starts from its disk, and no new one joins', async () => {
@@ -171,7 +171,7 @@ test('an expired certificate opens no connection, from its process or to it', as
 test('a proxy speaks mutual TLS for a plain program, in both directions', async () => {
 	await using mesh = await TestMesh.open();
 	await mesh.run('products');
-	const program = mesh.use(
+	const script = mesh.use(
 		createServer(async (request, response) => {
 			const { url, headers } = request;
 			response.end(
@@ -179,7 +179,7 @@ test('a proxy speaks mutual TLS for a plain program, in both directions', async 
 			);
 		}),
 	);
-	await once(program.listen(loopback), 'listening');
+	await once(script.listen(loopback), 'listening');
 	const proxy = async (service: string, to?: typeof loopback) =>
 		mesh.use(
 			await meshProxy(service, {
@@ -189,7 +189,7 @@ test('a proxy speaks mutual TLS for a plain program, in both directions', async 
 				localPort: 0,
 			}),
 		).localUrl;
-	const erp = await proxy('erp', { ...loopback, port: (program.address() as AddressInfo).port });
+	const erp = await proxy('erp', { ...loopback, port: (script.address() as AddressInfo).port });
 	const [gateway, orders] = [await proxy('gateway'), await proxy('orders')];
 	const post = async (url: string, headers = {}): Promise<string> => {
 		const response = await fetch(url, {
@@ -239,10 +239,10 @@ async function proxyIn(mesh: TestMesh, service: string, port?: number): Promise<
 	return mesh.use(await meshProxy(service, options)).localUrl;
 }
 
-async function programIn(mesh: TestMesh, listener: RequestListener): Promise<number> {
-	const program = mesh.use(createServer(listener));
-	await once(program.listen(loopback), 'listening');
-	return (program.address() as AddressInfo).port;
+async function processIn(mesh: TestMesh, listener: RequestListener): Promise<number> {
+	const script = mesh.use(createServer(listener));
+	await once(script.listen(loopback), 'listening');
+	return (script.address() as AddressInfo).port;
 }
 
 test('only the gateway and a caller that vouches can name a user or a tenant to a program', async () => {
@@ -252,7 +252,7 @@ test('only the gateway and a caller that vouches can name a user or a tenant to 
 		{ from: 'payments', to: 'erp', vouches: true },
 	] as const;
 	await mesh.change({ allow: [...policy.allow, ...rules] });
-	const port = await programIn(mesh, ({ headers }, response) => {
+	const port = await processIn(mesh, ({ headers }, response) => {
 		response.end(
 			Object.keys(headers)
 				.filter((name) => name.startsWith('x'))
@@ -275,7 +275,7 @@ test('only the gateway and a caller that vouches can name a user or a tenant to 
 test('a proxy passes over instances whose proxy or program is down, and repeats nothing that arrived', async () => {
 	await using mesh = await TestMesh.open();
 	let calls = 0;
-	const port = await programIn(mesh, async (request, response) => {
+	const port = await processIn(mesh, async (request, response) => {
 		calls++;
 		const body = await text(request);
 		// A program cannot pass for a proxy that has sent nothing.
@@ -301,7 +301,7 @@ test('a proxy rejects requests that two servers may read differently, and reuses
 	await using mesh = await TestMesh.open();
 	const seen: string[] = [];
 	const sockets = new Set<unknown>();
-	const port = await programIn(mesh, async (request, response) => {
+	const port = await processIn(mesh, async (request, response) => {
 		sockets.add(request.socket);
 		seen.push(`${request.method} ${await text(request)}`);
 		response.end();
@@ -327,15 +327,15 @@ test('a proxy rejects requests that two servers may read differently, and reuses
 
 test('a streamed body reaches an app whole, or fails without effect if the app is down', async () => {
 	await using mesh = await TestMesh.open();
-	const program = createServer(async (request, response) => {
+	const script = createServer(async (request, response) => {
 		response.end(String((await text(request)).length));
 	});
-	await once(program.listen(loopback), 'listening');
-	await proxyIn(mesh, 'erp', (program.address() as AddressInfo).port);
+	await once(script.listen(loopback), 'listening');
+	await proxyIn(mesh, 'erp', (script.address() as AddressInfo).port);
 	const url = `${await proxyIn(mesh, 'gateway')}/erp/`;
 	const post = async () => (await fetch(url, { method: 'POST', body: 'x'.repeat(8e6) })).text();
 	assert.equal(await post(), '8000000');
-	await program[Symbol.asyncDispose]();
+	await script[Symbol.asyncDispose]();
 	assert.partialDeepStrictEqual(JSON.parse(await post()), { status: 503, effect: 'none' });
 });
 

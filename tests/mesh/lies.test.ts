@@ -63,7 +63,7 @@ async function impostor(
 	onCall?: RequestHandler,
 ): Promise<TransportServer> {
 	const handlers = new Map(onCall && [['call', onCall]]);
-	const parts = { host: mesh.host, instance: 'liar', handlers, refused: () => {} };
+	const parts = { host: mesh.host, instance: 'liar', handlers, rejected: () => {} };
 	const server = await TransportServer.listen({
 		...parts,
 		serves,

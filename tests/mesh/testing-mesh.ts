@@ -106,7 +106,7 @@ export class TestMesh extends AsyncDisposableStack {
 		...nodeHost(),
 		logs: { write: (record) => void this.logs.push(record), flush: async () => {} },
 	};
-	#folders = 0;
+	#directories = 0;
 
 	static async open(certificateMs?: number): Promise<TestMesh> {
 		const mesh = new TestMesh();
@@ -129,7 +129,7 @@ export class TestMesh extends AsyncDisposableStack {
 	}
 
 	async joining(...services: string[]) {
-		const directory = `${this.directory}/${++this.#folders}`;
+		const directory = `${this.directory}/${++this.#directories}`;
 		return { url: this.control.url, token: await this.control.token(services), directory };
 	}
 

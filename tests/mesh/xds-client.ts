@@ -11,9 +11,9 @@ for await (const line of createInterface(process.stdin)) {
 		clients.get(service) ??
 		new Client(`xds:///${service}`, new XdsChannelCredentials(credentials.createInsecure()));
 	clients.set(service, client);
-	const answers: Record<string, number> = {};
+	const responses: Record<string, number> = {};
 	for (let left = Number(count); left > 0; left--) {
-		const answer = await new Promise<string>((resolve) => {
+		const response = await new Promise<string>((resolve) => {
 			client.makeUnaryRequest(
 				`/products.v1.Products/${method}`,
 				() => Buffer.alloc(0),
@@ -23,7 +23,7 @@ for await (const line of createInterface(process.stdin)) {
 				(error, text = '') => resolve(error ? status[error.code] : text),
 			);
 		});
-		answers[answer] = (answers[answer] ?? 0) + 1;
+		responses[response] = (responses[response] ?? 0) + 1;
 	}
-	console.log(JSON.stringify(answers));
+	console.log(JSON.stringify(responses));
 }

@@ -18,13 +18,13 @@ const clients = [
 
 // Side by side, because most of a rotation is waiting.
 describe('xDS', { concurrency: true }, () => {
-	for (const [name, program = '', script] of clients) {
-		const skip = program === '' && 'python3-grpcio is missing: npm run engines -- grpcio';
+	for (const [name, executable = '', script] of clients) {
+		const skip = executable === '' && 'python3-grpcio is missing: npm run engines -- grpcio';
 		test(`${name} balances, splits, moves, checks names, renews and tells a NACK`, {
 			skip,
 		}, async (t) => {
 			await using mesh = await TestMesh.open(60_000);
-			const start = (environment: object) => startClient(mesh, [program, script], environment);
+			const start = (environment: object) => startClient(mesh, [executable, script], environment);
 			const first = await mesh.run('products-a', { transport: { release: 'stable' } });
 			await mesh.run('products-b', { transport: { release: 'stable' } });
 			const { environment } = mesh.use(await meshAgent('erp', await mesh.joining('erp')));
@@ -103,12 +103,12 @@ test('an agent serves 1,000 streams, and refuses malformed ones', async () => {
 
 function startClient(
 	mesh: TestMesh,
-	[program, script]: readonly [string, string],
+	[executable, script]: readonly [string, string],
 	environment: object,
 ) {
 	const env = { PATH: process.env.PATH, PYTHONPATH: process.env.PYTHONPATH, ...environment };
 	const child = mesh.use(
-		spawn(program, [`${import.meta.dirname}/${script}`], {
+		spawn(executable, [`${import.meta.dirname}/${script}`], {
 			env,
 			stdio: ['pipe', 'pipe', 'inherit'],
 		}),

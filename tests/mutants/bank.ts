@@ -430,7 +430,7 @@ export const bank: readonly Mutant[] = [
 		changes: [
 			[
 				'		isLive = after === page.head;',
-				'const wasLive = isLive; isLive = after === page.head; if (isLive && !wasLive) after = await retryWhileAway(parts, () => log.position({ place: latest }));',
+				"const wasLive = isLive; isLive = after === page.head; if (isLive && !wasLive) after = await retryWhileUnavailable(parts, () => log.position({ place: latest }));",
 			],
 		],
 		simulations: [projections],
@@ -737,7 +737,7 @@ export const bank: readonly Mutant[] = [
 		changes: [
 			[
 				'			const { participants } = run;\n',
-				"			const { participants } = run;\n			await this.#tellSoon(transaction, participants, 'commit');\n",
+				"\t\t\tconst { participants } = run;\n\t\t\tawait this.#notifySoon(transaction, participants, 'commit');\n",
 			],
 		],
 		simulations: [wallets],
@@ -749,8 +749,8 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/features/two-phase-commit/coordinator.ts',
 		changes: [
 			[
-				"		return answer === 'recover' ? recover(database, transaction, host.clock.wallMs()) : answer;",
-				"		return answer === 'recover' ? 'abort' : answer;",
+				"\t\treturn outcome === 'recover' ? recover(database, transaction, host.clock.wallMs()) : outcome;",
+				"\t\treturn outcome === 'recover' ? 'abort' : outcome;",
 			],
 		],
 		simulations: [wallets],

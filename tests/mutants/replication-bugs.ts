@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const folder = 'packages/flotilla/src/features/replication';
+const directory = 'packages/flotilla/src/features/replication';
 const simulations = ['every member reads every answered write'];
 
 /** Bugs between the log and SQLite. */
@@ -8,7 +8,7 @@ export const replicationBugs: readonly Mutant[] = [
 	{
 		name: 'COMMIT before the majority',
 		story: 'It is the turn of this member, so its entry will count.',
-		file: `${folder}/proposer.ts`,
+		file: `${directory}/proposer.ts`,
 		changes: [
 			[
 				'return this.#counted(await this.#propose(id, entry));',
@@ -25,14 +25,14 @@ export const replicationBugs: readonly Mutant[] = [
 	{
 		name: 'base of a database ignored',
 		story: 'The leader grants one turn at a time, so every entry was made on the one before.',
-		file: `${folder}/store.ts`,
+		file: `${directory}/store.ts`,
 		changes: [[' || entry.changes.base !== index', '']],
 		simulations,
 	},
 	{
 		name: 'snapshot without its entry number',
 		story: 'The number of the last entry belongs to the member, not to the data.',
-		file: `${folder}/store.ts`,
+		file: `${directory}/store.ts`,
 		changes: [
 			[
 				'for await (const sql of statements) this.#writer.exec(sql);',
@@ -45,14 +45,14 @@ export const replicationBugs: readonly Mutant[] = [
 	{
 		name: 'entry of another member taken for the own one',
 		story: 'The database has changed after the proposal, so the proposal was decided.',
-		file: `${folder}/proposer.ts`,
+		file: `${directory}/proposer.ts`,
 		changes: [['return following.id === id;', 'return true;']],
 		simulations,
 	},
 	{
 		name: 'strong read without the majority',
 		story: 'Every member applies every entry, so every copy is current.',
-		file: `${folder}/replicated-database.ts`,
+		file: `${directory}/replicated-database.ts`,
 		changes: [['this.#group.current()', 'Promise.resolve()']],
 		simulations,
 	},

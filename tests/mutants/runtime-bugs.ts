@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const folder = 'packages/flotilla/src/features/consensus';
+const directory = 'packages/flotilla/src/features/consensus';
 const list = ['three members of Raft keep a list'];
 const disks = ['the disks of a group fail'];
 const harmed = ['a lost log is the only fault'];
@@ -10,7 +10,7 @@ export const runtimeBugs: readonly Mutant[] = [
 	{
 		name: 'runtime: log believed after a failed sync',
 		story: 'A segment that reads back whole is on the disk, so only a torn one is written again.',
-		file: `${folder}/disk-log.ts`,
+		file: `${directory}/disk-log.ts`,
 		changes: [
 			['await log.#writeSegment(', "if (segment.rest === 'torn') await log.#writeSegment("],
 		],
@@ -19,7 +19,7 @@ export const runtimeBugs: readonly Mutant[] = [
 	{
 		name: 'runtime: member back with an empty disk',
 		story: 'A name and an address identify a member, whatever its folder holds.',
-		file: `${folder}/admission.ts`,
+		file: `${directory}/admission.ts`,
 		changes: [
 			[
 				'[...founders, ...ids].includes(own.id));',
@@ -31,14 +31,14 @@ export const runtimeBugs: readonly Mutant[] = [
 	{
 		name: 'runtime: damaged log truncated',
 		story: 'A log ends at its first bad checksum.',
-		file: `${folder}/segment.ts`,
+		file: `${directory}/segment.ts`,
 		changes: [["? 'torn' : 'damaged'", "? 'torn' : 'torn'"]],
 		simulations: harmed,
 	},
 	{
 		name: 'runtime: a sync vouches for later records',
 		story: 'After a sync all records are durable, also those that came while it ran.',
-		file: `${folder}/core-driver.ts`,
+		file: `${directory}/core-driver.ts`,
 		changes: [['this.#durableCount = count;', 'this.#durableCount = this.#recordCount;']],
 		simulations: [],
 		schedule: [
@@ -49,14 +49,14 @@ export const runtimeBugs: readonly Mutant[] = [
 	{
 		name: 'runtime: snapshot renamed without a sync',
 		story: 'The sync of a folder covers its files.',
-		file: `${folder}/snapshot-files.ts`,
+		file: `${directory}/snapshot-files.ts`,
 		changes: [['await this.#with(name, (file) => file.sync());', '']],
 		simulations: disks,
 	},
 	{
 		name: 'runtime: old snapshot removed too early',
 		story: 'The new snapshot is durable, so the old one may go before the log names the new one.',
-		file: `${folder}/running-replica.ts`,
+		file: `${directory}/running-replica.ts`,
 		changes: [
 			[
 				'this.#driver.afterSync(() => this.#snapshots.keepOnly(snapshot));',
@@ -68,8 +68,8 @@ export const runtimeBugs: readonly Mutant[] = [
 	{
 		name: 'runtime: read before the entry is applied',
 		story: 'A member has decided the index of a read, so its state has it.',
-		file: `${folder}/running-replica.ts`,
-		changes: [['answerReads(this.#applier.position.index', 'answerReads(this.#seen.decided.index']],
+		file: `${directory}/running-replica.ts`,
+		changes: [["resolveReads(this.#applier.position.index", "resolveReads(this.#seen.decided.index"]],
 		simulations: list,
 	},
 ];

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const folder = 'packages/flotilla/src';
+const directory = 'packages/flotilla/src';
 const simulations = ['tenants share a process'];
 
 /** Bugs that mix up callers. */
@@ -9,14 +9,14 @@ export const tenantBugs: readonly Mutant[] = [
 		name: 'queued transaction loses its async context',
 		story:
 			'The platform restores its own context, so the function may run wherever the queue does.',
-		file: `${folder}/database/sqlite/sqlite-database.ts`,
+		file: `${directory}/database/sqlite/sqlite-database.ts`,
 		changes: [['#commits.transaction(bindAsyncContext(work),', '#commits.transaction(work,']],
 		simulations,
 	},
 	{
 		name: 'saga inherits an async context',
 		story: 'A saga has a call of its own, so it does not matter which code starts it.',
-		file: `${folder}/features/sagas/saga-runner.ts`,
+		file: `${directory}/features/sagas/saga-runner.ts`,
 		changes: [
 			[
 				'this.#parts.host.clock.detach(() => this.#run(saga, entries));',
@@ -28,7 +28,7 @@ export const tenantBugs: readonly Mutant[] = [
 	{
 		name: 'tenants share idempotency keys',
 		story: 'Issuer and subject identify a caller.',
-		file: `${folder}/context/principal.ts`,
+		file: `${directory}/context/principal.ts`,
 		changes: [['[issuer, subject, tenant]', '[issuer, subject]']],
 		simulations,
 	},

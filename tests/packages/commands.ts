@@ -25,7 +25,7 @@ const OURS =
 export function environmentOf(node: string): NodeJS.ProcessEnv {
 	const path = (process.env.PATH ?? '')
 		.split(delimiter)
-		.filter((folder) => !/[\\/]node_modules[\\/]/.test(folder));
+		.filter((directory) => !/[\\/]node_modules[\\/]/.test(directory));
 	const cleaned: NodeJS.ProcessEnv = {};
 	for (const [name, value] of Object.entries(process.env)) {
 		if (!OURS.test(name)) cleaned[name] = value;

@@ -26,20 +26,20 @@ export async function pack(): Promise<PackedPackages> {
 }
 
 /** Creates an empty folder outside of this repository. */
-export function emptyFolder(name: string): string {
+export function emptyDirectory(name: string): string {
 	return mkdtempSync(join(realpathSync(tmpdir()), `flotilla-${name}-`));
 }
 
 /** Installs all of our packages from tarballs in a new folder. */
 export async function installAll(packages: PackedPackages): Promise<string> {
-	const folder = emptyFolder('consumer');
+	const directory = emptyDirectory('consumer');
 	const ours = Object.entries(packages).map(([name, { file }]) => [
 		name,
 		`file:${fileURLToPath(new URL(file, packed))}`,
 	]);
 	const dependencies = { ...Object.fromEntries(ours), ...OTHERS };
 	const manifest = { name: 'consumer', private: true, type: 'module', dependencies };
-	writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest));
-	await must('npm install --prefer-offline --no-audit --no-fund --loglevel=error', folder);
-	return folder;
+	writeFileSync(join(directory, 'package.json'), JSON.stringify(manifest));
+	await must('npm install --prefer-offline --no-audit --no-fund --loglevel=error', directory);
+	return directory;
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { environmentOf } from './commands.ts';
-import { emptyFolder, root } from './consumer.ts';
+import { emptyDirectory, root } from './consumer.ts';
 import { fencesOf } from './fences.ts';
 import { Follower } from './tutorial.ts';
 
@@ -17,16 +17,16 @@ test('the tutorial begins with a clone in which npm ci has run', () => {
 });
 
 test('the commands of the tutorial print what it shows', async () => {
-	const folder = emptyFolder('tutorial');
+	const directory = emptyDirectory('tutorial');
 	const env = { ...environmentOf(process.execPath), FLOTILLA_PORT: '0' };
 	await using cleanUp = new AsyncDisposableStack();
-	cleanUp.defer(() => rmSync(folder, { recursive: true, force: true }));
+	cleanUp.defer(() => rmSync(directory, { recursive: true, force: true }));
 	const follower = cleanUp.use(new Follower(fileURLToPath(root), env));
 	assert.ok(steps.length > 30, `only ${steps.length} steps`);
 	for (const step of steps) {
 		// The only change to the text of the page: the folder beside this checkout may contain
 		// something else.
-		const code = step.code.replaceAll('../my-app', join(folder, 'my-app'));
+		const code = step.code.replaceAll('../my-app', join(directory, 'my-app'));
 		await follower.follow({ ...step, code });
 	}
 });

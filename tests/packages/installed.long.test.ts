@@ -8,15 +8,15 @@ import { installAll, type PackedPackages, pack, root } from './consumer.ts';
 import { fencesOf, fileOf } from './fences.ts';
 
 let packages: PackedPackages = {};
-let folder = '';
+let directory = '';
 
 before(async () => {
 	packages = await pack();
-	folder = await installAll(packages);
+	directory = await installAll(packages);
 });
 
 after(() => {
-	if (folder !== '') rmSync(folder, { recursive: true, force: true });
+	if (directory !== '') rmSync(directory, { recursive: true, force: true });
 });
 
 /** Runs a test on every supported version of Node. */
@@ -27,7 +27,7 @@ function onEachNode(name: string, run: (env: NodeJS.ProcessEnv) => Promise<void>
 	}
 }
 
-const installedIn = (name: string): string => join(folder, 'node_modules', name);
+const installedIn = (name: string): string => join(directory, 'node_modules', name);
 
 /** Returns all entry points: `flotilla`, `flotilla/run`, and so on. */
 function entries(): string[] {
@@ -38,11 +38,11 @@ function entries(): string[] {
 }
 
 /** Writes the programs of a page into separate files. @returns The paths of those to run. */
-function writePrograms(page: URL, below: string): string[] {
+function writeExamples(page: URL, below: string): string[] {
 	const runnable: string[] = [];
 	const fences = fencesOf(page).filter(({ language }) => language === 'ts');
 	for (const [number, fence] of fences.entries()) {
-		const path = join(folder, below, fileOf(fence) ?? `program-${number}.ts`);
+		const path = join(directory, below, fileOf(fence) ?? `program-${number}.ts`);
 		mkdirSync(dirname(path), { recursive: true });
 		writeFileSync(path, fence.code);
 		if (fence.words.includes('run')) runnable.push(path);
@@ -108,25 +108,25 @@ test('every source map leads to a source that is there', () => {
 onEachNode('every entry can be imported', async (env) => {
 	const names = entries();
 	assert.ok(names.length >= 11, names.join());
-	const program = `for (const name of ${JSON.stringify(names)}) {
+	const example = `for (const name of ${JSON.stringify(names)}) {
 		const all = Object.keys(await import(name));
 		if (all.length === 0) throw new Error(name + ' exports nothing');
 	}`;
-	writeFileSync(join(folder, 'imports.mjs'), program);
-	await must('node imports.mjs', folder, env);
+	writeFileSync(join(directory, 'imports.mjs'), example);
+	await must('node imports.mjs', directory, env);
 });
 
 onEachNode("the example of each package's page runs", async (env) => {
 	for (const [name, page] of readmes()) {
-		for (const program of writePrograms(page, `pages/${name}`)) {
-			await must(`node ${relative(folder, program)}`, folder, env);
+		for (const example of writeExamples(page, `pages/${name}`)) {
+			await must(`node ${relative(directory, example)}`, directory, env);
 		}
 	}
 });
 
 onEachNode('the commands run', async (env) => {
-	assert.match(await must('npx flotilla --help', folder, env), /Usage: flotilla COMMAND/);
-	assert.match(await must('npx flotilla explain tx-nested', folder, env), /^FLOTILLA_TX_NESTED/m);
+	assert.match(await must('npx flotilla --help', directory, env), /Usage: flotilla COMMAND/);
+	assert.match(await must('npx flotilla explain tx-nested', directory, env), /^FLOTILLA_TX_NESTED/m);
 	const simulation = `
 		import { simulation } from '@flotilla/simulator';
 		import { Counter } from './app.ts';
@@ -137,17 +137,17 @@ onEachNode('the commands run', async (env) => {
 			}
 			world.eventually('each counts once', () => world.rows('counter')\`select sum from counter\`[0]?.sum === 2);
 		});`;
-	writePrograms(pathToFileURL(join(installedIn('@flotilla/simulator'), 'README.md')), 'sim');
-	writeFileSync(join(folder, 'sim/counting.sim.ts'), simulation);
-	assert.match(await must('npx flotilla sim sim --seeds 3', folder, env), /Nothing found/);
+	writeExamples(pathToFileURL(join(installedIn('@flotilla/simulator'), 'README.md')), 'sim');
+	writeFileSync(join(directory, 'sim/counting.sim.ts'), simulation);
+	assert.match(await must('npx flotilla sim sim --seeds 3', directory, env), /Nothing found/);
 });
 
 test('a project that a command from tarballs makes brings them along, and installs', async () => {
-	const made = await must('npx flotilla new made/orders --no-install --json', folder);
+	const made = await must('npx flotilla new made/orders --no-install --json', directory);
 	const { packages: source, isInstalled, files } = JSON.parse(made);
 	assert.deepEqual({ source, isInstalled }, { source: 'vendor', isInstalled: false });
 	assert.ok(files.includes('src/app.sim.ts') && files.includes('.gitignore'), files.join());
-	const project = join(folder, 'made/orders');
+	const project = join(directory, 'made/orders');
 	const { dependencies } = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8'));
 	assert.match(dependencies.flotilla, /^file:vendor\/flotilla-.*\.tgz$/);
 	assert.match(readFileSync(join(project, 'Dockerfile'), 'utf8'), /vendor/);
@@ -176,10 +176,10 @@ for (const compiler of COMPILERS) {
 	for (const [moduleResolution, module] of Object.entries(RESOLUTIONS)) {
 		test(`types check with ${compiler} and ${moduleResolution}`, async () => {
 			const below = `types-${compiler}-${moduleResolution}`;
-			writePrograms(new URL('README.md', root), `${below}/readme`);
-			for (const [name, page] of readmes()) writePrograms(page, `${below}/${name}`);
+			writeExamples(new URL('README.md', root), `${below}/readme`);
+			for (const [name, page] of readmes()) writeExamples(page, `${below}/${name}`);
 			const all = entries().map((name, number) => `export * as e${number} from '${name}';`);
-			writeFileSync(join(folder, below, 'entries.ts'), all.join('\n'));
+			writeFileSync(join(directory, below, 'entries.ts'), all.join('\n'));
 			// If our types were missing, everything would compile.
 			const wrong = `
 				import { contract } from 'flotilla';
@@ -191,17 +191,17 @@ for (const compiler of COMPILERS) {
 				void fleet.client(A).get({ id: 1 });
 				// @ts-expect-error There is no such query.
 				void fleet.client(A).got({ id: 'a' });`;
-			writeFileSync(join(folder, below, 'wrong.ts'), wrong);
+			writeFileSync(join(directory, below, 'wrong.ts'), wrong);
 			const compilerOptions = { ...STRICT, module, moduleResolution };
 			const config = { compilerOptions, include: ['**/*.ts'] };
-			writeFileSync(join(folder, below, 'tsconfig.json'), JSON.stringify(config));
-			await must(`node node_modules/${compiler}/bin/tsc -p ${below} --pretty false`, folder);
+			writeFileSync(join(directory, below, 'tsconfig.json'), JSON.stringify(config));
+			await must(`node node_modules/${compiler}/bin/tsc -p ${below} --pretty false`, directory);
 		});
 	}
 }
 
 test('contracts and clients compile for a browser, without the types of Node', async () => {
-	const below = join(folder, 'browser');
+	const below = join(directory, 'browser');
 	mkdirSync(below);
 	const lines = "export * from 'flotilla';\nexport * as client from 'flotilla/client';\n";
 	writeFileSync(join(below, 'index.ts'), lines);
@@ -209,13 +209,13 @@ test('contracts and clients compile for a browser, without the types of Node', a
 	// The folder has only the dependencies of `flotilla` itself, so no import works by accident.
 	const files = [join(below, 'index.ts')];
 	writeFileSync(join(below, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
-	const traced = await must(`npx tsc -p browser --listFilesOnly`, folder);
+	const traced = await must(`npx tsc -p browser --listFilesOnly`, directory);
 	assert.doesNotMatch(traced, /@types\/node/);
-	await must('npx tsc -p browser', folder);
+	await must('npx tsc -p browser', directory);
 });
 
 test('the packages bring no install script', () => {
-	const lock = JSON.parse(readFileSync(join(folder, 'package-lock.json'), 'utf8'));
+	const lock = JSON.parse(readFileSync(join(directory, 'package-lock.json'), 'utf8'));
 	const scripted = Object.entries<{ hasInstallScript?: boolean }>(lock.packages)
 		.filter(([, { hasInstallScript }]) => hasInstallScript === true)
 		.map(([path]) => path);

@@ -7,12 +7,12 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { PersistentClient } from '../crash/persistent-client.ts';
 import { environmentOf, must, nodes } from './commands.ts';
-import { emptyFolder, root } from './consumer.ts';
+import { emptyDirectory, root } from './consumer.ts';
 import { buildahIn, makeBase, runReadOnly, shopProject } from './image.ts';
 import { startInShell } from './running.ts';
 
 const repository = fileURLToPath(root);
-const directory = join(emptyFolder('new'), 'my-app');
+const directory = join(emptyDirectory('new'), 'my-app');
 
 before(async () => {
 	const made = await must(`npx flotilla new ${directory} --json 2>/dev/null`, repository);
@@ -79,7 +79,7 @@ test("the files of the project's image run, and the health check succeeds", asyn
 	);
 	const [command, ...args] = wordsOf(recipe, /^CMD (?<words>\[.*\])$/m);
 	const [, flag, check] = wordsOf(recipe, /^\tCMD (?<words>\[.*\])$/m);
-	const image = emptyFolder('image');
+	const image = emptyDirectory('image');
 	try {
 		await must(`cp -r ${copied.join(' ')} ${image}`, directory);
 		await must(`${install} --prefer-offline --no-audit --no-fund --loglevel=error`, image);

@@ -80,9 +80,9 @@ export default app('${NAME}', [orders]);
 `;
 
 /** Packs the new build of the service, and installs it in a folder of its own. */
-async function install(folder: string): Promise<string> {
-	const build = join(folder, 'build');
-	const place = join(folder, 'orders');
+async function install(directory: string): Promise<string> {
+	const build = join(directory, 'build');
+	const place = join(directory, 'orders');
 	for (const made of [build, place]) mkdirSync(made);
 	const manifest = { name: 'orders', version: '2.0.0', type: 'module', exports: './app.js' };
 	writeFileSync(join(build, 'package.json'), JSON.stringify(manifest));
@@ -96,12 +96,12 @@ async function install(folder: string): Promise<string> {
 test('a new build of one service joins a fleet of old ones under load, and leaves it, without a lost call', {
 	skip,
 }, async () => {
-	const folder = await installAll(await pack());
+	const directory = await installAll(await pack());
 	try {
-		writeFileSync(join(folder, 'app.ts'), OLD);
-		const place = await install(folder);
+		writeFileSync(join(directory, 'app.ts'), OLD);
+		const place = await install(directory);
 		const env = { ...environmentOf(process.execPath), FLOTILLA_DATABASE: url };
-		await using fleet = startInShell('node_modules/.bin/flotilla up --port 0 --json', folder, env);
+		await using fleet = startInShell('node_modules/.bin/flotilla up --port 0 --json', directory, env);
 		const [, text = ''] = await fleet.says(/^(\{.*"url".*\})$/m);
 		const gateway = JSON.parse(text).url;
 
@@ -110,9 +110,9 @@ test('a new build of one service joins a fleet of old ones under load, and leave
 		let isOver = false;
 		const order = async (): Promise<void> => {
 			const headers = { 'content-type': 'application/json', 'idempotency-key': randomUUID() };
-			const answer = await fetch(`${gateway}/v1/orders`, { method: 'POST', headers, body: '{}' });
-			const said = await answer.text();
-			assert.ok(answer.ok, said);
+			const response = await fetch(`${gateway}/v1/orders`, { method: 'POST', headers, body: '{}' });
+			const said = await response.text();
+			assert.ok(response.ok, said);
 			processes.add(JSON.parse(said).by);
 			placed++;
 		};
@@ -121,18 +121,18 @@ test('a new build of one service joins a fleet of old ones under load, and leave
 				while (!isOver) await order();
 			}),
 		);
-		const answeredBy = async (count: number): Promise<void> => {
+		const servedBy = async (count: number): Promise<void> => {
 			while (processes.size < count) await Promise.race([load, order()]);
 		};
 
-		await answeredBy(1);
+		await servedBy(1);
 		const [old = 0] = processes;
 		const run = '../node_modules/.bin/flotilla run node_modules/orders/app.js --serve orders';
 		await using joined = startInShell(run, place, env);
-		await answeredBy(2);
+		await servedBy(2);
 		// The new build serves alone until the old one is back, on a database that a newer one has changed.
 		process.kill(old, 'SIGTERM');
-		await answeredBy(3);
+		await servedBy(3);
 		assert.equal(await joined.stop('SIGTERM'), 0, joined.output());
 		await order();
 		isOver = true;
@@ -140,6 +140,6 @@ test('a new build of one service joins a fleet of old ones under load, and leave
 		assert.deepEqual(await (await fetch(`${gateway}/v1/count`)).json(), { count: placed });
 		assert.equal(await fleet.stop('SIGTERM'), 0);
 	} finally {
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(directory, { recursive: true, force: true });
 	}
 });

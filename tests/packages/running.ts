@@ -26,20 +26,20 @@ export function startInShell(line: string, cwd: string, env: NodeJS.ProcessEnv):
 	let output = '';
 	let hasEnded = false;
 	const listeners = new Set<() => void>();
-	const tell = () => {
+	const report = () => {
 		for (const listener of listeners) listener();
 	};
 	for (const stream of [child.stdout, child.stderr]) {
 		stream.setEncoding('utf8').on('data', (text: string) => {
 			output += text;
-			tell();
+			report();
 		});
 	}
 	const ended = new Promise<number | null>((resolve) => {
 		child.once('close', (code) => {
 			hasEnded = true;
 			resolve(code);
-			tell();
+			report();
 		});
 	});
 	const stop = (signal: NodeJS.Signals): Promise<number | null> => {

@@ -11,14 +11,14 @@ const RUNS = /^my-app runs$/gm;
 /** Executes the code blocks of a page in order, and compares the output with the page. */
 export class Follower implements AsyncDisposable {
 	readonly #env: NodeJS.ProcessEnv;
-	#folder: string;
+	#directory: string;
 	/** The output of the last command. */
 	#seen = '';
 	#background: Running | undefined;
 	#starts = 0;
 
-	constructor(folder: string, env: NodeJS.ProcessEnv) {
-		this.#folder = folder;
+	constructor(directory: string, env: NodeJS.ProcessEnv) {
+		this.#directory = directory;
 		this.#env = env;
 	}
 
@@ -37,15 +37,15 @@ export class Follower implements AsyncDisposable {
 
 	/** Runs a block in a shell. The next block starts in the folder where it ended. */
 	async #run(code: string, fails: boolean): Promise<void> {
-		const { code: exit, output } = await inShell(`${code}pwd`, this.#folder, this.#env);
+		const { code: exit, output } = await inShell(`${code}pwd`, this.#directory, this.#env);
 		assert.equal(exit === 0, !fails, `$ ${code}ended with ${exit}:\n${output}`);
 		const lines = output.trimEnd().split('\n');
-		if (!fails) this.#folder = lines.pop() ?? '';
+		if (!fails) this.#directory = lines.pop() ?? '';
 		this.#seen = lines.join('\n');
 	}
 
 	async #start(line: string): Promise<void> {
-		this.#background = startInShell(line, this.#folder, this.#env);
+		this.#background = startInShell(line, this.#directory, this.#env);
 		this.#starts = 1;
 		await this.#background.says(/^ {2}npx flotilla call /m);
 		this.#seen = this.#background.output();
@@ -53,7 +53,7 @@ export class Follower implements AsyncDisposable {
 
 	async #edit({ language, words, code }: Fence): Promise<void> {
 		const [verb = '', name = ''] = words[0]?.split('=') ?? [];
-		const path = join(this.#folder, name);
+		const path = join(this.#directory, name);
 		assert.ok(name !== '', `a fence of ${language} without a file:\n${code}`);
 		if (verb === 'from') {
 			assert.ok(readFileSync(path, 'utf8').includes(code), `${name} does not have\n${code}`);

@@ -9,12 +9,12 @@ import { oddErrors, Replay } from './testing-replay.ts';
 test('a service starts after those that it needs and stops before them, in any order of the app', async () => {
 	const contractOf = (name: string) => contract(name, { version: 1, queries: { ask: {} } });
 	const contracts = { a: contractOf('a'), b: contractOf('b'), c: contractOf('c') };
-	const told: string[] = [];
+	const reported: string[] = [];
 	const serviceOf = (name: 'a' | 'b' | 'c', needed: 'b' | 'c') =>
 		service(contracts[name], { needs: { other: contracts[needed] } }, () => ({
 			queries: { ask: () => {} },
-			start: () => void told.push(`start ${name}`),
-			stop: () => void told.push(`stop ${name}`),
+			start: () => void reported.push(`start ${name}`),
+			stop: () => void reported.push(`stop ${name}`),
 		}));
 	const [a, b, c] = [serviceOf('a', 'b'), serviceOf('b', 'c'), serviceOf('c', 'c')];
 	await using replay = new Replay();
@@ -24,7 +24,7 @@ test('a service starts after those that it needs and stops before them, in any o
 		[c, a, b],
 	]) {
 		await replay.stop(await replay.start(app('chain', services)));
-		assert.equal(told.splice(0).join(), 'start c,start b,start a,stop a,stop b,stop c');
+		assert.equal(reported.splice(0).join(), 'start c,start b,start a,stop a,stop b,stop c');
 	}
 });
 
@@ -38,8 +38,8 @@ test('a cycle in an answer or in an error fails its call, with a log line of the
 	const odd = service(Odd, { migrations: [] }, ({ tx }) => ({
 		queries: {
 			cycle: () => {
-				const answer: Record<string, unknown> = {};
-				return Object.assign(answer, { answer });
+				const result: Record<string, unknown> = {};
+				return Object.assign(result, { response: result });
 			},
 		},
 		commands: { fail: ({ name }) => tx(() => Promise.reject(oddErrors[name]?.())) },

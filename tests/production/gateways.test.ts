@@ -33,7 +33,7 @@ for (const ending of ['end', 'resetAndDestroy'] as const) {
 test('headers arrive byte for byte, however the body is framed, in both versions of HTTP', async () => {
 	const names = ['attachment; filename="år.pdf"', Buffer.from('中文.pdf').toString('latin1')];
 	const large = 'x'.repeat(100_000);
-	const answers = names.flatMap((name) => {
+	const responses = names.flatMap((name) => {
 		const own = `Content-Disposition: ${name}\r\nX-Name: ${name}\r\n`;
 		return [
 			`Content-Length: 2\r\n${own}\r\nok`,
@@ -44,12 +44,12 @@ test('headers arrive byte for byte, however the body is framed, in both versions
 		].map((rest) => ({ name, bytes: `HTTP/1.1 200 OK\r\nConnection: close\r\n${rest}` }));
 	});
 	await using erp = await Upstream.open(({ socket, url = '' }) => {
-		socket.end(answers[Number(url.slice('/erp/'.length))]?.bytes ?? '', 'latin1');
+		socket.end(responses[Number(url.slice('/erp/'.length))]?.bytes ?? '', 'latin1');
 	});
 	await using gateway = await gatewayBefore(erp);
 	const session = connect(gateway.gateway.url);
 	const got = [];
-	for (const index of answers.keys()) {
+	for (const index of responses.keys()) {
 		const first = await gateway.fetch(`/erp/${index}`);
 		await first.arrayBuffer();
 		const stream = session.request({ ':path': `/erp/${index}` });
@@ -60,7 +60,7 @@ test('headers arrive byte for byte, however the body is framed, in both versions
 	session.close();
 	assert.deepEqual(
 		got,
-		answers.map(({ name }) => [name, name, name, name]),
+		responses.map(({ name }) => [name, name, name, name]),
 	);
 });
 
@@ -72,6 +72,6 @@ test('a refusal reaches the client while it still uploads', async () => {
 	await using gateway = await gatewayBefore(erp);
 	using client = await gateway.connect();
 	client.write('POST /erp/a HTTP/1.1\r\nHost: a\r\nContent-Length: 28576635\r\n\r\nthe first part');
-	const { status, problem } = await client.answer();
+	const { status, problem } = await client.response();
 	assert.deepEqual([status, problem.code], [413, 'large']);
 });

@@ -42,9 +42,9 @@ async function placeOne(options: RunOptions, id: string, lines = 0): Promise<rea
 }
 
 test('a subscriber that is restored alone says that it lacks events', async () => {
-	using folder = mkdtempDisposableSync(join(tmpdir(), 'flotilla-restores-'));
-	const dataDir = join(folder.path, 'data');
-	const [file, backup] = [join(dataDir, 'mailer.sqlite'), join(folder.path, 'backup')];
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'flotilla-restores-'));
+	const dataDir = join(directory.path, 'data');
+	const [file, backup] = [join(dataDir, 'mailer.sqlite'), join(directory.path, 'backup')];
 	await placeOne({ dataDir }, 'a');
 	cpSync(file, backup);
 	assert.deepEqual(await placeOne({ dataDir }, 'b'), []);
@@ -63,10 +63,10 @@ for (const [days, warnings] of [
 	[-1, 0],
 ] as const) {
 	test(`a start with a clock that is ${days} days off logs ${warnings} warnings`, async (t) => {
-		using folder = mkdtempDisposableSync(join(tmpdir(), 'flotilla-restores-'));
-		await placeOne({ dataDir: folder.path }, 'a');
+		using directory = mkdtempDisposableSync(join(tmpdir(), 'flotilla-restores-'));
+		await placeOne({ dataDir: directory.path }, 'a');
 		t.mock.timers.enable({ apis: ['Date'], now: Date.now() + days * dayMs });
-		const logs = await placeOne({ dataDir: folder.path }, 'b');
+		const logs = await placeOne({ dataDir: directory.path }, 'b');
 		assert.deepEqual(
 			logs.map(({ message }) => message),
 			Array(warnings).fill('the clock is far from the time of the last work'),

@@ -10,7 +10,7 @@ const Flows = contract('flows', {
 	version: 1,
 	commands: {
 		begin: { output: z.array(z.string()), timeoutMs: 3_600_000 },
-		tell: { input: z.object({ name: z.string() }) },
+		notify: { input: z.object({ name: z.string() }) },
 	},
 });
 
@@ -26,14 +26,14 @@ async function begin(
 				id = commandId;
 				return saga(code);
 			},
-			tell: ({ name }) => tx((t) => t.signal(id, name, name)),
+			notify: ({ name }) => tx((t) => t.signal(id, name, name)),
 		},
 	}));
 	const client = (await replay.start(app('flows', [flows]))).client(Flows);
 	const ended: unknown[] = [];
 	const end = (outcome: unknown) => ended.push(outcome);
 	void client.begin().then(end, end);
-	return { ended, tell: (name: string) => client.tell({ name }) };
+	return { ended, notify: (name: string) => client.notify({ name }) };
 }
 
 // https://github.com/temporalio/sdk-typescript/issues/1325: a thrown value could not be serialized, and hid the failure.
@@ -87,7 +87,7 @@ test('the name of a step may end in half an emoji', async () => {
 // https://github.com/dapr/java-sdk/issues/967: in a loop, the wait that had lost a race took the next event.
 test('a wait that has lost a race takes the next signal, so a loop keeps it for its next race', async () => {
 	await using replay = new Replay();
-	const { ended, tell } = await begin(replay, async (s) => {
+	const { ended, notify } = await begin(replay, async (s) => {
 		const waits = new Map(['yes', 'no'].map((name) => [name, s.wait(name, z.string())]));
 		const votes: string[] = [];
 		while (votes.length < 6) {
@@ -100,7 +100,7 @@ test('a wait that has lost a race takes the next signal, so a loop keeps it for 
 	await replay.until(() => replay.clock.timers > 0);
 	const votes = ['yes', 'no', 'yes', 'no', 'no', 'yes'];
 	for (const vote of votes) {
-		await tell(vote);
+		await notify(vote);
 		replay.clock.advance(5_000);
 	}
 	await replay.until(() => ended.length > 0, 100);

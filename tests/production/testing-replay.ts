@@ -7,7 +7,7 @@ import type { App } from 'flotilla';
 import { type LogRecord, nodeHost } from 'flotilla/engine';
 import { type Fleet, type RunOptions, run } from 'flotilla/run';
 import { ManualClock } from '../../packages/flotilla/src/call/testing-manual-clock.ts';
-import { meanwhile } from '../../packages/flotilla/src/call/testing-meanwhile.ts';
+import { advancing } from '../../packages/flotilla/src/call/testing-advancing.ts';
 
 /** Values that libraries throw, and that break code which turns an error into a text. */
 export const oddErrors: Readonly<Record<string, () => unknown>> = {
@@ -58,11 +58,11 @@ export class Replay implements AsyncDisposable {
 
 	/** Turns the clock until a promise settles. */
 	settled<T>(promise: Promise<T>): Promise<T> {
-		return meanwhile(this.clock, promise, 1);
+		return advancing(this.clock, promise, 1);
 	}
 
 	stop(fleet: Fleet): Promise<void> {
-		return meanwhile(this.clock, fleet.close(), 10);
+		return advancing(this.clock, fleet.close(), 10);
 	}
 
 	async [Symbol.asyncDispose](): Promise<void> {

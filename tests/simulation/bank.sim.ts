@@ -12,7 +12,7 @@ export const bank: Simulation = simulation(
 	async (world) => {
 		const names = ['ada', 'bob', 'cyd'];
 		let moved = 0;
-		let answered = 0;
+		let responded = 0;
 		world.always('the total stays', 'bank', (rows) => {
 			const [{ total } = {}] = rows`select sum(balance) as total from accounts`;
 			if (total !== null) assert.equal(total, 300);
@@ -23,7 +23,7 @@ export const bank: Simulation = simulation(
 		world.eventually('the auditor has seen every transfer once', () => {
 			const [seen] = world.rows('audit')`
 				select count(*) as count, coalesce(sum(amount), 0) as amount from seen`;
-			assert.deepEqual({ ...seen }, { count: answered, amount: moved });
+			assert.deepEqual({ ...seen }, { count: responded, amount: moved });
 		});
 		await world.times(4, async (number) => {
 			const client = world.client(Bank);
@@ -38,7 +38,7 @@ export const bank: Simulation = simulation(
 				);
 				world.sometimes('somebody is too poor', !transferred.ok);
 				if (!transferred.ok) continue;
-				answered += 1;
+				responded += 1;
 				moved += amount;
 			}
 		});

@@ -9,26 +9,26 @@ import { promisify } from 'node:util';
 import { blockingWindow } from './blocking-window/scenario.ts';
 
 test('a transaction whose coordinator dies after the last vote blocks its rows until that is back', async () => {
-	const { report, crashedMs, restartedMs, bobAnsweredMs, adaAnsweredMs } = await blockingWindow();
+	const { report, crashedMs, restartedMs, bobRespondedMs, adaRespondedMs } = await blockingWindow();
 	assert.deepEqual(report.failures, []);
-	assert.ok(bobAnsweredMs - crashedMs < 1_000, 'other rows are free');
-	assert.ok(adaAnsweredMs > restartedMs, 'the rows of the transaction are not');
-	assert.ok(adaAnsweredMs - restartedMs < 5_000, 'the participants ask as soon as it is back');
+	assert.ok(bobRespondedMs - crashedMs < 1_000, 'other rows are free');
+	assert.ok(adaRespondedMs > restartedMs, 'the rows of the transaction are not');
+	assert.ok(adaRespondedMs - restartedMs < 5_000, 'the participants ask as soon as it is back');
 	const warned = report.logs.filter(({ message }) => message.includes('is in doubt'));
 	assert.deepEqual(warned.map(({ machine }) => machine).sort(), ['dollars-1', 'euros-1']);
 });
 
 test('the picture of the documents can be drawn again', async () => {
-	const folder = await mkdtemp(join(tmpdir(), 'blocking-window-'));
+	const directory = await mkdtemp(join(tmpdir(), 'blocking-window-'));
 	try {
-		const drawn = join(folder, 'picture.svg');
-		const program = fileURLToPath(new URL('./blocking-window/picture.ts', import.meta.url));
-		await promisify(execFile)(process.execPath, [...process.execArgv, program, drawn]);
+		const drawn = join(directory, 'picture.svg');
+		const script = fileURLToPath(new URL('./blocking-window/picture.ts', import.meta.url));
+		await promisify(execFile)(process.execPath, [...process.execArgv, script, drawn]);
 		const picture = await readFile(drawn, 'utf8');
 		for (const text of ['both have voted', 'abort prepared', 'accounts are free']) {
 			assert.ok(picture.includes(text), text);
 		}
 	} finally {
-		await rm(folder, { recursive: true });
+		await rm(directory, { recursive: true });
 	}
 });

@@ -34,16 +34,16 @@ export const crowd: Simulation = simulation(
 			for (; isOpen; await world.sleep(world.random.next() * 200)) await greet();
 		});
 		const greeters = world.instances('greeter');
-		const away = new Set<string>();
+		const unavailable = new Set<string>();
 		for (let change = 0; change < CHANGES; change++) {
 			await world.sleep(world.random.next() * 200);
 			if (change === CHANGES / 5) world.faults.pause('db-flotilla-registry', 8_000);
 			const greeter = greeters[Math.floor(world.random.next() * GREETERS)] as string;
 			const how = (['stop', 'crash', 'powerLoss'] as const)[Math.floor(world.random.next() * 3)];
-			if (away.delete(greeter)) world.faults.restart(greeter);
+			if (unavailable.delete(greeter)) world.faults.restart(greeter);
 			else if (how === 'stop') world.faults.stop(greeter);
 			else if (how !== undefined) {
-				away.add(greeter);
+				unavailable.add(greeter);
 				world.faults[how](greeter);
 			}
 		}
@@ -56,7 +56,7 @@ export const crowd: Simulation = simulation(
 		await world.times(20, async () => {
 			for (let call = 0; call < CALLS / 20; call++) await greet();
 		});
-		const present = greeters.filter((greeter) => !away.has(greeter));
+		const present = greeters.filter((greeter) => !unavailable.has(greeter));
 		const known = await desk.greeters();
 		assert.deepEqual(
 			known.map(({ endpoint }) => endpoint.split(':')[0]).sort(),

@@ -17,15 +17,15 @@ import { wallets } from './wallets.sim.ts';
 /** Transfers money four times a second for the whole time of the faults, and ignores failures. */
 async function transfers(world: World): Promise<void> {
 	const bank = world.client(Bank);
-	const underWay: Promise<unknown>[] = [];
+	const inFlight: Promise<unknown>[] = [];
 	for (let count = 0; count < 60; count++) {
 		await world.sleep(250);
 		const [from, to] = count % 2 === 0 ? ['ada', 'bob'] : ['bob', 'ada'];
 		const transfer = { from: from as string, to: to as string, amount: 1 };
 		const idempotencyKey = `${count}`;
-		underWay.push(world.retry(() => bank.try.transfer(transfer, { idempotencyKey })));
+		inFlight.push(world.retry(() => bank.try.transfer(transfer, { idempotencyKey })));
 	}
-	await Promise.all(underWay);
+	await Promise.all(inFlight);
 }
 
 const app = import.meta.resolve('./bank/app.ts');
@@ -36,7 +36,7 @@ interface Struck {
 	readonly report: Report;
 	readonly record: FaultRecord;
 	/** The events during a lasting fault. */
-	readonly meanwhile: readonly TraceEntry[];
+	readonly during: readonly TraceEntry[];
 	/** The events after the fault began. */
 	readonly afterwards: readonly TraceEntry[];
 }
@@ -62,16 +62,16 @@ const groups = (text: string): readonly [string[], string[]] => {
 	return [left.split(', '), right.split(', ')];
 };
 
-const isCut: Check = ({ record, meanwhile }) => {
+const isCut: Check = ({ record, during }) => {
 	const [left, right] = groups(record.text);
 	// Packets that were already on their way still arrive.
-	const late = meanwhile.filter(({ atMs }) => atMs > record.atMs + 100);
+	const late = during.filter(({ atMs }) => atMs > record.atMs + 100);
 	assert.deepEqual([...crossing(late, left, right), ...crossing(late, right, left)], []);
 };
 
-const stands: Check = ({ record, meanwhile }) => {
+const stands: Check = ({ record, during }) => {
 	const name = /^(\S+) stands/.exec(record.text)?.[1];
-	const ofMachine = meanwhile.filter(({ machine, atMs }) => {
+	const ofMachine = during.filter(({ machine, atMs }) => {
 		return machine === name && atMs > record.atMs;
 	});
 	assert.deepEqual(ofMachine, []);
@@ -92,11 +92,11 @@ const inFleet: Partial<Readonly<Record<FaultName, Check>>> = {
 		assert.ok(afterwards.some(({ text }) => / loses its connection with /.test(text)));
 	},
 	'network.partition': isCut,
-	'network.one-way-partition': ({ record, meanwhile, report }) => {
+	'network.one-way-partition': ({ record, during, report }) => {
 		const from = record.text.replace(/ cannot send to the others.*/, '').split(', ');
 		const machines = new Set(report.entries.map(({ machine }) => machine));
 		const others = [...machines].filter((name) => !from.includes(name));
-		const late = meanwhile.filter(({ atMs }) => atMs > record.atMs + 100);
+		const late = during.filter(({ atMs }) => atMs > record.atMs + 100);
 		assert.deepEqual(crossing(late, from, others), []);
 	},
 	'network.bridge': (struck) => {
@@ -125,9 +125,9 @@ const inFleet: Partial<Readonly<Record<FaultName, Check>>> = {
 	'discovery.stale': ({ record, afterwards }) => {
 		const [machine] = record.text.split(' ');
 		assert.match(record.text, /knows the instances of a while ago$/);
-		const told = afterwards.map(({ text }) => text);
-		assert.ok(told.includes(`${machine} hears of other instances`));
-		assert.ok(told.includes(`${machine} connects to a-former-instance:1`));
+		const reported = afterwards.map(({ text }) => text);
+		assert.ok(reported.includes(`${machine} hears of other instances`));
+		assert.ok(reported.includes(`${machine} connects to a-former-instance:1`));
 	},
 	'clock.offset': ({ record }) => assert.match(record.text, /is -?\d+ ms ahead$/),
 	'clock.drift': ({ record }) => assert.match(record.text, /goes -?\d\.\d\d % too fast$/),
@@ -200,8 +200,8 @@ function struckBy(report: Report, record: FaultRecord, healedMs: number): Struck
 	const durationMs = Number(/\(for (\d+) ms\)/.exec(record.text)?.[1] ?? 0);
 	const untilMs = Math.min(record.atMs + durationMs - 1, healedMs);
 	const afterwards = report.entries.filter(({ atMs }) => atMs >= record.atMs);
-	const meanwhile = afterwards.filter(({ atMs }) => atMs < untilMs);
-	return { report, record, meanwhile, afterwards };
+	const during = afterwards.filter(({ atMs }) => atMs < untilMs);
+	return { report, record, during, afterwards };
 }
 
 test('without faults none strikes, in a fleet and in one process', async () => {

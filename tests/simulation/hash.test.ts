@@ -61,8 +61,8 @@ for (const [where, options] of Object.entries({ inFleet, inOneProcess })) {
 			assert.equal(await hashOf(options, transfers, [plain, code]), hash, `${change}, again`);
 		}
 		// Equal length and time, but one different byte in the response.
-		const answers = ['return { id };', "return { id: id.replace(/.$/, 'x') };"] as const;
-		assert.ok(!hashes.has(await hashOf(options, transfers, answers)), 'a byte of an answer');
+		const results = ['return { id };', "return { id: id.replace(/.$/, 'x') };"] as const;
+		assert.ok(!hashes.has(await hashOf(options, transfers, results)), 'a byte of an answer');
 	});
 }
 

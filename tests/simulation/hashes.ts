@@ -25,11 +25,11 @@ export async function hashes(seeds: readonly number[]): Promise<string> {
 
 /** The seeds whose traces are compared between processes. */
 export const seeds: readonly number[] = [1, 2, 3];
-const program = fileURLToPath(new URL('./hash.ts', import.meta.url));
+const script = fileURLToPath(new URL('./hash.ts', import.meta.url));
 
 /** Returns the output of `hashes` from a process of its own. */
 export function hashesOf(node: string, environment: Readonly<Record<string, string>> = {}): string {
-	return execFileSync(node, ['--conditions=flotilla-src', program, seeds.join(',')], {
+	return execFileSync(node, ['--conditions=flotilla-src', script, seeds.join(',')], {
 		encoding: 'utf8',
 		env: { ...process.env, ...environment },
 		stdio: ['ignore', 'pipe', 'ignore'],

@@ -26,7 +26,7 @@ export const paused: Simulation = simulation(
 	'a holder that stands still has a successor',
 	app,
 	calm,
-	standStill,
+	stall,
 );
 
 export const leaders: Simulation = simulation(
@@ -112,7 +112,7 @@ async function keepBooks(world: World): Promise<void> {
 	assert.equal(clerksOf(world).length, 20);
 }
 
-async function standStill(world: World): Promise<void> {
+async function stall(world: World): Promise<void> {
 	await begin(world);
 	// Each instance gets some of the waiters.
 	const outcomes = Array.from({ length: 9 }, async (_, clerk) => {

@@ -14,7 +14,7 @@ import type { Consistency } from 'flotilla';
 import { Desk } from './levels/contracts.ts';
 
 const app = import.meta.resolve('./levels/app.ts');
-const BOOKS = ['questions', 'answers'] as const;
+const BOOKS = ['questions', 'replies'] as const;
 const LEVELS = ['strong', 'causal', 'causal', 'eventual'] as const;
 const CLIENTS = ['client-1', 'client-2', 'client-3'];
 const STEPS = 36;
@@ -163,6 +163,6 @@ export const inOneGroup: Simulation = simulation(
 export const inTwoGroups: Simulation = simulation(
 	'sessions span two replicated groups',
 	app,
-	{ ...options, replicated: 'paxos', instances: { questions: 3, answers: 3 } },
-	(world) => eachAsPromised(world, [['questions'], ['answers']]),
+	{ ...options, replicated: 'paxos', instances: { questions: 3, replies: 3 } },
+	(world) => eachAsPromised(world, [['questions'], ['replies']]),
 );

@@ -7,7 +7,7 @@ const app = import.meta.resolve('./lifecycle/app.ts');
 const listener = Symbol.for('lifecycle');
 after(() => Reflect.deleteProperty(Array, listener));
 
-interface Told {
+interface Reported {
 	readonly atMs: number;
 	/** The machine and the number of its process: `life-1/1`. */
 	readonly process: string;
@@ -15,27 +15,27 @@ interface Told {
 }
 
 /** Records which process ran code, and when. */
-async function toldDuring(scenario: (world: World) => Promise<void>): Promise<readonly Told[]> {
-	const told: Told[] = [];
+async function eventsDuring(scenario: (world: World) => Promise<void>): Promise<readonly Reported[]> {
+	const reported: Reported[] = [];
 	const options = { seed: 1, faults: 'none', forMs: 20_000 } as const;
 	const { failures } = await simulate(app, options, async (world) => {
 		Reflect.set(Array, listener, (process: string, what: string) => {
-			told.push({ atMs: world.nowMs(), process, what });
+			reported.push({ atMs: world.nowMs(), process, what });
 		});
 		await scenario(world);
 	});
 	assert.deepEqual(failures, []);
-	return told;
+	return reported;
 }
 
-const between = (told: readonly Told[], process: string, fromMs: number, toMs: number) =>
-	told.filter(({ process: one, atMs }) => one === process && atMs >= fromMs && atMs < toMs);
+const between = (reported: readonly Reported[], process: string, fromMs: number, toMs: number) =>
+	reported.filter(({ process: one, atMs }) => one === process && atMs >= fromMs && atMs < toMs);
 
 for (const how of ['crash', 'powerLoss'] as const) {
 	test(`after a ${how} nothing of the process runs: no timer, no iterator, no finally`, async () => {
 		let diedMs = 0;
 		let endMs = 0;
-		const told = await toldDuring(async (world) => {
+		const reported = await eventsDuring(async (world) => {
 			const life = world.client(Life);
 			const calls = [1, 2, 3, 4].map(() => world.retry(() => life.work({ forMs: 500 })));
 			await world.sleep(300);
@@ -47,16 +47,16 @@ for (const how of ['crash', 'powerLoss'] as const) {
 			await Promise.all(calls);
 			await world.sleep(1_000);
 		});
-		assert.ok(between(told, 'life-1/1', 0, diedMs).length > 3, 'it had been running');
-		assert.deepEqual(between(told, 'life-1/1', diedMs + 0.002, Number.POSITIVE_INFINITY), []);
-		assert.ok(between(told, 'life-2/1', diedMs, endMs).length > 10, 'others go on');
-		assert.ok(between(told, 'life-1/2', endMs, endMs + 5_000).length > 5, 'its successor runs');
+		assert.ok(between(reported, 'life-1/1', 0, diedMs).length > 3, 'it had been running');
+		assert.deepEqual(between(reported, 'life-1/1', diedMs + 0.002, Number.POSITIVE_INFINITY), []);
+		assert.ok(between(reported, 'life-2/1', diedMs, endMs).length > 10, 'others go on');
+		assert.ok(between(reported, 'life-1/2', endMs, endMs + 5_000).length > 5, 'its successor runs');
 	});
 }
 
 test('a twin and its successor run at once under one name, until the twin ends', async () => {
 	let [startedMs, endedMs, lastMs] = [0, 0, 0];
-	const told = await toldDuring(async (world) => {
+	const reported = await eventsDuring(async (world) => {
 		await world.sleep(500);
 		const { end } = world.faults.twin('life-1');
 		await world.sleep(500);
@@ -70,22 +70,22 @@ test('a twin and its successor run at once under one name, until the twin ends',
 		lastMs = world.nowMs();
 	});
 	for (const process of ['life-1/1', 'life-1/2']) {
-		assert.ok(between(told, process, startedMs, endedMs).length > 20, `${process} runs`);
+		assert.ok(between(reported, process, startedMs, endedMs).length > 20, `${process} runs`);
 	}
-	assert.deepEqual(between(told, 'life-1/1', endedMs + 0.002, Number.POSITIVE_INFINITY), []);
-	assert.ok(between(told, 'life-1/2', endedMs, lastMs).length > 5);
+	assert.deepEqual(between(reported, 'life-1/1', endedMs + 0.002, Number.POSITIVE_INFINITY), []);
+	assert.ok(between(reported, 'life-1/2', endedMs, lastMs).length > 5);
 });
 
 test('a process that stands still does nothing, and then all that it missed', async () => {
 	let pausedMs = 0;
-	const told = await toldDuring(async (world) => {
+	const reported = await eventsDuring(async (world) => {
 		await world.sleep(500);
 		pausedMs = world.nowMs();
 		world.faults.pause('life-1', 5_000);
 		await world.sleep(7_000);
 	});
-	assert.deepEqual(between(told, 'life-1/1', pausedMs, pausedMs + 5_000), []);
-	assert.ok(between(told, 'life-1/1', pausedMs + 5_000, pausedMs + 7_000).length > 10);
+	assert.deepEqual(between(reported, 'life-1/1', pausedMs, pausedMs + 5_000), []);
+	assert.ok(between(reported, 'life-1/1', pausedMs + 5_000, pausedMs + 7_000).length > 10);
 });
 
 test('the faults by hand are in the trace, and refuse machines that are not there', async () => {
@@ -136,9 +136,9 @@ test('the faults by hand are in the trace, and refuse machines that are not ther
 		],
 	);
 	assert.equal(entries.find(({ kind }) => kind === 'healed')?.atMs, healedMs);
-	const answers = entries.filter(({ text }) => /^life-\d → client-1 \d+ bytes/.test(text));
+	const results = entries.filter(({ text }) => /^life-\d → client-1 \d+ bytes/.test(text));
 	// Packets that were already on their way still arrive.
-	const held = answers.filter(({ atMs }) => atMs > cutMs + 100 && atMs < rejoinedMs);
+	const held = results.filter(({ atMs }) => atMs > cutMs + 100 && atMs < rejoinedMs);
 	assert.deepEqual(held, []);
-	assert.ok(answers.some(({ atMs }) => atMs > rejoinedMs));
+	assert.ok(results.some(({ atMs }) => atMs > rejoinedMs));
 });

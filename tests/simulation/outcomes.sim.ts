@@ -46,13 +46,13 @@ export const copies: Simulation = simulation(
 			const [from, to] = round % 2 === 0 ? ['ada', 'bob'] : ['bob', 'ada'];
 			const transfer = { from, to, amount: round === 0 ? 100 : 200 };
 			const options = { idempotencyKey: `${round}` };
-			const answers = new Set<string>();
+			const results = new Set<string>();
 			await world.times(4, async () => {
-				const answer = await world.retry(() => world.client(Bank).try.transfer(transfer, options));
-				assert.ok(answer.ok, 'a transfer that took effect was refused');
-				answers.add(answer.value.id);
+				const result = await world.retry(() => world.client(Bank).try.transfer(transfer, options));
+				assert.ok(result.ok, 'a transfer that took effect was refused');
+				results.add(result.value.id);
 			});
-			assert.equal(answers.size, 1);
+			assert.equal(results.size, 1);
 		}
 	},
 );

@@ -18,11 +18,11 @@ export const parking: Simulation = simulation(
 		await world.times(6, async (number) => {
 			const client = world.client(Parking);
 			const by = `driver-${number}`;
-			for (let tries = 0; world.nowMs() < 60_000; tries++) {
+			for (let attempts = 0; world.nowMs() < 60_000; attempts++) {
 				await world.sleep(world.random.next() * 400);
 				// All drivers want the same spot until it is taken.
 				const spot = `spot-${takers.size}`;
-				const key = `${by}-${tries}`;
+				const key = `${by}-${attempts}`;
 				const held = await world.retry(() =>
 					client.try.hold({ spot, by }, { idempotencyKey: `hold-${key}` }),
 				);

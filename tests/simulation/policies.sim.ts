@@ -42,8 +42,8 @@ async function oneProbe(world: World): Promise<void> {
 	await burst(world, 30, 3_000, 2_000);
 	await world.sleep(1_100);
 	// The probe outlasts all retries of the others.
-	const refused = await burst(world, 10, 3_000);
-	assert.equal(refused.length, 9, 'one call probes');
+	const rejected = await burst(world, 10, 3_000);
+	assert.equal(rejected.length, 9, 'one call probes');
 }
 
 /** A connection breaks under 300 calls, after so many answers that the breaker stays closed. */

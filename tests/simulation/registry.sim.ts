@@ -39,7 +39,7 @@ export const foundAgain: Simulation = simulation(
 	},
 	async (world) => {
 		const [bank, audit] = [world.client(Bank), world.client(Audit)];
-		const insist = (call: (options: { timeoutMs: number }) => Promise<unknown>): Promise<void> =>
+		const retry = (call: (options: { timeoutMs: number }) => Promise<unknown>): Promise<void> =>
 			world.retry(async () => {
 				const beganMs = world.nowMs();
 				try {
@@ -55,14 +55,14 @@ export const foundAgain: Simulation = simulation(
 				for (let count = 0; count < 10; count++) {
 					const atMs = count * 20_000 + world.random.next() * 2_000;
 					await world.sleep(Math.max(0, atMs - world.nowMs()));
-					await insist((options) => bank.total(undefined, options));
+					await retry((options) => bank.total(undefined, options));
 				}
 			}),
 			// So few that the registry may forget the instance and list it again between two calls.
 			world.times(1, async () => {
 				for (let count = 0; count < 10; count++) {
 					await world.sleep(world.random.next() * 40_000);
-					await insist((options) => audit.seen(undefined, options));
+					await retry((options) => audit.seen(undefined, options));
 				}
 			}),
 		]);

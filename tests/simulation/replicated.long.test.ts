@@ -11,13 +11,13 @@ for (const simulation of Object.values(simulations)) {
 }
 
 test('a seed repeats a run on replicated databases', async () => {
-	const hash = async () => (await runSeed(simulations.answered, { seed: 1 })).traceHash;
+	const hash = async () => (await runSeed(simulations.responded, { seed: 1 })).traceHash;
 	assert.equal(await hash(), await hash());
 });
 
 test('a member goes on when a second process fails to start on its folder', async () => {
 	await simulate(
-		simulations.answered.app,
+		simulations.responded.app,
 		{ seed: 1, replicated: true, faults: [] },
 		async (world) => {
 			world.faults.twin('banking-1');
@@ -29,7 +29,7 @@ test('a member goes on when a second process fails to start on its folder', asyn
 test('an even number of members is refused', async () => {
 	const options = { seed: 1, replicated: true, instances: 2 };
 	await assert.rejects(
-		simulate(simulations.answered.app, options, async () => {}),
+		simulate(simulations.responded.app, options, async () => {}),
 		/3, 5 or 7/,
 	);
 });

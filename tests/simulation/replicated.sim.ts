@@ -51,7 +51,7 @@ async function balanceOfBob(world: World): Promise<number> {
 }
 
 /** Members stand still in the middle of their turns, and all lose their power at once. */
-export const answered: Simulation = simulation(
+export const responded: Simulation = simulation(
 	'every member reads every answered write',
 	bank.app,
 	{ replicated: true, forMs: 10_000 },
@@ -91,10 +91,10 @@ export const failover: Simulation = simulation(
 		}
 		const cuts = members.map((one, at) => world.faults.partition([one], members.slice(at + 1)));
 		await world.sleep(1_500);
-		const refusal = { code: 'FLOTILLA_UNAVAILABLE', effect: 'none' };
+		const rejection = { code: 'FLOTILLA_UNAVAILABLE', effect: 'none' };
 		await Promise.all([
-			assert.rejects(client.transfer(coin), refusal),
-			assert.rejects(client.total(), refusal),
+			assert.rejects(client.transfer(coin), rejection),
+			assert.rejects(client.total(), rejection),
 		]);
 		for (const cut of cuts) cut.rejoin();
 		assert.equal(await balanceOfBob(world), 103);

@@ -36,7 +36,7 @@ export const paused: Simulation = simulation(
 	app,
 	{ forMs, faults: 'none' },
 	async (world) => {
-		const standStill = async (): Promise<void> => {
+		const stall = async (): Promise<void> => {
 			await world.sleep(500);
 			const [lease] = world.rows(
 				'league',
@@ -46,7 +46,7 @@ export const paused: Simulation = simulation(
 				.find((name) => String(lease?.holder).startsWith(name));
 			world.faults.pause(holder ?? assert.fail('no instance writes the projection'), 8_000);
 		};
-		await Promise.all([play(world, 1), standStill()]);
+		await Promise.all([play(world, 1), stall()]);
 	},
 );
 

@@ -55,21 +55,21 @@ const root = fileURLToPath(new URL('../../', import.meta.url));
 
 test('the simulations of a file and their saved findings are tests; a failure has the command to replay it', async () => {
 	mkdirSync(join(root, '.flotilla'), { recursive: true });
-	const folder = mkdtempSync(join(root, '.flotilla/sim-tests-'));
+	const directory = mkdtempSync(join(root, '.flotilla/sim-tests-'));
 	try {
-		mkdirSync(join(folder, 'regressions'));
+		mkdirSync(join(directory, 'regressions'));
 		const files = { 'app.ts': app, 'counter.sim.ts': simulations, 'counter.test.ts': tests };
-		for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+		for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
 		for (const name of ['sound', 'broken']) {
-			writeFileSync(join(folder, `regressions/${name}.json`), regressionOf(name));
+			writeFileSync(join(directory, `regressions/${name}.json`), regressionOf(name));
 		}
 		const { NODE_TEST_CONTEXT: _, ...env } = process.env;
 		const args = [
 			'--conditions=flotilla-src',
 			'--test-reporter=tap',
-			join(folder, 'counter.test.ts'),
+			join(directory, 'counter.test.ts'),
 		];
-		const failed = await promisify(execFile)(process.execPath, args, { cwd: folder, env }).catch(
+		const failed = await promisify(execFile)(process.execPath, args, { cwd: directory, env }).catch(
 			(error: { readonly code: number; readonly stdout: string }) => error,
 		);
 		const { stdout } = failed;
@@ -82,6 +82,6 @@ test('the simulations of a file and their saved findings are tests; a failure ha
 		assert.match(stdout, /seed 99/, 'the saved finding is replayed first');
 		assert.match(stdout, /come back: {2}npx flotilla sim regressions\/broken\.json --trace/);
 	} finally {
-		rmSync(folder, { recursive: true });
+		rmSync(directory, { recursive: true });
 	}
 });

@@ -19,13 +19,13 @@ export const trips: Simulation = simulation(
 				await world.sleep(world.random.next() * 4_000);
 				const id = `${traveller}-${count}`;
 				const amount = 300;
-				const answer = await world.retry(() =>
+				const result = await world.retry(() =>
 					client.try.book({ id, traveller, amount }, { idempotencyKey: id }),
 				);
-				if (answer.ok) booked.set(id, amount);
-				world.sometimes('a trip is compensated', !answer.ok);
+				if (result.ok) booked.set(id, amount);
+				world.sometimes('a trip is compensated', !result.ok);
 				// A purse has enough for three trips.
-				assert.equal(answer.ok, count < 3, id);
+				assert.equal(result.ok, count < 3, id);
 			}
 		});
 	},
@@ -49,10 +49,10 @@ export const guidedTrips: Simulation = simulation(
 				const accepting = world
 					.sleep(world.random.next() * 16_000)
 					.then(() => world.retry(() => client.accept({ id, guide: 'gil' })));
-				const answer = await world.retry(() => client.try.guide(trip, { idempotencyKey: id }));
-				if (answer.ok) booked.set(id, trip.amount);
-				world.sometimes('a trip has a guide', answer.ok);
-				world.sometimes('a trip has no guide', !answer.ok);
+				const result = await world.retry(() => client.try.guide(trip, { idempotencyKey: id }));
+				if (result.ok) booked.set(id, trip.amount);
+				world.sometimes('a trip has a guide', result.ok);
+				world.sometimes('a trip has no guide', !result.ok);
 				await accepting;
 			}
 		});
@@ -107,14 +107,14 @@ export const pausedTrips: Simulation = simulation(
 				booked.set(id, trip.amount);
 			});
 			await world.sleep(500 + world.random.next() * 1_000);
-			world.faults.pause(world.random.next() < 0.5 ? 'trips-1' : 'trips-2', PAUSE_MS);
-			await Promise.all([booking, world.sleep(PAUSE_MS)]);
+			world.faults.pause(world.random.next() < 0.5 ? 'trips-1' : 'trips-2', DELAY_MS);
+			await Promise.all([booking, world.sleep(DELAY_MS)]);
 		}
 	},
 );
 
 /** Longer than the lease of an instance, and shorter than the deadlines of its calls. */
-const PAUSE_MS = 9_000;
+const DELAY_MS = 9_000;
 
 /** The process of a saga dies after every write to its journal: at once, or during the call that follows. */
 export const crashingTrips: Simulation = simulation(

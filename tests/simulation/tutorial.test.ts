@@ -37,17 +37,17 @@ test('the shop as it is has an answer to the sharper question', async () => {
 });
 
 test('the picture of the tutorial can be drawn again', async () => {
-	const folder = await mkdtemp(join(tmpdir(), 'picture-'));
+	const directory = await mkdtemp(join(tmpdir(), 'picture-'));
 	try {
-		const path = join(folder, 'picture.svg');
-		const program = fileURLToPath(new URL('./tutorial/picture.ts', import.meta.url));
-		const args = ['--conditions=flotilla-src', program, path];
+		const path = join(directory, 'picture.svg');
+		const script = fileURLToPath(new URL('./tutorial/picture.ts', import.meta.url));
+		const args = ['--conditions=flotilla-src', script, path];
 		await promisify(execFile)(process.execPath, args);
 		const svg = await readFile(path, 'utf8');
 		assert.match(svg, /no answered correction is lost/);
 		assert.match(svg, /update &#34;stock/);
 	} finally {
-		await rm(folder, { recursive: true });
+		await rm(directory, { recursive: true });
 	}
 });
 

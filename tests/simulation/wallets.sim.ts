@@ -27,13 +27,13 @@ export const crowd: Simulation = simulation(
 	app,
 	{ instances: 2, faults: 'none', forMs: 20_000 },
 	async (world) => {
-		let answeredAtMs: number | undefined;
+		let respondedAtMs: number | undefined;
 		await world.times(40, async (number) => {
 			// They take turns, each about half a second on a slow link.
 			const options = { idempotencyKey: String(number), timeoutMs: 30_000 };
 			await world.client(Exchange).toDollars({ owner: 'ada', amount: 1 }, options);
-			const turnMs = world.nowMs() - (answeredAtMs ?? world.nowMs());
-			answeredAtMs = world.nowMs();
+			const turnMs = world.nowMs() - (respondedAtMs ?? world.nowMs());
+			respondedAtMs = world.nowMs();
 			assert.ok(turnMs < 4_000, 'a turn ends only when the wait for a lock runs out');
 		});
 		world.eventually('each of them got a dollar', () => {
@@ -46,7 +46,7 @@ export const crowd: Simulation = simulation(
 );
 
 /** One participant dies at each decision, so only the other one learns it. */
-export const halfTold: Simulation = simulation(
+export const halfNotified: Simulation = simulation(
 	'a participant that missed a commit learns it later',
 	app,
 	{ instances: 1, faults: 'none', forMs: 120_000 },

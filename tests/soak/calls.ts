@@ -41,12 +41,12 @@ export class Calls {
 			const beganMs = performance.now();
 			let isStreaming = false;
 			try {
-				const answer = await attempt(gateway, idempotencyKey, () => {
+				const result = await attempt(gateway, idempotencyKey, () => {
 					isStreaming = true;
 				});
 				if (!this.samples.has(kind)) this.samples.set(kind, []);
 				this.samples.get(kind)?.push({ atMs, tookMs: performance.now() - atMs, failure });
-				return answer;
+				return result;
 			} catch (error) {
 				const text = textOf(error);
 				const excuse = this.#excuseOf(text, gateway, beganMs, isStreaming);
@@ -71,7 +71,7 @@ export class Calls {
 		isStreaming: boolean,
 	): string | undefined {
 		const was = (...outages: readonly string[]): boolean =>
-			outages.some((one) => this.#fleet.outages.wasAway(one, sinceMs));
+			outages.some((one) => this.#fleet.outages.wasUnavailable(one, sinceMs));
 		if (was('database') && OF_DATABASE.test(error)) return 'the only database was away';
 		if (was(`${gateway.name} killed`) && OF_GATEWAY.test(error)) return 'its gateway was killed';
 		const ofOrders = ['a killed', 'a stopped', 'b stopped', 'b freeze', 'b cut'].map(

@@ -27,10 +27,10 @@ export const checks: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
 		assert.deepEqual([...new Set(acknowledged.keys()).difference(listed)], [], 'orders are lost');
 		assert.equal(orders.length, acknowledged.size, 'orders are doubled');
 		for (const order of orders) {
-			const told = acknowledged.get(order.id);
-			assert.ok(told && order.status !== 'pending', `${order.id} is pending`);
-			if (told.status !== 'cancelled') assert.ok(isJustified(order), JSON.stringify(order));
-			learn(told, order);
+			const reported = acknowledged.get(order.id);
+			assert.ok(reported && order.status !== 'pending', `${order.id} is pending`);
+			if (reported.status !== 'cancelled') assert.ok(isJustified(order), JSON.stringify(order));
+			learn(reported, order);
 		}
 	},
 
@@ -109,8 +109,8 @@ export const checks: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
 	'the mesh has all processes under one authority, and has refused no call': async ({ fleet }) => {
 		const { mesh } = await consoleOf(fleet).mesh({});
 		assert.ok(mesh?.enforce && mesh.calls.some(({ allowed }) => allowed > 0));
-		const refused = mesh.calls.filter((call) => call.denied > 0);
-		assert.deepEqual([mesh.processes.length, mesh.authorities.length, refused], [8, 1, []]);
+		const rejected = mesh.calls.filter((call) => call.denied > 0);
+		assert.deepEqual([mesh.processes.length, mesh.authorities.length, rejected], [8, 1, []]);
 	},
 };
 

@@ -13,7 +13,7 @@ const CUSTOMERS = 8;
 /** Half of the life of a token. */
 const SESSION_MS = 300_000;
 /** Longer than the deadline of the platform, whose error says more. */
-const ANSWER_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 /** An order that stays pending for longer is stuck. */
 const SETTLED_MS = 80_000;
 const CARD_MINOR = 500;
@@ -113,12 +113,12 @@ export class Customers {
 		customer.orders.set(id, order);
 		if (isWatched) learn(order, await this.#watch(customer, id));
 		if (!plan.cancel) return id;
-		const answer = await this.rest('cancel', Orders, customer, (orders, once) =>
+		const result = await this.rest('cancel', Orders, customer, (orders, once) =>
 			orders.try.cancel({ id }, once),
 		);
-		if (answer.ok) order.status = answer.value.status;
+		if (result.ok) order.status = result.value.status;
 		else {
-			assert.equal(answer.error.code, 'notCancellable', `the cancellation of ${id}`);
+			assert.equal(result.error.code, 'notCancellable', `the cancellation of ${id}`);
 			learn(order, { id, status: 'rejected' });
 		}
 		return id;
@@ -185,11 +185,11 @@ export class Customers {
 		const card = await this.rest('operate', GiftCards, this.operator, (cards, once) =>
 			cards.issue({ amountMinor: CARD_MINOR }, once),
 		);
-		const answer = await this.rest('redeem', Wallets, customer, (wallets, once) =>
+		const result = await this.rest('redeem', Wallets, customer, (wallets, once) =>
 			wallets.try.redeem(card, once),
 		);
-		if (answer.ok) customer.redeemedMinor += CARD_MINOR;
-		else assert.equal(answer.error.code, 'walletFull', 'a new gift card is valid');
+		if (result.ok) customer.redeemedMinor += CARD_MINOR;
+		else assert.equal(result.error.code, 'walletFull', 'a new gift card is valid');
 	}
 
 	#graphql<T>(kind: string, customer: Customer, query: string, key: string): Promise<T> {
@@ -198,7 +198,7 @@ export class Customers {
 				method: 'POST',
 				headers: { ...headersOf(customer, key), 'content-type': 'application/json' },
 				body: JSON.stringify({ query }),
-				signal: AbortSignal.timeout(ANSWER_MS),
+				signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS),
 			});
 			const body = (await response.json()) as { data: { result: T }; errors?: unknown };
 			if (!response.ok || body.errors) throw new Error(JSON.stringify(body.errors ?? body));
@@ -208,8 +208,8 @@ export class Customers {
 
 	#grpc<T>(kind: string, method: string, customer: Customer, input: JsonValue, key?: string) {
 		return this.#calls.send(`gRPC ${kind}`, ({ grpc }) =>
-			grpc.call(method, input, headersOf(customer, key), { deadline: Date.now() + ANSWER_MS }).then(
-				(answer) => answer as T,
+			grpc.call(method, input, headersOf(customer, key), { deadline: Date.now() + RESPONSE_TIMEOUT_MS }).then(
+				(result) => result as T,
 				(error: ServiceError) => {
 					const info = detailsOf(error).get('google.rpc.ErrorInfo');
 					throw Object.assign(error, info && errorInfoOf(info));

@@ -16,11 +16,11 @@ const GATEWAY_FREEZE_MS = 3_000;
 const DEAD_MS = 3_000;
 
 const kill =
-	(name: string, meanwhile: Drill = () => sleep(DEAD_MS)): Drill =>
+	(name: string, during: Drill = () => sleep(DEAD_MS)): Drill =>
 	async (fleet) => {
 		using _ = fleet.outages.begin(`${name} killed`);
 		await fleet.stop(name, 'SIGKILL');
-		await meanwhile(fleet);
+		await during(fleet);
 		await fleet.start(name);
 	};
 
@@ -39,13 +39,13 @@ const fault =
 	(kind: 'freeze' | 'slow' | 'cut' | 'delay', name: string, forMs = FAULT_MS): Drill =>
 	async (fleet) => {
 		using _ = fleet.outages.begin(`${name} ${kind}`);
-		const { processId, data } = fleet.program(name);
+		const { processId, data } = fleet.process(name);
 		await faults[kind]([{ processId, data, fleet: undefined }], forMs);
 	};
 
 /** Kills the processes of PostgreSQL but the first one, which then recovers from the write-ahead log. */
 const crashDatabase =
-	(awayMs: number): Drill =>
+	(outageMs: number): Drill =>
 	async ({ databaseUrl, outages, journal }) => {
 		const server = await postgresServer(databaseUrl);
 		const [first] = server.processes({ database: 'postgres' }).roots;
@@ -56,7 +56,7 @@ const crashDatabase =
 		process.once('exit', resume);
 		process.kill(first, 'SIGSTOP');
 		for (const child of childrenOf(first)) process.kill(child, 'SIGKILL');
-		await sleep(awayMs);
+		await sleep(outageMs);
 		process.off('exit', resume);
 		resume();
 		while (!(await postgresVersion(databaseUrl).catch(() => ''))) await sleep(100);
@@ -90,6 +90,6 @@ export const drills: Readonly<Record<string, Drill>> = {
 /** Replaces the instances of orders, one after the other. */
 export async function rollOut(fleet: Fleet, release: 'stable' | 'next'): Promise<void> {
 	const names = ['orders-a', 'orders-b'];
-	for (const name of names) fleet.program(name).variables.FLOTILLA_RELEASE = release;
+	for (const name of names) fleet.process(name).variables.FLOTILLA_RELEASE = release;
 	await restart(...names)(fleet);
 }

@@ -16,7 +16,7 @@ import { drills, rollOut } from './drills.ts';
 import { Fleet } from './fleet.ts';
 import { Journal } from './journal.ts';
 import { openMailServer } from './mail-server.ts';
-import { callsReport, judgeResources } from './report.ts';
+import { callsReport, checkResources } from './report.ts';
 
 const BETWEEN_DRILLS_MS = 5_000;
 const MEASURE_EVERY_MS = 2_000;
@@ -38,7 +38,7 @@ const customers = new Customers(calls, fleet.operatorToken, seed);
 const mailServer = await openMailServer();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130));
 setInterval(() => {
-	for (const program of fleet.programs.values()) program.measure();
+	for (const child of fleet.processes.values()) child.measure();
 }, MEASURE_EVERY_MS);
 
 try {
@@ -48,7 +48,7 @@ try {
 	await customers.prepare();
 	journal.say(`the console is at ${fleet.consoleUrl}`);
 	const drilled = await underLoad(runDrills);
-	const resources = judgeResources(fleet);
+	const resources = checkResources(fleet);
 	const orders = await settle();
 	console.log(`\n${callsReport(calls)}\n\n${resources}\n`);
 	console.log(`${drilled} drills, an update and its rollback; ${orders}.`);

@@ -6,7 +6,7 @@ import { freePorts } from '../../benchmarks/src/load/ports.ts';
 import { ReflectingClient } from '../gateway/testing-grpc.ts';
 import type { Journal } from './journal.ts';
 import { Outages } from './outages.ts';
-import { flotilla, Program } from './program.ts';
+import { flotilla, SoakProcess } from './soak-process.ts';
 
 const shop = fileURLToPath(new URL('shop', import.meta.url));
 
@@ -32,7 +32,7 @@ export interface Gateway {
 export class Fleet implements AsyncDisposable {
 	readonly journal: Journal;
 	readonly outages = new Outages();
-	readonly programs = new Map<string, Program>();
+	readonly processes = new Map<string, SoakProcess>();
 	/** The gateways that get new calls, as behind a load balancer. */
 	readonly gateways = new Map<string, Gateway>();
 	readonly operatorToken = randomBytes(32).toString('base64url');
@@ -50,9 +50,9 @@ export class Fleet implements AsyncDisposable {
 		this.consoleUrl = `http://127.0.0.1:${collector}`;
 		const shared = { SOAK_MAIL_URL: mailUrl, SOAK_OPERATOR_TOKEN: this.operatorToken };
 		const add = (name: string, args: readonly string[], variables = {}): void =>
-			void this.programs.set(
+			void this.processes.set(
 				name,
-				new Program(this.journal, name, args, { ...shared, ...variables }),
+				new SoakProcess(this.journal, name, args, { ...shared, ...variables }),
 			);
 		add('collector', [
 			'collect',
@@ -90,14 +90,14 @@ export class Fleet implements AsyncDisposable {
 		}
 	}
 
-	program(name: string): Program {
-		return this.programs.get(name) as Program;
+	process(name: string): SoakProcess {
+		return this.processes.get(name) as SoakProcess;
 	}
 
 	async start(name: string): Promise<void> {
-		const program = this.program(name);
-		await program.start();
-		const port = program.variables.FLOTILLA_PORT;
+		const child = this.process(name);
+		await child.start();
+		const port = child.variables.FLOTILLA_PORT;
 		if (port === undefined) return;
 		const url = `http://127.0.0.1:${port}`;
 		const grpc = await ReflectingClient.open(url, ['orders.v1.Orders', 'products.v1.Products']);
@@ -106,17 +106,17 @@ export class Fleet implements AsyncDisposable {
 
 	stop(name: string, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
 		this.gateways.delete(name);
-		return this.program(name).stop(signal);
+		return this.process(name).stop(signal);
 	}
 
 	/** Runs `flotilla mesh …`, and returns its output. */
 	async mesh(...args: readonly string[]): Promise<string> {
-		const command = [flotilla, 'mesh', ...args, `--data=${this.program('control').data}`];
+		const command = [flotilla, 'mesh', ...args, `--data=${this.process('control').data}`];
 		return (await promisify(execFile)(process.execPath, command)).stdout.trim();
 	}
 
 	async [Symbol.asyncDispose](): Promise<void> {
 		this.#grpcClients.dispose();
-		for (const name of [...this.programs.keys()].toReversed()) await this.stop(name, 'SIGTERM');
+		for (const name of [...this.processes.keys()].toReversed()) await this.stop(name, 'SIGTERM');
 	}
 }

@@ -14,7 +14,7 @@ export class Outages {
 	}
 
 	/** Whether it was away at some moment between `sinceMs` and now. */
-	wasAway(name: string, sinceMs: number): boolean {
+	wasUnavailable(name: string, sinceMs: number): boolean {
 		return this.#outages.some(({ of, untilMs }) => of === name && sinceMs <= untilMs);
 	}
 }

@@ -2,10 +2,10 @@ import { summaryOf } from '../../packages/cli/src/load/summary.ts';
 import { table } from '../../packages/server/src/terminal/table.ts';
 import type { Calls } from './calls.ts';
 import type { Fleet } from './fleet.ts';
-import type { Usage } from './program.ts';
+import type { Usage } from './soak-process.ts';
 
 /** A younger process still warms up, so its growth says nothing. */
-const JUDGED_AFTER_MS = 300_000;
+const CHECKED_AFTER_MS = 300_000;
 
 /** No process may ever use more than `most`, or grow by more than half and `slack`. */
 const bounds = {
@@ -28,22 +28,22 @@ export function callsReport({ samples, excused }: Calls): string {
 }
 
 /** Compares the second fifth of the life of each process with the last one, and shows the longest life of each program. */
-export function judgeResources({ programs, journal }: Fleet): string {
-	const rows = [...programs.values()].map(({ name, lives }) => {
+export function checkResources({ processes, journal }: Fleet): string {
+	const rows = [...processes.values()].map(({ name, lives }) => {
 		const longest = lives.toSorted((a, b) => lengthMs(b) - lengthMs(a))[0] ?? [];
 		const cells = (['memoryMiB', 'descriptors'] as const).map((what) => {
 			const { most, slack } = bounds[what];
 			const peak = Math.round(Math.max(...lives.flat().map((usage) => usage[what])));
 			if (peak > most) journal.violation(`${what} of ${name} reached ${peak}`);
-			for (const life of lives.filter((one) => lengthMs(one) > JUDGED_AFTER_MS)) {
+			for (const life of lives.filter((one) => lengthMs(one) > CHECKED_AFTER_MS)) {
 				const [early, late] = [floorOf(life, 1, what), floorOf(life, 4, what)];
 				if (late > 1.5 * early + slack)
 					journal.violation(`${what} of ${name} grew from ${early} to ${late}`);
 			}
 			return `${floorOf(longest, 1, what)}, ${floorOf(longest, 4, what)}, ${peak}`;
 		});
-		const isJudged = lengthMs(longest) > JUDGED_AFTER_MS;
-		const life = `${Math.round(lengthMs(longest) / 1_000)} s${isJudged ? '' : ', too short to judge'}`;
+		const isChecked = lengthMs(longest) > CHECKED_AFTER_MS;
+		const life = `${Math.round(lengthMs(longest) / 1_000)} s${isChecked ? '' : ', too short to judge'}`;
 		return [name, `${lives.length}`, life, ...cells];
 	});
 	const head = ['PROGRAM', 'STARTS', 'LONGEST LIFE', 'MIB EARLY, LATE, PEAK', 'DESCRIPTORS'];

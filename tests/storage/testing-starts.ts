@@ -56,8 +56,8 @@ export class Project {
 	readonly root: string;
 	#members: Readonly<Record<string, string>> | undefined;
 
-	constructor(folder: string) {
-		this.root = join(folder, '.flotilla');
+	constructor(directory: string) {
+		this.root = join(directory, '.flotilla');
 	}
 
 	/** Starts the app, calls `notes` or else the first service, and stops. @returns The number of calls so far. */
@@ -141,8 +141,8 @@ export interface Pair {
 }
 
 export async function checkPair({ first, second, rejection, remedy }: Pair): Promise<void> {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-starts-'));
-	const project = new Project(folder.path);
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-starts-'));
+	const project = new Project(directory.path);
 	await first(project);
 	if (rejection === undefined) return assert.equal(await second(project), 2);
 	const before = project.content();

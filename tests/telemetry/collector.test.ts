@@ -22,19 +22,19 @@ test('the collector takes bodies up to its limits, and keeps nothing of a refuse
 		token: 'secret',
 	});
 	const gzip = { 'content-encoding': 'gzip' };
-	const refused = logBody('refused');
+	const rejected = logBody('refused');
 	for (const [wanted, body, headers] of [
 		[200, logBody('packed').padEnd(limits.packedBytes)],
-		[413, refused.padEnd(limits.packedBytes + 1)],
-		[413, gzipSync(refused.padEnd(limits.unpackedBytes + 1)), gzip],
+		[413, rejected.padEnd(limits.packedBytes + 1)],
+		[413, gzipSync(rejected.padEnd(limits.unpackedBytes + 1)), gzip],
 		[200, gzipSync(logBody('unpacked').padEnd(limits.unpackedBytes)), gzip],
-		[400, refused, gzip],
-		[400, refused.slice(0, -1)],
-		[400, refused, { 'content-type': 'application/x-protobuf' }],
-		[415, refused, { 'content-type': 'text/plain' }],
-		[415, refused, { 'content-encoding': 'br' }],
-		[401, refused, { authorization: 'Bearer guess' }],
-		[403, refused, { origin: 'https://example.com' }],
+		[400, rejected, gzip],
+		[400, rejected.slice(0, -1)],
+		[400, rejected, { 'content-type': 'application/x-protobuf' }],
+		[415, rejected, { 'content-type': 'text/plain' }],
+		[415, rejected, { 'content-encoding': 'br' }],
+		[401, rejected, { authorization: 'Bearer guess' }],
+		[403, rejected, { origin: 'https://example.com' }],
 	] as const) {
 		assert.equal(
 			await postLogs(collector.url, body, { authorization: 'Bearer secret', ...headers }),

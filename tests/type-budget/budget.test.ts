@@ -22,12 +22,12 @@ test('an operation costs the compiler at most 900 type instantiations', () => {
 function instantiationsOf(services: number): number {
 	const parent = join(root, 'node_modules', '.flotilla-type-budget');
 	mkdirSync(parent, { recursive: true });
-	const folder = mkdtempSync(join(parent, 'app-'));
+	const directory = mkdtempSync(join(parent, 'app-'));
 	try {
-		writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-		for (const [name, text] of appOf(services)) writeFileSync(join(folder, name), text);
+		writeFileSync(join(directory, 'package.json'), '{ "type": "module" }');
+		for (const [name, text] of appOf(services)) writeFileSync(join(directory, name), text);
 		writeFileSync(
-			join(folder, 'tsconfig.json'),
+			join(directory, 'tsconfig.json'),
 			JSON.stringify({
 				extends: join(root, 'tsconfig.base.json'),
 				compilerOptions: {
@@ -41,11 +41,11 @@ function instantiationsOf(services: number): number {
 			}),
 		);
 		const tsc = join(root, 'node_modules', '.bin', 'tsc');
-		const output = execFileSync(tsc, ['-p', folder, '--extendedDiagnostics'], { encoding: 'utf8' });
+		const output = execFileSync(tsc, ['-p', directory, '--extendedDiagnostics'], { encoding: 'utf8' });
 		const count = /Instantiations:\s+(\d+)/.exec(output)?.[1];
 		assert.ok(count, `the compiler printed no count:\n${output}`);
 		return Number(count);
 	} finally {
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(directory, { recursive: true, force: true });
 	}
 }

@@ -42,7 +42,7 @@ export async function startInstances(options: BalancingOptions): Promise<Subject
 	return {
 		operate: (number) =>
 			(clients[number % clients.length] as EchoClient).echo({ number, text: 'which?' }),
-		isRight: (number, answer) => answer.number === number + 1,
+		isRight: (number, response) => response.number === number + 1,
 		handlerRuns: async () => (await runs()).reduce((sum, count) => sum + count, 0),
 		processes: () => ({ roots: [process.pid] }),
 		prove: async () =>

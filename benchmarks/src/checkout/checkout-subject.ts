@@ -2,7 +2,7 @@ import type { Plan } from '../harness/plan.ts';
 import { treeSize } from '../harness/process-tree.ts';
 import { median } from '../harness/statistics.ts';
 import type { Footprint, Subject } from '../harness/subject.ts';
-import type { HttpAnswer } from '../load/http-connection.ts';
+import type { HttpResponse } from '../load/http-connection.ts';
 import { basketOf } from './basket.ts';
 import { observeCrashes } from './crashes.ts';
 import { Customers, type Order } from './customers.ts';
@@ -14,7 +14,7 @@ import type { ShopKind } from './shop-kind.ts';
 export async function checkoutSubject(
 	kind: ShopKind,
 	{ trials }: Plan,
-): Promise<Subject<HttpAnswer>> {
+): Promise<Subject<HttpResponse>> {
 	await using opened = new AsyncDisposableStack();
 	const coldStartsMs: number[] = [];
 	let shop = await startShop(kind);
@@ -31,9 +31,9 @@ export async function checkoutSubject(
 			return { processes: treeSize(shop.processes()), ...constant };
 		},
 		operate: (n) => customers.order(n),
-		isRight: (n, answer) => {
-			if (answer.status !== 201) return false;
-			const { status, lines, total } = JSON.parse(answer.body) as Order;
+		isRight: (n, response) => {
+			if (response.status !== 201) return false;
+			const { status, lines, total } = JSON.parse(response.body) as Order;
 			const { totalMinor } = basketOf(n);
 			return status === 'confirmed' && lines.length === 2 && total.amountMinor === totalMinor;
 		},

@@ -37,7 +37,7 @@ export async function observeCrashes(
 	const before = (await booksOf(shop)).orders.length;
 	const rush = new Rush(shop, customers, await customers.paidOrders(), trials * KILLED.length);
 	await Promise.all(Array.from({ length: CUSTOMERS }, () => rush.customer()));
-	const { kills, orders, lostAnswers } = rush;
+	const { kills, orders, lostResponses } = rush;
 	const losses = await lossesWhenStill(shop, before + orders, resumesAfterMs + STILL_MS);
 	return {
 		kills,
@@ -46,7 +46,7 @@ export async function observeCrashes(
 		'pieces reserved for nothing': losses.strandedPieces,
 		'charged, not confirmed': losses.strandedCharges,
 		'confirmed, not charged': losses.unpaidOrders,
-		'answers lost': lostAnswers,
+		'answers lost': lostResponses,
 	};
 }
 
@@ -55,7 +55,7 @@ class Rush {
 	kills = 0;
 	orders = 0;
 	/** The number of placed orders whose customer got an error or no response. */
-	lostAnswers = 0;
+	lostResponses = 0;
 	readonly #shop: RunningShop;
 	readonly #customers: Customers;
 	readonly #first: number;
@@ -94,15 +94,15 @@ class Rush {
 		const endMs = performance.now() + GIVE_UP_MS;
 		let failedAtMs = 0;
 		for (;;) {
-			const answer = await this.#customers.order(n, WAIT_SECONDS).catch(() => undefined);
-			if (answer?.status === 201) {
-				const order = JSON.parse(answer.body) as Order;
-				if (Date.parse(order.createdAt) < failedAtMs) this.lostAnswers++;
+			const response = await this.#customers.order(n, WAIT_SECONDS).catch(() => undefined);
+			if (response?.status === 201) {
+				const order = JSON.parse(response.body) as Order;
+				if (Date.parse(order.createdAt) < failedAtMs) this.lostResponses++;
 				return order;
 			}
 			failedAtMs = Date.now();
 			if (performance.now() > endMs) {
-				throw new Error(`orders are not taken any more: ${answer?.status} ${answer?.body}`);
+				throw new Error(`orders are not taken any more: ${response?.status} ${response?.body}`);
 			}
 			await sleep(RETRY_MS);
 		}

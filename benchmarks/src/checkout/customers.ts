@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { HttpClient } from '../load/http-client.ts';
-import type { HttpAnswer } from '../load/http-connection.ts';
+import type { HttpResponse } from '../load/http-connection.ts';
 import { basketOf, goods, scarce } from './basket.ts';
 import type { RunningShop } from './running-shop.ts';
 
@@ -53,7 +53,7 @@ export class Customers {
 	}
 
 	/** Places an order and waits until it is decided, for at most this long. */
-	order(n: number, waitSeconds: number = PATIENCE_SECONDS): Promise<HttpAnswer> {
+	order(n: number, waitSeconds: number = PATIENCE_SECONDS): Promise<HttpResponse> {
 		return this.#place(n, basketOf(n).lines, `order-${n}`, waitSeconds);
 	}
 
@@ -108,7 +108,7 @@ export class Customers {
 		lines: object,
 		idempotencyKey: string,
 		waitSeconds = PATIENCE_SECONDS,
-	): Promise<HttpAnswer> {
+	): Promise<HttpResponse> {
 		return this.#client.ask({
 			method: 'POST',
 			path: '/v1/orders',
@@ -121,7 +121,7 @@ export class Customers {
 		});
 	}
 
-	#orderOf({ status, body }: HttpAnswer, wanted: number): Order {
+	#orderOf({ status, body }: HttpResponse, wanted: number): Order {
 		assert.equal(status, wanted, body);
 		return JSON.parse(body) as Order;
 	}

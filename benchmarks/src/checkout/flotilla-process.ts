@@ -9,7 +9,7 @@ import { tokenIssuer } from '@shop/users';
 import { isFlotillaError } from 'flotilla';
 import { type Fleet, main, staticRegistry } from 'flotilla/run';
 
-const PAUSE_MS = 20;
+const DELAY_MS = 20;
 
 await main(async ({ environment }) => {
 	const names = (environment.STORE_SERVE ?? '').split(',');
@@ -57,7 +57,7 @@ async function whenReachable(call: () => Promise<void>): Promise<void> {
 			return await call();
 		} catch (error) {
 			if (!isFlotillaError(error, 'FLOTILLA_UNAVAILABLE')) throw error;
-			await sleep(PAUSE_MS);
+			await sleep(DELAY_MS);
 		}
 	}
 }

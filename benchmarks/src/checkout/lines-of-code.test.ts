@@ -11,13 +11,13 @@ test('blank lines and comments of either kind do not count, code with a comment 
 });
 
 test('tests, simulations and the goods of the catalogue do not count', (t) => {
-	const folder = mkdtempSync(join(tmpdir(), 'lines-'));
-	t.after(() => rmSync(folder, { recursive: true }));
-	mkdirSync(join(folder, 'below'));
+	const directory = mkdtempSync(join(tmpdir(), 'lines-'));
+	t.after(() => rmSync(directory, { recursive: true }));
+	mkdirSync(join(directory, 'below'));
 	const names = ['a.ts', 'below/b.ts', 'a.test.ts', 'a.sim.ts', 'testing-a.ts', 'catalogue.ts'];
 	for (const name of [...names, 'order-scenarios.ts', 'a.json']) {
-		writeFileSync(join(folder, name), 'one();\ntwo();\n');
+		writeFileSync(join(directory, name), 'one();\ntwo();\n');
 	}
-	assert.equal(linesOfCode([folder]), 4);
-	assert.equal(linesOfCode([join(folder, 'a.ts')]), 2);
+	assert.equal(linesOfCode([directory]), 4);
+	assert.equal(linesOfCode([join(directory, 'a.ts')]), 2);
 });

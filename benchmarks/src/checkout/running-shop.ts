@@ -7,7 +7,7 @@ import { catalogue } from '@shop/products';
 import { ended, stopped } from '../harness/child-process.ts';
 import type { ProcessTree } from '../harness/process-tree.ts';
 import { HttpClient } from '../load/http-client.ts';
-import { freePorts, whenAnswering } from '../load/ports.ts';
+import { freePorts, whenResponding } from '../load/ports.ts';
 import { openScratch } from '../load/scratch.ts';
 import { kill, spawnWithUs } from '../load/spawn-with-us.ts';
 import { rowsAt } from './postgres-server.ts';
@@ -66,7 +66,7 @@ export async function startShop(kind: ShopKind): Promise<RunningShop> {
 		for (const child of children) child.kill('SIGTERM');
 		await Promise.all(children.map(stopped));
 	});
-	await Promise.race([answering(port, operatorToken), ...children.map((child) => ended(child))]);
+	await Promise.race([whenReady(port, operatorToken), ...children.map((child) => ended(child))]);
 	const running = opened.move();
 	return {
 		client,
@@ -95,9 +95,9 @@ export async function startShop(kind: ShopKind): Promise<RunningShop> {
 }
 
 /** Waits until every service responds. */
-async function answering(port: number, operatorToken: string): Promise<void> {
-	await whenAnswering(port, '/v1/products/COF-001', START_LIMIT_MS, { status: 200 });
-	await whenAnswering(port, '/v1/keys', START_LIMIT_MS, { status: 200 });
+async function whenReady(port: number, operatorToken: string): Promise<void> {
+	await whenResponding(port, '/v1/products/COF-001', START_LIMIT_MS, { status: 200 });
+	await whenResponding(port, '/v1/keys', START_LIMIT_MS, { status: 200 });
 	const headers = { authorization: `Bearer ${operatorToken}` };
-	await whenAnswering(port, '/v1/ledger', START_LIMIT_MS, { status: 200, headers });
+	await whenResponding(port, '/v1/ledger', START_LIMIT_MS, { status: 200, headers });
 }

@@ -12,7 +12,7 @@ const flotillaSources = ['contracts', 'users', 'products', 'orders', 'payments',
 	(name) => sourcesOf(`@shop/${name}`),
 );
 /** The longest pause between two deliveries of a parked event. */
-const PARKED_PAUSE_MS = 30_000;
+const PARKED_DELAY_MS = 30_000;
 const flotillaMain = here('./flotilla-process.ts');
 const fleetToken = randomBytes(16).toString('hex');
 const ofSources = [process.execPath, '--conditions=flotilla-src'];
@@ -22,7 +22,7 @@ export const flotillaOneProcess: ShopKind = {
 	sources: [...flotillaSources, flotillaMain],
 	command: [...ofSources, flotillaMain],
 	environment: { STORE_FLEET_TOKEN: fleetToken },
-	resumesAfterMs: PARKED_PAUSE_MS,
+	resumesAfterMs: PARKED_DELAY_MS,
 	ordersSql: `
 		select ordering_key as id, replace(replace(event, 'orders@1/', ''), 'opened', 'pending') as status
 		from flotilla_streams join flotilla_log using (stream, version)`,

@@ -6,7 +6,7 @@ import { spawnIn } from '../load/spawn-with-us.ts';
 import { firstSuccess, killLeader, names, value } from './writes.ts';
 
 /** Three members of etcd with its default settings. */
-export async function open(folder: string): Promise<Subject<boolean>> {
+export async function open(directory: string): Promise<Subject<boolean>> {
 	const opened = new AsyncDisposableStack();
 	const urls = (await freePorts(6)).map((port) => `http://127.0.0.1:${port}`);
 	const cluster = names.map((name, at) => `${name}=${urls[at + 3]}`).join(',');
@@ -27,7 +27,7 @@ export async function open(folder: string): Promise<Subject<boolean>> {
 			'--initial-advertise-peer-urls',
 			peerUrl,
 		];
-		const child = spawnIn(opened, command, { cwd: folder, stdio: 'ignore' });
+		const child = spawnIn(opened, command, { cwd: directory, stdio: 'ignore' });
 		return { url, id: child.pid ?? assert.fail('etcd did not start') };
 	});
 	const findLeader = async () => {

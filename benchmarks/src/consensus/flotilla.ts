@@ -42,7 +42,7 @@ export async function open(
 	const client = await clientOf('callers', group && isSpread ? group.servers : [leader]);
 	return {
 		operate: (key) => client[command]({ key, value }),
-		isRight: (key, answer) => answer === key,
+		isRight: (key, response) => response === key,
 		handlerRuns: () => client.count(),
 		...(group &&
 			command === 'put' && {

@@ -8,7 +8,7 @@ import { openScratch } from '../load/scratch.ts';
 import { linesOf } from './event-store.ts';
 import { type FlotillaStore, Order, open } from './flotilla.ts';
 
-const TRIES = 200;
+const ATTEMPTS = 200;
 const ROWS_AT_ONCE = 10_000;
 /** The times of the events: 100 a second. */
 const [FIRST_MS, APART_MS] = [Date.UTC(2020, 0), 10];
@@ -31,13 +31,13 @@ export async function* costsBySize(
 			store = await open(options);
 		});
 		// Spread over the whole log, so that no cache of the process has them.
-		const order = (n: number): number => (n * events) / 10 / TRIES;
-		const loadMs = await medianMs(TRIES, (n) =>
+		const order = (n: number): number => (n * events) / 10 / ATTEMPTS;
+		const loadMs = await medianMs(ATTEMPTS, (n) =>
 			store.inside(async ({ read }) =>
 				assert.ok((await read((t) => Order.at(t, `o${order(n)}`))).version >= 10),
 			),
 		);
-		const appendMs = await medianMs(TRIES, (n) => store.append(linesOf(order(n) + 1, 1)));
+		const appendMs = await medianMs(ATTEMPTS, (n) => store.append(linesOf(order(n) + 1, 1)));
 		const seekMs = await medianMs(20, (n) =>
 			replay(store, { time: new Date(FIRST_MS + (events * APART_MS * n) / 20) }, () => true),
 		);
@@ -106,9 +106,9 @@ async function replayCosts(store: FlotillaStore, replayed: number): Promise<Obse
 	};
 }
 
-async function medianMs(tries: number, work: (n: number) => Promise<unknown>): Promise<number> {
+async function medianMs(attempts: number, work: (n: number) => Promise<unknown>): Promise<number> {
 	const durationsMs: number[] = [];
-	for (let n = 0; n < tries; n++) {
+	for (let n = 0; n < attempts; n++) {
 		const startMs = performance.now();
 		await work(n);
 		durationsMs.push(performance.now() - startMs);

@@ -28,7 +28,7 @@ export const live: Workload = {
 				await store.append(linesOf(n, 1));
 				return next.promise;
 			},
-			isRight: (n, answer) => answer === n,
+			isRight: (n, response) => response === n,
 			handlerRuns: () => seen,
 		};
 	},

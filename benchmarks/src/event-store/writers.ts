@@ -9,9 +9,9 @@ const EVENTS_AT_ONCE = 10;
 /**
  * Lets 16 writers in two instances append while a reader follows the log, and counts the reader's mistakes.
  *
- * @param goesOn Gets the number of appends that have begun.
+ * @param shouldContinue Gets the number of appends that have begun.
  */
-export async function raceWriters({ module }: System, goesOn: (appends: number) => boolean) {
+export async function raceWriters({ module }: System, shouldContinue: (appends: number) => boolean) {
 	await using opened = new AsyncDisposableStack();
 	const { scratch } = await openScratch(opened, true);
 	const { open } = (await import(module)) as StoreModule;
@@ -31,7 +31,7 @@ export async function raceWriters({ module }: System, goesOn: (appends: number) 
 	});
 	let appends = 0;
 	const write = async (_: unknown, writer: number): Promise<void> => {
-		while (goesOn(appends))
+		while (shouldContinue(appends))
 			await (writer % 2 ? first : second).append(linesOf(appends++, EVENTS_AT_ONCE));
 	};
 	await Promise.all(Array.from({ length: WRITERS }, write));

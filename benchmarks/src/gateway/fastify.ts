@@ -14,8 +14,8 @@ export async function serve(): Promise<MeasuredServer> {
 	});
 	app.setSerializerCompiler<z.ZodType>(
 		({ schema }) =>
-			(answer) =>
-				JSON.stringify(schema.parse(answer)),
+			(response) =>
+				JSON.stringify(schema.parse(response)),
 	);
 	app.route<{ Params: z.infer<typeof QuotePath>; Querystring: z.infer<typeof QuoteQuery> }>({
 		method: 'GET',

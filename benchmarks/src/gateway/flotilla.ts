@@ -5,7 +5,7 @@ import { serve as serveApp } from '@flotilla/server';
 import { app, contract, service } from 'flotilla';
 import { countedCalls } from '../load/counted-calls.ts';
 import type { MeasuredServer } from '../load/measured-server.ts';
-import { processFolder } from '../load/scratch.ts';
+import { processDirectory } from '../load/scratch.ts';
 import { Basket, BasketInput, Quote, QuoteInput, Quotes } from './quotes.ts';
 
 const QuoteService = contract('quotes', {
@@ -33,7 +33,7 @@ export async function serve(option: string): Promise<MeasuredServer> {
 	}));
 	const server = await serveApp({
 		app: app('gateway', [quoting]),
-		dataDir: processFolder(),
+		dataDir: processDirectory(),
 		logLevel: 'error',
 		port: 0,
 		graphql: option === 'graphql',

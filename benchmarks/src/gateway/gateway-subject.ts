@@ -1,6 +1,6 @@
 import type { Subject } from '../harness/subject.ts';
 import { HttpClient } from '../load/http-client.ts';
-import type { HttpAnswer } from '../load/http-connection.ts';
+import type { HttpResponse } from '../load/http-connection.ts';
 import type { ReverseProxy } from '../load/reverse-proxy.ts';
 import { forkServer } from '../load/server-child.ts';
 import { startNginx } from './nginx.ts';
@@ -19,7 +19,7 @@ export interface GatewaySubjectOptions {
 }
 
 /** Starts a server in its own process. This process sends the requests. */
-export async function gatewaySubject(options: GatewaySubjectOptions): Promise<Subject<HttpAnswer>> {
+export async function gatewaySubject(options: GatewaySubjectOptions): Promise<Subject<HttpResponse>> {
 	const { server, proxy, client, close } = await openServer(
 		options.server,
 		options.option,
@@ -34,9 +34,9 @@ export async function gatewaySubject(options: GatewaySubjectOptions): Promise<Su
 			roots: [server.id, ...(proxy === undefined ? [] : [proxy.id])],
 		}),
 		prove: async () => {
-			await proveRefusals(client);
-			const answer = await operate(1);
-			if (options.namesRequests && !answer.head.includes('\r\nx-request-id: ')) {
+			await proveRejections(client);
+			const response = await operate(1);
+			if (options.namesRequests && !response.head.includes('\r\nx-request-id: ')) {
 				throw new Error('an answer has no request id');
 			}
 			await server.prove();
@@ -59,7 +59,7 @@ export async function openServer(
 	return { server, proxy, client, close: () => running.dispose() };
 }
 
-type Asking = Pick<Subject<HttpAnswer>, 'operate' | 'isRight'>;
+type Asking = Pick<Subject<HttpResponse>, 'operate' | 'isRight'>;
 
 export function getting(client: HttpClient): Asking {
 	return {
@@ -94,7 +94,7 @@ export function posting(client: HttpClient): Asking {
 }
 
 /** Sends invalid inputs, which every server must refuse with a client error. */
-async function proveRefusals(client: HttpClient): Promise<void> {
+async function proveRejections(client: HttpClient): Promise<void> {
 	const line = { sku: 'SKU-1', quantity: 1 };
 	const wrong = [
 		{ method: 'GET', path: '/v1/quotes/SKU-1?quantity=1001&currency=EUR' },

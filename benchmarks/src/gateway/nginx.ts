@@ -1,30 +1,30 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findProgram } from '../load/missing.ts';
+import { findExecutable } from '../load/missing.ts';
 import { type ReverseProxy, startReverseProxy } from '../load/reverse-proxy.ts';
 
 /** Starts nginx with a worker for each core, keep-alive connections to the server, and no log. */
 export async function startNginx(upstreamPort: number): Promise<ReverseProxy> {
-	const binary = findProgram('nginx');
+	const binary = findExecutable('nginx');
 	if (binary === undefined) throw new Error('nginx is not installed');
-	return startReverseProxy((folder, port) => {
-		const file = join(folder, 'nginx.conf');
-		writeFileSync(file, configuration(folder, port, upstreamPort));
-		return [binary, '-p', folder, '-c', file];
+	return startReverseProxy((directory, port) => {
+		const file = join(directory, 'nginx.conf');
+		writeFileSync(file, configuration(directory, port, upstreamPort));
+		return [binary, '-p', directory, '-c', file];
 	});
 }
 
-function configuration(folder: string, port: number, upstreamPort: number): string {
+function configuration(directory: string, port: number, upstreamPort: number): string {
 	const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'];
 	return `
 daemon off;
 worker_processes auto;
-pid ${folder}/pid;
+pid ${directory}/pid;
 error_log stderr error;
 events { worker_connections 1024; }
 http {
 	access_log off;
-	${paths.map((name) => `${name}_temp_path ${folder}/${name};`).join('\n\t')}
+	${paths.map((name) => `${name}_temp_path ${directory}/${name};`).join('\n\t')}
 	keepalive_requests 1000000000;
 	upstream service {
 		server 127.0.0.1:${upstreamPort};

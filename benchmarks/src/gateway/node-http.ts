@@ -6,7 +6,7 @@ import { Basket, BasketInput, Quote, QuotePath, QuoteQuery, Quotes } from './quo
 /** The minimal server for both routes, with validation of input and output. */
 export async function serve(): Promise<MeasuredServer> {
 	const quotes = new Quotes();
-	const answer = async (request: IncomingMessage): Promise<string> => {
+	const respond = async (request: IncomingMessage): Promise<string> => {
 		const url = new URL(request.url ?? '', 'http://gateway');
 		if (request.method === 'POST' && url.pathname === '/v1/quotes') {
 			const input = BasketInput.parse(JSON.parse(await bodyOf(request)));
@@ -25,7 +25,7 @@ export async function serve(): Promise<MeasuredServer> {
 			});
 			response.end(body);
 		};
-		answer(request).then(
+		respond(request).then(
 			(body) => send(200, body),
 			(error: Error) => send(400, JSON.stringify({ message: error.message })),
 		);

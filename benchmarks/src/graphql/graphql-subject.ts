@@ -1,7 +1,7 @@
 import { openServer } from '../gateway/gateway-subject.ts';
 import { isQuoteOf, quantityOf } from '../gateway/quotes.ts';
 import type { Subject } from '../harness/subject.ts';
-import type { HttpAnswer } from '../load/http-connection.ts';
+import type { HttpResponse } from '../load/http-connection.ts';
 
 export interface GraphqlSubjectOptions {
 	/** The URL of the server's module. */
@@ -13,16 +13,16 @@ export interface GraphqlSubjectOptions {
 const headers = { accept: 'application/graphql-response+json' };
 
 /** Starts a server in its own process. This process sends the documents. */
-export async function graphqlSubject(options: GraphqlSubjectOptions): Promise<Subject<HttpAnswer>> {
+export async function graphqlSubject(options: GraphqlSubjectOptions): Promise<Subject<HttpResponse>> {
 	const { server, client, close } = await openServer(options.server, 'graphql');
 	const query = `query Quote($sku: String!, $quantity: Int!, $currency: String!) {
 		quote: ${options.field}(sku: $sku, quantity: $quantity, currency: $currency) {
 			sku quantity unitMinor totalMinor
 		}
 	}`;
-	const ask = (variables: object): Promise<HttpAnswer> =>
+	const ask = (variables: object): Promise<HttpResponse> =>
 		client.ask({ method: 'POST', path: '/graphql', headers, body: { query, variables } });
-	const operate = (n: number): Promise<HttpAnswer> =>
+	const operate = (n: number): Promise<HttpResponse> =>
 		ask({ sku: `SKU-${n}`, quantity: quantityOf(n), currency: 'EUR' });
 	return {
 		operate,

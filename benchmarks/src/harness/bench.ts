@@ -46,7 +46,7 @@ export interface Ratio {
 	readonly against: string | number;
 	readonly concurrency: number;
 	/** The compared figure; `value` when absent. More is better in all cases. */
-	readonly figure?: 'value' | 'cpuUsPerOp' | 'p99Ms';
+	readonly metric?: 'value' | 'cpuUsPerOp' | 'p99Ms';
 	/** The minimum that the budget requires, if there is one. */
 	readonly atLeast?: number | undefined;
 }

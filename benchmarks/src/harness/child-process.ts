@@ -7,7 +7,7 @@ type Calls = Readonly<Record<string, (...values: never[]) => unknown>>;
 type Reply = { readonly value?: unknown } | { readonly reason: string };
 
 /**
- * Calls a function that a child offers by `answerParent`, one at a time.
+ * Calls a function that a child offers by `serveParent`, one at a time.
  *
  * @throws {Error} The function throws, or the process ends before it answers.
  */
@@ -29,7 +29,7 @@ export function asking<Offered extends Calls>(child: ChildProcess): Ask<Offered>
 }
 
 /** Offers functions to the parent of this process. `open` runs at the first call. */
-export function answerParent(open: () => Promise<Calls>): void {
+export function serveParent(open: () => Promise<Calls>): void {
 	let opening: Promise<Calls> | undefined;
 	// Ctrl+C signals the whole process group. This process cleans up when its parent has ended.
 	process.on('SIGINT', () => {});

@@ -2,7 +2,7 @@ import type { Bench } from './bench.ts';
 import { fullPlan } from './plan.ts';
 import type { BenchResult } from './run-bench.ts';
 import {
-	figuresTable,
+	metricsTable,
 	losses,
 	markdown,
 	observationsTable,
@@ -74,7 +74,7 @@ function chapter(result: BenchResult): string[] {
 		...bench.about,
 		...(bench.plan === undefined ? [] : [`Here: ${planText(bench.plan)}.`]),
 		...(absent.length === 0 ? [] : [missing(absent)]),
-		markdown(figuresTable(result)),
+		markdown(metricsTable(result)),
 		'### Reading it',
 		markdown(ratiosTable(result)),
 		'Faster than Flotilla in this run:',

@@ -103,9 +103,9 @@ export function parentOf(id: number): number | undefined {
  * of ended children.
  */
 function cpuUsOf(id: number): number {
-	const folder = `/proc/${id}/task`;
-	const threads = readdirSync(folder).map((thread) => {
-		const [ranNs] = readFileSync(`${folder}/${thread}/schedstat`, 'utf8').split(' ');
+	const directory = `/proc/${id}/task`;
+	const threads = readdirSync(directory).map((thread) => {
+		const [ranNs] = readFileSync(`${directory}/${thread}/schedstat`, 'utf8').split(' ');
 		return Number(ranNs) / 1_000;
 	});
 	const stat = statOf(id);

@@ -79,7 +79,7 @@ test('a subject that cannot take part is listed with the reason, without its rat
 			),
 			ratios: [
 				{ ...compared, against: 'elsewhere' },
-				{ ...compared, name: 'CPU', against: 'slower', figure: 'cpuUsPerOp' },
+				{ ...compared, name: 'CPU', against: 'slower', metric: 'cpuUsPerOp' },
 			],
 		},
 		smokePlan,
@@ -136,7 +136,7 @@ test('what subjects observe stands in a table of its own, with their names', asy
 });
 
 const neverRan = /^increment: liar \(only one\): \d+ operations ended but handlers ran 0 times/;
-const wrongAnswers = /\d+ of \d+ answers were wrong/;
+const wrongResults = /\d+ of \d+ answers were wrong/;
 const ranTwice = /operations ended but handlers ran \d+ times/;
 const unproven = honest.replace(
 	'{ operate',
@@ -146,7 +146,7 @@ const unproven = honest.replace(
 for (const [what, liar, reason] of [
 	['the handler never ran', source('async (n) => n + 1'), neverRan],
 	['the handler ran twice', source('async (n) => { runs += 2; return n + 1; }'), ranTwice],
-	['answers were wrong', source('async (n) => { runs++; return 1; }'), wrongAnswers],
+	['answers were wrong', source('async (n) => { runs++; return 1; }'), wrongResults],
 	['an operation failed', source('async (n) => { throw Error("refused"); }'), /refused/],
 	['a policy was not in force', unproven, /off/],
 	['a subject did not start', 'nothing.at.all', /nothing is not defined/],

@@ -4,7 +4,7 @@
 // could not be separated. All processes run during all rounds, but only one works at a time, so
 // that a temporary disturbance of the machine affects all subjects alike.
 import type { Bench } from './bench.ts';
-import { type Comparison, type Measured, measuredOf, ratioOf } from './figures.ts';
+import { type Comparison, type Measured, measuredOf, ratioOf } from './metrics.ts';
 import { installedVersions, machineText } from './machine.ts';
 import type { Round } from './meter.ts';
 import type { Plan } from './plan.ts';

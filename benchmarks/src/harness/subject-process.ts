@@ -2,7 +2,7 @@
 // with its parent over IPC.
 
 import type { Bench } from './bench.ts';
-import { answerParent } from './child-process.ts';
+import { serveParent } from './child-process.ts';
 import { Meter } from './meter.ts';
 import type { Plan } from './plan.ts';
 
@@ -43,4 +43,4 @@ async function open() {
 	};
 }
 
-answerParent(open);
+serveParent(open);

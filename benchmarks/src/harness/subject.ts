@@ -2,7 +2,7 @@ import type { Plan } from './plan.ts';
 import type { ProcessTree } from './process-tree.ts';
 
 /** A running subject of a measurement. */
-export interface Subject<Answer = unknown> {
+export interface Subject<Result = unknown> {
 	/** The number of operations in one call of `operate`; 1 when absent. */
 	readonly operationsAtOnce?: number;
 
@@ -10,10 +10,10 @@ export interface Subject<Answer = unknown> {
 	 * Runs one operation, or `operationsAtOnce` of them. `n` is different in each call and must
 	 * affect the response, so that no response can come from an earlier call.
 	 */
-	operate(n: number): Promise<Answer>;
+	operate(n: number): Promise<Result>;
 
 	/** Whether this is the correct response to operation `n`. Called for every operation. */
-	isRight(n: number, answer: Answer): boolean;
+	isRight(n: number, response: Result): boolean;
 
 	/** Returns how often the handler has run so far. */
 	handlerRuns(): number | Promise<number>;

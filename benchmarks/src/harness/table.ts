@@ -1,5 +1,5 @@
 import type { Bench, Ratio } from './bench.ts';
-import type { Row } from './figures.ts';
+import type { Row } from './metrics.ts';
 import type { BenchResult } from './run-bench.ts';
 import type { Observation } from './subject.ts';
 
@@ -12,7 +12,7 @@ export interface Table {
 
 const count = new Intl.NumberFormat('en');
 
-export function figuresTable({ bench, measured }: BenchResult): Table {
+export function metricsTable({ bench, measured }: BenchResult): Table {
 	const { unit, latencyUnit = 'us' } = bench;
 	const scale = latencyUnit === 'us' ? 1_000 : 1;
 	const columns: readonly Column[] = [

@@ -34,7 +34,7 @@ export async function readsAt(
 	const close = async () => void (await Promise.all(fleets.map((fleet) => fleet.close())));
 	return {
 		operate: async (n) => (await clients[n % 3]?.plus({ n }, { consistency }))?.n,
-		isRight: (n, answer) => answer === n + 1,
+		isRight: (n, response) => response === n + 1,
 		handlerRuns: () => runs,
 		observe: () => close().then(() => latencies(consistency, trials * 3)),
 		close,

@@ -45,9 +45,9 @@ test('a connection serves one request after the other, and each at the same time
 	for (let n = 0; n < 3; n++) await client.ask({ method: 'POST', path: '/', body: { n } });
 	assert.equal(connections, 1);
 	const paths = ['/a', '/b', '/c'];
-	const answers = await Promise.all(paths.map((path) => client.ask({ method: 'GET', path })));
+	const responses = await Promise.all(paths.map((path) => client.ask({ method: 'GET', path })));
 	assert.deepEqual(
-		answers.map(({ body }) => body),
+		responses.map(({ body }) => body),
 		paths,
 	);
 	assert.equal(connections, 3);

@@ -1,4 +1,4 @@
-import { type HttpAnswer, HttpConnection } from './http-connection.ts';
+import { type HttpResponse, HttpConnection } from './http-connection.ts';
 
 export interface HttpRequest {
 	readonly method: string;
@@ -20,21 +20,21 @@ export class HttpClient {
 	}
 
 	/** @throws {Error} The response is incomplete. */
-	async ask(request: HttpRequest): Promise<HttpAnswer> {
+	async ask(request: HttpRequest): Promise<HttpResponse> {
 		const connection = await this.#free();
-		const answer = await connection.ask(textOf(request));
+		const response = await connection.ask(textOf(request));
 		this.#idle.push(connection);
-		return answer;
+		return response;
 	}
 
 	/** Returns the JSON of a response, which must have this status. */
 	async json(request: HttpRequest, status: number): Promise<unknown> {
-		const answer = await this.ask(request);
-		if (answer.status !== status) {
+		const response = await this.ask(request);
+		if (response.status !== status) {
 			const { method, path } = request;
-			throw new Error(`${method} ${path} was answered ${answer.status}: ${answer.body}`);
+			throw new Error(`${method} ${path} was answered ${response.status}: ${response.body}`);
 		}
-		return answer.body === '' ? undefined : JSON.parse(answer.body);
+		return response.body === '' ? undefined : JSON.parse(response.body);
 	}
 
 	close(): void {

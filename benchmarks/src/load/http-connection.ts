@@ -7,7 +7,7 @@ import { connect, type Socket } from 'node:net';
  */
 const IDLE_MAX_MS = 2_000;
 
-export interface HttpAnswer {
+export interface HttpResponse {
 	readonly status: number;
 	/** The headers, with names in lower case. */
 	readonly head: string;
@@ -23,7 +23,7 @@ export class HttpConnection {
 	readonly #socket: Socket;
 	#usedAtMs = performance.now();
 	#received = '';
-	#waiting: PromiseWithResolvers<HttpAnswer> | undefined;
+	#waiting: PromiseWithResolvers<HttpResponse> | undefined;
 
 	private constructor(socket: Socket) {
 		this.#socket = socket;
@@ -52,9 +52,9 @@ export class HttpConnection {
 	}
 
 	/** @param request A complete request in ASCII. */
-	ask(request: string): Promise<HttpAnswer> {
+	ask(request: string): Promise<HttpResponse> {
 		if (this.#waiting !== undefined) throw new Error('one request at a time');
-		this.#waiting = Promise.withResolvers<HttpAnswer>();
+		this.#waiting = Promise.withResolvers<HttpResponse>();
 		const { promise } = this.#waiting;
 		if (this.#socket.readyState !== 'open') this.#fail(new Error('the connection is closed'));
 		else this.#socket.write(request, 'latin1');
@@ -66,13 +66,13 @@ export class HttpConnection {
 	}
 
 	#take(): void {
-		const answer = parse(this.#received);
-		if (answer === undefined) return;
+		const response = parse(this.#received);
+		if (response === undefined) return;
 		const waiting = this.#waiting;
 		this.#received = '';
 		this.#usedAtMs = performance.now();
 		this.#waiting = undefined;
-		waiting?.resolve(answer);
+		waiting?.resolve(response);
 	}
 
 	#fail(error: Error): void {
@@ -82,7 +82,7 @@ export class HttpConnection {
 }
 
 /** Parses a response; `undefined` if it is incomplete. */
-function parse(text: string): HttpAnswer | undefined {
+function parse(text: string): HttpResponse | undefined {
 	const headEnd = text.indexOf('\r\n\r\n');
 	if (headEnd < 0) return undefined;
 	const head = text.slice(0, headEnd).toLowerCase();

@@ -7,16 +7,16 @@ import { fileURLToPath } from 'node:url';
 type Versions = Readonly<Record<string, string>>;
 
 /** Folders of `peers` with packages of their own. */
-type PeerFolder = 'durable' | 'emmett' | 'graphql' | 'grpc' | 'lock' | 'opentelemetry';
+type PeerDirectory = 'durable' | 'emmett' | 'graphql' | 'grpc' | 'lock' | 'opentelemetry';
 
-function pathOf(folder: PeerFolder): string {
-	return fileURLToPath(new URL(`../peers/${folder}`, import.meta.url));
+function pathOf(directory: PeerDirectory): string {
+	return fileURLToPath(new URL(`../peers/${directory}`, import.meta.url));
 }
 
 /** Returns the path of a program; `undefined` if it is not installed. */
-export function findProgram(name: string): string | undefined {
-	const folders = [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin'];
-	return folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
+export function findExecutable(name: string): string | undefined {
+	const directories = [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin'];
+	return directories.map((directory) => join(directory, name)).find((path) => existsSync(path));
 }
 
 /** Returns why there is no PostgreSQL; `undefined` if there is one. */
@@ -27,22 +27,22 @@ export function noPostgres(): string | undefined {
 }
 
 /** @param engine Its name for `npm run engines`, if that is not the name of the program. */
-export function noProgram(program: string, engine = program): string | undefined {
-	if (findProgram(program) !== undefined) return undefined;
-	return `${program} is not installed (as root: npm run engines -- ${engine})`;
+export function noExecutable(executable: string, engine = executable): string | undefined {
+	if (findExecutable(executable) !== undefined) return undefined;
+	return `${executable} is not installed (as root: npm run engines -- ${engine})`;
 }
 
 /** Returns the first version that a program prints, if it is installed. */
-export function versionOf(program: string, option: string): string | undefined {
-	const { stdout, stderr } = spawnSync(findProgram(program) ?? program, [option]);
+export function versionOf(executable: string, option: string): string | undefined {
+	const { stdout, stderr } = spawnSync(findExecutable(executable) ?? executable, [option]);
 	return /\d+\.\d+\.\d+/.exec(`${stdout}${stderr}`)?.[0];
 }
 
 /** Returns why the packages of these peers are missing; `undefined` if they are installed. */
-export function noPeers(folder: PeerFolder): string | undefined {
-	return existsSync(join(pathOf(folder), 'node_modules'))
+export function noPeers(directory: PeerDirectory): string | undefined {
+	return existsSync(join(pathOf(directory), 'node_modules'))
 		? undefined
-		: `its packages are not installed (npm run engines -- ${folder}-peers)`;
+		: `its packages are not installed (npm run engines -- ${directory}-peers)`;
 }
 
 /** Returns the version of the PostgreSQL server, if there is one. */
@@ -54,8 +54,8 @@ export async function serverVersions(): Promise<Versions> {
 }
 
 /** Returns the versions of these packages of the peers, if they are installed. */
-export function peerVersions(folder: PeerFolder, names: readonly string[]): Versions {
-	if (noPeers(folder) !== undefined) return {};
-	const { dependencies } = JSON.parse(readFileSync(join(pathOf(folder), 'package.json'), 'utf8'));
+export function peerVersions(directory: PeerDirectory, names: readonly string[]): Versions {
+	if (noPeers(directory) !== undefined) return {};
+	const { dependencies } = JSON.parse(readFileSync(join(pathOf(directory), 'package.json'), 'utf8'));
 	return Object.fromEntries(names.map((name) => [name, dependencies[name]]));
 }

@@ -39,7 +39,7 @@ export async function freePorts(count: number): Promise<readonly number[]> {
  * @param status The required status; any when absent.
  * @throws {Error} There is no such response within the time limit.
  */
-export async function whenAnswering(
+export async function whenResponding(
 	port: number,
 	path: string,
 	limitMs: number,
@@ -47,16 +47,16 @@ export async function whenAnswering(
 ): Promise<void> {
 	const endMs = performance.now() + limitMs;
 	for (;;) {
-		const answered = await fetch(`http://127.0.0.1:${port}${path}`, { headers }).then(
+		const responded = await fetch(`http://127.0.0.1:${port}${path}`, { headers }).then(
 			async (response) => {
 				await response.arrayBuffer();
 				return response.status;
 			},
 			() => undefined, // No server is listening yet.
 		);
-		if (answered !== undefined && (status === undefined || answered === status)) return;
+		if (responded !== undefined && (status === undefined || responded === status)) return;
 		if (performance.now() > endMs) {
-			throw new Error(`no answer at port ${port} within ${limitMs} ms, but ${answered}`);
+			throw new Error(`no answer at port ${port} within ${limitMs} ms, but ${responded}`);
 		}
 		await sleep(POLL_MS);
 	}

@@ -1,5 +1,5 @@
-import { freePort, whenAnswering } from './ports.ts';
-import { processFolder } from './scratch.ts';
+import { freePort, whenResponding } from './ports.ts';
+import { processDirectory } from './scratch.ts';
 import { spawnWithUs } from './spawn-with-us.ts';
 
 /** A proxy in front of a server on this machine. */
@@ -18,17 +18,17 @@ const START_LIMIT_MS = 10_000;
  * @param prepare Writes the configuration, and returns the command.
  */
 export async function startReverseProxy(
-	prepare: (folder: string, port: number) => readonly string[],
+	prepare: (directory: string, port: number) => readonly string[],
 ): Promise<ReverseProxy> {
-	const folder = processFolder();
+	const directory = processDirectory();
 	const port = await freePort();
-	const child = spawnWithUs(prepare(folder, port), {
+	const child = spawnWithUs(prepare(directory, port), {
 		stdio: ['ignore', 'ignore', 'inherit'],
-		env: { PATH: process.env.PATH, HOME: folder },
+		env: { PATH: process.env.PATH, HOME: directory },
 	});
 	const stop = (): void => void child.kill('SIGTERM');
 	try {
-		await whenAnswering(port, '/nothing', START_LIMIT_MS);
+		await whenResponding(port, '/nothing', START_LIMIT_MS);
 	} catch (error) {
 		stop();
 		throw error;

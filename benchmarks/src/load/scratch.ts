@@ -16,10 +16,10 @@ export interface Scratch {
  * Starts a subject that works in this process. Its figures include the processes that it starts, and those that
  * serve its database.
  */
-export async function startWithScratch<Answer>(
+export async function startWithScratch<Result>(
 	onPostgres: boolean,
-	start: (scratch: Scratch) => Promise<Subject<Answer>>,
-): Promise<Subject<Answer>> {
+	start: (scratch: Scratch) => Promise<Subject<Result>>,
+): Promise<Subject<Result>> {
 	await using opened = new AsyncDisposableStack();
 	const { scratch, database } = await openScratch(opened, onPostgres);
 	const subject = await start(scratch);
@@ -46,7 +46,7 @@ export async function openScratch(opened: AsyncDisposableStack, onPostgres: bool
 }
 
 /** Makes an empty folder that lasts as long as this process. */
-export function processFolder(): string {
+export function processDirectory(): string {
 	const directory = mkdtempSync(join(tmpdir(), 'flotilla-bench-'));
 	process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
 	return directory;

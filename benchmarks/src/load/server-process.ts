@@ -1,6 +1,6 @@
 // The process of one server: `node server-process.ts MODULE_URL OPTION`. It communicates with the load
 // generator over IPC.
-import { answerParent } from '../harness/child-process.ts';
+import { serveParent } from '../harness/child-process.ts';
 import type { ServerModule } from './measured-server.ts';
 
 const [url = '', option = ''] = process.argv.slice(2);
@@ -14,5 +14,5 @@ const calls = {
 };
 export type ServerCalls = typeof calls;
 
-answerParent(async () => calls);
+serveParent(async () => calls);
 process.on('disconnect', () => process.exit());

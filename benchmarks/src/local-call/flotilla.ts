@@ -3,7 +3,7 @@ import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import type { Subject } from '../harness/subject.ts';
 import { countedCalls } from '../load/counted-calls.ts';
-import { processFolder } from '../load/scratch.ts';
+import { processDirectory } from '../load/scratch.ts';
 import { A } from './first-number.ts';
 import { SumInput, SumOutput } from './sum-schemas.ts';
 
@@ -30,7 +30,7 @@ export async function start(): Promise<Subject<{ sum: number }>> {
 			hang: () => new Promise(() => {}),
 		},
 	}));
-	const fleet = await run(app('bench', [math]), { dataDir: processFolder(), logLevel: 'warn' });
+	const fleet = await run(app('bench', [math]), { dataDir: processDirectory(), logLevel: 'warn' });
 	const client = fleet.client(MathService);
 	return {
 		operate: (n) => client.add({ a: A, b: n }),

@@ -89,9 +89,9 @@ export async function start(): Promise<Subject<{ sum: number }>> {
 			// later.
 			const narrow = () => broker.call('proof.narrow', {}, { retries: 0 });
 			const three = await Promise.allSettled([narrow(), narrow(), narrow()]);
-			const refused = three.filter(({ status }) => status === 'rejected');
-			assert.equal(refused.length, 1, 'one runs, one waits, the third is refused');
-			assert.equal((refused[0] as PromiseRejectedResult).reason.name, 'QueueIsFullError');
+			const rejected = three.filter(({ status }) => status === 'rejected');
+			assert.equal(rejected.length, 1, 'one runs, one waits, the third is refused');
+			assert.equal((rejected[0] as PromiseRejectedResult).reason.name, 'QueueIsFullError');
 			for (let call = 0; call < BREAKER_MIN_REQUESTS; call++) {
 				await assert.rejects(broker.call('proof.broken'), { code: 500 });
 			}

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Subject } from '../harness/subject.ts';
-import { freePort, whenAnswering } from '../load/ports.ts';
+import { freePort, whenResponding } from '../load/ports.ts';
 import type { Scratch } from '../load/scratch.ts';
 import { spawnIn } from '../load/spawn-with-us.ts';
 
@@ -39,14 +39,14 @@ export async function lockSubject(
 	let runs = 0;
 	return {
 		async operate(n) {
-			let answer = -1;
+			let response = -1;
 			await locks.hold(`lock ${n}`, async () => {
 				runs++;
-				answer = n;
+				response = n;
 			});
-			return answer;
+			return response;
 		},
-		isRight: (n, answer) => answer === n,
+		isRight: (n, response) => response === n,
 		handlerRuns: () => runs,
 		async prove() {
 			const again = () => locks.hold('proof', async () => {});
@@ -73,7 +73,7 @@ async function startServer(
 		cwd: directory,
 		stdio: ['ignore', 'pipe', 'ignore'],
 	});
-	if (store === 'etcd') await whenAnswering(port, '/health', 30_000, { status: 200 });
+	if (store === 'etcd') await whenResponding(port, '/health', 30_000, { status: 200 });
 	else for await (const text of server.stdout ?? []) if (text.includes('Ready to accept')) break;
 	return url;
 }

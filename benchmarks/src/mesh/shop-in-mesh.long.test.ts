@@ -9,12 +9,12 @@ const skip = !hasPython && 'there is no python3 from 3.11 on here';
 test('only forbidden calls fail while the mesh of the shop changes its authority, is killed and loses a rule', {
 	skip,
 }, async (t) => {
-	const { answered, forbidden, failures } = await shopInMesh({
+	const { responded, forbidden, failures } = await shopInMesh({
 		certificateSeconds: 60,
 		outageMs: 3_000,
-		pauseMs: 400,
+		delayMs: 400,
 	});
-	t.diagnostic(JSON.stringify({ answered, forbidden }));
+	t.diagnostic(JSON.stringify({ responded, forbidden }));
 	assert.deepEqual(failures, []);
-	assert.ok(forbidden > 0 && Object.keys(answered).length === 4);
+	assert.ok(forbidden > 0 && Object.keys(responded).length === 4);
 });

@@ -11,12 +11,12 @@ interface Plan {
 	/** The time without a control plane: less than half of the life of a certificate. */
 	readonly outageMs: number;
 	/** The pause of each caller between two calls. */
-	readonly pauseMs: number;
+	readonly delayMs: number;
 }
 
 interface Counts {
 	/** By kind of call. */
-	readonly answered: Record<string, number>;
+	readonly responded: Record<string, number>;
 	forbidden: number;
 	readonly failures: string[];
 }
@@ -37,10 +37,10 @@ export async function shopInMesh(plan: Plan): Promise<Counts> {
 			);
 		}
 	};
-	const counts: Counts = { answered: {}, forbidden: 0, failures: [] };
+	const counts: Counts = { responded: {}, forbidden: 0, failures: [] };
 	let isWithdrawn = false;
 	await using _load = keepCalling(await callsOf(shop.url), plan, (kind, error) => {
-		if (error === undefined) counts.answered[kind] = (counts.answered[kind] ?? 0) + 1;
+		if (error === undefined) counts.responded[kind] = (counts.responded[kind] ?? 0) + 1;
 		else if (isWithdrawn && kind === 'wallet' && isFlotillaError(error, 'FLOTILLA_FORBIDDEN'))
 			counts.forbidden++;
 		else counts.failures.push(`${kind}: ${error}`);
@@ -78,7 +78,7 @@ export async function shopInMesh(plan: Plan): Promise<Counts> {
 	return counts;
 }
 
-type Calls = Readonly<Record<string, (pauseMs: number) => Promise<unknown>>>;
+type Calls = Readonly<Record<string, (delayMs: number) => Promise<unknown>>>;
 
 async function callsOf(baseUrl: string): Promise<Calls> {
 	const users = httpClient(Users, { baseUrl });
@@ -92,39 +92,39 @@ async function callsOf(baseUrl: string): Promise<Calls> {
 		product: () => httpClient(Products, options).get({ sku: 'COF-001' }),
 		recommendation: () => httpClient(Recommendations, options).recommend({ sku: 'COF-001' }),
 		wallet: () => httpClient(Wallets, options).get(),
-		checkout: async (pauseMs) => {
+		checkout: async (delayMs) => {
 			if (Date.now() - session.atMs > 120_000)
 				session = { ...(await users.signIn(person)), atMs: Date.now() };
 			let order = await orders.place({
 				lines: ['COF-001', 'COF-002'].map((sku) => ({ sku, quantity: 1 })),
 			});
-			for (let tries = 0; order.status === 'pending' && tries < 120; tries++)
+			for (let attempts = 0; order.status === 'pending' && attempts < 120; attempts++)
 				order = await sleep(250).then(() => orders.get({ id: order.id }));
 			assert.equal(order.status, 'confirmed');
 			// Returns the stock. One order stays, so that there is something to recommend.
 			if (last !== undefined) await orders.cancel({ id: last });
 			last = order.id;
-			await sleep(4 * pauseMs);
+			await sleep(4 * delayMs);
 		},
 	};
 }
 
 function keepCalling(
 	calls: Calls,
-	{ pauseMs }: Plan,
+	{ delayMs }: Plan,
 	ended: (kind: string, error?: unknown) => void,
 ): AsyncDisposable {
-	let goesOn = true;
+	let isRunning = true;
 	const callers = Object.entries(calls).map(async ([kind, call]) => {
-		for (; goesOn; await sleep(pauseMs))
-			await call(pauseMs).then(
+		for (; isRunning; await sleep(delayMs))
+			await call(delayMs).then(
 				() => ended(kind),
 				(error) => ended(kind, error),
 			);
 	});
 	return {
 		[Symbol.asyncDispose]: async () => {
-			goesOn = false;
+			isRunning = false;
 			await Promise.all(callers);
 		},
 	};

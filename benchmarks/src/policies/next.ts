@@ -6,7 +6,7 @@ export const CALLS_AT_ONCE = 100;
 export class Next {
 	runs = 0;
 
-	async answer(n: number): Promise<number> {
+	async respond(n: number): Promise<number> {
 		this.runs++;
 		return n + 1;
 	}
@@ -18,11 +18,11 @@ export async function start(): Promise<Subject<number>> {
 	return {
 		operationsAtOnce: CALLS_AT_ONCE,
 		operate: async (n) => {
-			let answer = n;
-			for (let count = 0; count < CALLS_AT_ONCE; count++) answer = await next.answer(answer);
-			return answer;
+			let response = n;
+			for (let count = 0; count < CALLS_AT_ONCE; count++) response = await next.respond(response);
+			return response;
 		},
-		isRight: (n, answer) => answer === n + CALLS_AT_ONCE,
+		isRight: (n, response) => response === n + CALLS_AT_ONCE,
 		handlerRuns: () => next.runs,
 	};
 }

@@ -16,22 +16,22 @@ export function start(): Promise<Subject<number>> {
 			return { queries: { call: () => {} } };
 		});
 		const fleet = await runWithScratch(app('bench', [caller]), scratch);
-		const [resilient, away] = resilientCallers as [ResilientCaller, ResilientCaller];
+		const [resilient, unavailable] = resilientCallers as [ResilientCaller, ResilientCaller];
 		const next = new Next();
 		return {
 			operationsAtOnce: CALLS_AT_ONCE,
 			operate: async (n) => {
-				let answer = n;
+				let response = n;
 				for (let count = 0; count < CALLS_AT_ONCE; count++) {
-					const before = answer;
-					answer = await resilient.run(() => next.answer(before));
+					const before = response;
+					response = await resilient.run(() => next.respond(before));
 				}
-				return answer;
+				return response;
 			},
-			isRight: (n, answer) => answer === n + CALLS_AT_ONCE,
+			isRight: (n, response) => response === n + CALLS_AT_ONCE,
 			handlerRuns: () => next.runs,
 			prove: async () => {
-				const fail = (): Promise<never> => away.run(() => Promise.reject(new Error('it is away')));
+				const fail = (): Promise<never> => unavailable.run(() => Promise.reject(new Error('it is away')));
 				for (let count = 0; count < 20; count++) await assert.rejects(fail(), /it is away/);
 				await assert.rejects(fail(), { code: 'FLOTILLA_UNAVAILABLE' });
 			},

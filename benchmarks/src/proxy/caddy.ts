@@ -11,14 +11,14 @@ export function startCaddy(upstreamPort: number): Promise<ReverseProxy> {
 		transport: { protocol: 'http', keep_alive: { max_idle_conns_per_host: 64 } },
 		headers: { request: requestId, response: requestId },
 	};
-	return startReverseProxy((folder, port) => {
+	return startReverseProxy((directory, port) => {
 		const server = { listen: [`127.0.0.1:${port}`], routes: [{ handle: [handler] }] };
 		const configuration = {
 			admin: { disabled: true, config: { persist: false } },
 			logging: { logs: { default: { level: 'ERROR' } } },
 			apps: { http: { servers: { server } } },
 		};
-		const file = join(folder, 'caddy.json');
+		const file = join(directory, 'caddy.json');
 		writeFileSync(file, JSON.stringify(configuration));
 		return ['caddy', 'run', '--config', file];
 	});

@@ -3,13 +3,13 @@ import { proxy } from '@flotilla/gateway';
 import { serve as serveApp } from '@flotilla/server';
 import { app } from 'flotilla';
 import type { MeasuredServer } from '../load/measured-server.ts';
-import { processFolder } from '../load/scratch.ts';
+import { processDirectory } from '../load/scratch.ts';
 
 /** A gateway with default settings that passes everything on to a port of this machine. */
 export async function serve(upstreamPort: string): Promise<MeasuredServer> {
 	const { gateway } = await serveApp({
 		app: app('proxy', []),
-		dataDir: processFolder(),
+		dataDir: processDirectory(),
 		logLevel: 'error',
 		port: 0,
 		routes: [proxy('/*', { to: `http://127.0.0.1:${upstreamPort}`, auth: 'public' })],

@@ -46,7 +46,7 @@ export async function queueSubject(
 	};
 	return {
 		operate,
-		isRight: (n, answer) => answer === n,
+		isRight: (n, response) => response === n,
 		handlerRuns: () => handled,
 		// Ends only if the message comes again after a failure.
 		prove: async () => void (await operate(-1)),

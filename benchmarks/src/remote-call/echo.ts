@@ -11,7 +11,7 @@ export const Message = z.object({ number: z.int(), text: z.string().max(20_000) 
 export class Echo {
 	runs = 0;
 
-	answer({ number, text }: Message): Message {
+	respond({ number, text }: Message): Message {
 		this.runs++;
 		return { number: number + 1, text };
 	}
@@ -53,7 +53,7 @@ export async function echoSubject(options: EchoOptions): Promise<Subject<Message
 	const close = opened.move();
 	return {
 		operate: (number) => client.echo({ number, text }),
-		isRight: (number, answer) => answer.number === number + 1 && answer.text === text,
+		isRight: (number, response) => response.number === number + 1 && response.text === text,
 		handlerRuns: () => server.handlerRuns(),
 		processes: () => ({ roots: [process.pid] }),
 		prove: async () => {

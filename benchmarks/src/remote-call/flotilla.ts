@@ -4,7 +4,7 @@ import { app, contract, service } from 'flotilla';
 import { type Fleet, type RunOptions, run, staticRegistry } from 'flotilla/run';
 import { countedCalls } from '../load/counted-calls.ts';
 import type { MeasuredServer } from '../load/measured-server.ts';
-import { processFolder } from '../load/scratch.ts';
+import { processDirectory } from '../load/scratch.ts';
 import { Echo, type EchoClient, Message } from './echo.ts';
 
 export const EchoService = contract('echo', {
@@ -21,7 +21,7 @@ export const echoes = app('bench', [
 		queries: {
 			echo: async (message) => {
 				if (delayMs > 0) await sleep(delayMs);
-				return echo.answer(message);
+				return echo.respond(message);
 			},
 		},
 	})),
@@ -29,7 +29,7 @@ export const echoes = app('bench', [
 
 /** Runs the app with default settings, and a data folder that lives as long as this process. */
 function runEchoes(options: Pick<RunOptions, 'serve' | 'transport'>): Promise<Fleet> {
-	return run(echoes, { ...options, dataDir: processFolder(), logLevel: 'warn' });
+	return run(echoes, { ...options, dataDir: processDirectory(), logLevel: 'warn' });
 }
 
 /** @param delay How long the handler waits before it answers, in milliseconds; not at all when empty. */

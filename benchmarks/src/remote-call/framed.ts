@@ -36,7 +36,7 @@ function framed(socket: Socket, receive: (message: Message) => void): (message: 
 export async function serve(): Promise<MeasuredServer> {
 	const echo = new Echo();
 	const server = createServer((socket) => {
-		const send = framed(socket, (message) => send(echo.answer(message)));
+		const send = framed(socket, (message) => send(echo.respond(message)));
 	});
 	await once(server.listen(0, '127.0.0.1'), 'listening');
 	return { port: (server.address() as AddressInfo).port, handlerRuns: () => echo.runs };
@@ -45,8 +45,8 @@ export async function serve(): Promise<MeasuredServer> {
 export async function connect(port: number): Promise<EchoClient> {
 	const socket = connectTo(port, '127.0.0.1');
 	await once(socket, 'connect');
-	const waiting: ((answer: Message) => void)[] = [];
-	const send = framed(socket, (answer) => waiting.shift()?.(answer));
+	const waiting: ((response: Message) => void)[] = [];
+	const send = framed(socket, (response) => waiting.shift()?.(response));
 	return {
 		echo: (message) =>
 			new Promise((resolve) => {

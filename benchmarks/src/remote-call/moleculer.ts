@@ -26,7 +26,7 @@ export async function serve(): Promise<MeasuredServer> {
 					number: { type: 'number', integer: true },
 					text: { type: 'string', max: 20_000 },
 				},
-				handler: ({ params }: Context<Message>): Message => echo.answer(params),
+				handler: ({ params }: Context<Message>): Message => echo.respond(params),
 			},
 		},
 	});

@@ -21,9 +21,9 @@ const Agency = contract('agency', {
 	version: 1,
 	commands: {
 		book: {
-			input: z.object({ amount: z.int(), isRefused: z.boolean() }),
+			input: z.object({ amount: z.int(), isRejected: z.boolean() }),
 			output: Price,
-			errors: { refused: z.object({}) },
+			errors: { rejected: z.object({}) },
 		},
 	},
 });
@@ -54,7 +54,7 @@ export async function open({ callsServices, work, ...scratch }: TripsOptions): P
 	);
 	const agency = service(Agency, { needs, migrations: [] }, ({ call, saga }) => ({
 		commands: {
-			book: ({ amount, isRefused }, { commandId: trip, errors }) =>
+			book: ({ amount, isRejected }, { commandId: trip, errors }) =>
 				saga(async (s) => {
 					let sum = 0;
 					for (const name of steps) {
@@ -67,7 +67,7 @@ export async function open({ callsServices, work, ...scratch }: TripsOptions): P
 								});
 						sum += price;
 					}
-					if (isRefused) throw errors.refused({});
+					if (isRejected) throw errors.rejected({});
 					return { price: sum };
 				}),
 		},

@@ -16,7 +16,7 @@ function take(amount: number): number {
 const trips = await open({ ...scratch, callsServices: true, work: { take, release: () => {} } });
 await Promise.all(
 	Array.from({ length: sagas }, async (_, amount) => {
-		const sum = await trips.book(`trip-${amount}`, { amount, isRefused: false });
+		const sum = await trips.book(`trip-${amount}`, { amount, isRejected: false });
 		if (sum === steps.length * amount) writeSync(1, 'answer\n');
 	}),
 );

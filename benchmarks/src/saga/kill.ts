@@ -36,8 +36,8 @@ export async function killSagas(system: string, onPostgres: boolean): Promise<Ki
 	assert.equal(before.signal, 'SIGKILL');
 	const after = await runProcess(options);
 	return {
-		interrupted: SAGAS - before.answers,
-		lost: SAGAS - after.answers,
+		interrupted: SAGAS - before.responses,
+		lost: SAGAS - after.responses,
 		repeatedSteps: before.steps + after.steps - allSteps,
 	};
 }
@@ -52,5 +52,5 @@ async function runProcess(options: KillOptions) {
 	assert.ok(child.stdout);
 	const [output, [, signal]] = await Promise.all([text(child.stdout), once(child, 'exit')]);
 	const count = (word: string): number => output.split('\n').filter((line) => line === word).length;
-	return { signal, steps: count('step'), answers: count('answer') };
+	return { signal, steps: count('step'), responses: count('answer') };
 }

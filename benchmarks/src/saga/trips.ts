@@ -8,7 +8,7 @@ export const steps = ['seat', 'car', 'room'] as const;
 /** A trip to book. The saga takes all three steps; if the trip is refused, it then compensates them. */
 export interface Trip {
 	readonly amount: number;
-	readonly isRefused: boolean;
+	readonly isRejected: boolean;
 }
 
 /** The work of the steps, done in this process. */
@@ -51,16 +51,16 @@ export async function tripsSubject(
 	};
 	const trips = await open({ ...options, work });
 	return {
-		operate: (n) => trips.book(`trip-${n}`, { amount: n, isRefused: false }),
+		operate: (n) => trips.book(`trip-${n}`, { amount: n, isRejected: false }),
 		isRight: (n, sum) => sum === 3 * (n + 1),
 		handlerRuns: () => taken / steps.length,
 		prove: async () => {
 			const before = taken;
-			const trip = { amount: 7, isRefused: false };
+			const trip = { amount: 7, isRejected: false };
 			assert.equal(await trips.book('repeated', trip), 24);
 			assert.equal(await trips.book('repeated', trip), 24);
 			assert.equal(taken - before, 3, 'a repeated saga runs once');
-			assert.equal(await trips.book('refused', { ...trip, isRefused: true }), undefined);
+			assert.equal(await trips.book('rejected', { ...trip, isRejected: true }), undefined);
 			assert.equal(released, 3, 'a refused saga compensates its steps');
 		},
 		close: () => trips.close(),

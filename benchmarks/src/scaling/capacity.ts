@@ -12,9 +12,9 @@ export default { app: '${shop}/app.ts', auth: { verifier: customerTokens } };`;
 
 /** Plans the shop from two load tests. Then asks the kernel for the cores that it uses at three other rates of orders. */
 export async function capacity(): Promise<void> {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-capacity-'));
-	await writeFile(join(folder.path, 'flotilla.config.mjs'), CONFIG);
-	await using app = await serve('run', folder.path);
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-capacity-'));
+	await writeFile(join(directory.path, 'flotilla.config.mjs'), CONFIG);
+	await using app = await serve('run', directory.path);
 	const call = (operation: string, input: object) =>
 		flotilla<{ readonly token: string }>([
 			'call',
@@ -35,14 +35,14 @@ export async function capacity(): Promise<void> {
 	await order('COF-002', 60, '--for', '20s');
 	const from: string[] = [];
 	for (const rate of [60, 15]) {
-		const file = join(folder.path, `${rate}.json`);
+		const file = join(directory.path, `${rate}.json`);
 		await order('COF-003', rate, '--out', file);
 		from.push('--from', file);
 	}
 	for (const rate of [25, 45, 70]) {
 		const { cores: planned } = await flotilla<{ readonly cores: number }>([
 			'capacity',
-			folder.path,
+			directory.path,
 			'--rate',
 			`${rate}`,
 			...from,

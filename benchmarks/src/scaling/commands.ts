@@ -52,9 +52,9 @@ interface Serving extends AsyncDisposable {
 
 /** Starts `flotilla run` or `flotilla up` on a free port, with an empty data folder. */
 export async function serve(...args: readonly string[]): Promise<Serving> {
-	const folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-scaling-'));
+	const directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-scaling-'));
 	const child = spawnWithUs(
-		[...FLOTILLA, ...args, '--port', '0', '--data', folder.path, '--log-level', 'warn', '--json'],
+		[...FLOTILLA, ...args, '--port', '0', '--data', directory.path, '--log-level', 'warn', '--json'],
 		{},
 	);
 	assert.ok(child.stdout && child.stderr && child.pid);
@@ -64,13 +64,13 @@ export async function serve(...args: readonly string[]): Promise<Serving> {
 	assert.equal(typeof line, 'string', 'the app did not start');
 	return {
 		url: JSON.parse(line).url,
-		data: folder.path,
+		data: directory.path,
 		processId: child.pid,
 		log,
 		[Symbol.asyncDispose]: async () => {
 			child.kill();
 			await ended;
-			await folder.remove();
+			await directory.remove();
 		},
 	};
 }

@@ -70,17 +70,17 @@ export async function kubernetes(storage: keyof typeof PROCESSES): Promise<void>
 		const script = execute(['sh', join(directory, 'rollout.sh'), image], {
 			TIMEOUT: image === serving ? '5m' : '40s',
 		});
-		const answers = pods.ready.length === 0 ? [] : await callDuring(script, pods);
+		const responses = pods.ready.length === 0 ? [] : await callDuring(script, pods);
 		const { code, stderr } = await script;
 		// The runner notices deleted pods a moment later.
 		await setTimeout(2_000);
 		const [images, failed] = [
 			pods.ready.map((pod) => pod.image),
-			answers.filter((ok) => !ok).length,
+			responses.filter((ok) => !ok).length,
 		];
 		const isServed = images.length === 3 && images.every((one) => one === serving);
 		report(
-			{ storage, image, code, stderr, images, calls: answers.length, failed },
+			{ storage, image, code, stderr, images, calls: responses.length, failed },
 			isServed && failed === 0 && code === (image === serving ? 0 : 1),
 		);
 	}
@@ -88,22 +88,22 @@ export async function kubernetes(storage: keyof typeof PROCESSES): Promise<void>
 
 /** Sends commands to the ready gateways in turn, without retries. @returns Whether each succeeded. */
 async function callDuring(work: Promise<unknown>, pods: PodRunner): Promise<readonly boolean[]> {
-	const answers: Promise<boolean>[] = [];
+	const responses: Promise<boolean>[] = [];
 	while ((await Promise.race([work, setTimeout(200)])) === undefined) {
 		const gateways = pods.ready.filter(({ name }) => name.includes('gateway'));
-		const address = gateways[answers.length % gateways.length]?.address;
+		const address = gateways[responses.length % gateways.length]?.address;
 		const request = {
 			method: 'POST',
 			headers: { 'content-type': 'application/json' },
 			body: JSON.stringify({ id: randomUUID() }),
 		};
-		const answer = address ? fetch(`http://${address}:8080/v1/visits`, request) : Promise.reject();
-		answers.push(
-			answer.then(
+		const response = address ? fetch(`http://${address}:8080/v1/visits`, request) : Promise.reject();
+		responses.push(
+			response.then(
 				({ ok }) => ok,
 				() => false,
 			),
 		);
 	}
-	return Promise.all(answers);
+	return Promise.all(responses);
 }

@@ -73,14 +73,14 @@ async function orderAllTheTime(world: World, seconds: number, placed: () => void
 	await world.times(CUSTOMERS, async (customer) => {
 		const principal = { subject: `customer-${customer}`, issuer: 'bench', scopes: ['user'] };
 		const orders = world.client(Orders, { principal });
-		const underWay: Promise<void>[] = [];
+		const inFlight: Promise<void>[] = [];
 		const count = (seconds * ORDERS_A_SECOND) / CUSTOMERS;
 		for (let index = 0; index < count; index++) {
 			await world.sleep((CUSTOMERS / ORDERS_A_SECOND) * 1_000);
 			const lines = [{ sku: SKUS[(customer + index) % SKUS.length] ?? '', quantity: 1 }];
 			const idempotencyKey = `${customer}-${index}`;
-			underWay.push(world.retry(() => orders.place({ lines }, { idempotencyKey })).then(placed));
+			inFlight.push(world.retry(() => orders.place({ lines }, { idempotencyKey })).then(placed));
 		}
-		await Promise.all(underWay);
+		await Promise.all(inFlight);
 	});
 }

@@ -57,7 +57,7 @@ function subjectOf({ record, count }: Recorder): Subject<number> {
 			return n;
 		},
 		// A span has no answer. The harness compares the count of the recorder.
-		isRight: (n, answer) => answer === n,
+		isRight: (n, response) => response === n,
 		handlerRuns: count,
 	};
 }

@@ -52,8 +52,8 @@ await withFleet([bank], async (fleet) => {
 	const client = fleet.client(Bank);
 	await client.deposit({ id: 'ada', amount: 100 });
 	for (const amount of [70, 50]) {
-		const answer = await client.try.withdraw({ id: 'ada', amount });
-		console.log(`withdraw ${amount}: ${answer.ok ? 'done' : answer.error.code}`);
+		const result = await client.try.withdraw({ id: 'ada', amount });
+		console.log(`withdraw ${amount}: ${result.ok ? 'done' : result.error.code}`);
 	}
 	for (const version of [1, 2]) {
 		const { balance } = await client.balance({ id: 'ada', version });

@@ -9,9 +9,9 @@ export async function withFleet(
 	services: readonly Service[],
 	work: (fleet: Fleet) => Promise<void>,
 ): Promise<void> {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'example-'));
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'example-'));
 	await using fleet = await run(app('example', services), {
-		dataDir: folder.path,
+		dataDir: directory.path,
 		logLevel: 'error',
 	});
 	await work(fleet);

@@ -37,9 +37,9 @@ async function redeem({ name, till }: Shop, code: string): Promise<void> {
 	});
 }
 
-const judge = () => checkLinearizable(keyValue('open'), history);
+const check = () => checkLinearizable(keyValue('open'), history);
 let sold = 0;
-for (; sold < Number(values.vouchers) && judge().verdict === 'ok'; sold++) {
+for (; sold < Number(values.vouchers) && check().verdict === 'ok'; sold++) {
 	const code = `gift-${sold}`;
 	await honest[sold % honest.length]?.till.sell({ code, cents: 2_000 }, patient);
 	await Promise.all(honest.map((shop) => redeem(shop, code)));
@@ -51,5 +51,5 @@ console.log(
 	`${sold} vouchers were sold, ${history.filter(({ output }) => output).length} accepted.`,
 );
 console.log('Balances in cents:', await honest[0]?.till.balances(undefined, patient));
-console.log(`The checker says: ${verdictText(judge())}`);
-process.exitCode = judge().verdict === 'ok' ? 0 : 1;
+console.log(`The checker says: ${verdictText(check())}`);
+process.exitCode = check().verdict === 'ok' ? 0 : 1;

@@ -19,21 +19,21 @@ export interface Shop {
 
 /** Starts a process for each of four shops. The first ones lie, and the very first is the primary. */
 export async function openTown(opened: AsyncDisposableStack, liars: number): Promise<Shop[]> {
-	const folder = await mkdtemp(`${tmpdir()}/vouchers-`);
-	opened.defer(() => rm(folder, { recursive: true }));
+	const directory = await mkdtemp(`${tmpdir()}/vouchers-`);
+	opened.defer(() => rm(directory, { recursive: true }));
 	const open = async (settings: StateMachineSettings, place: number): Promise<Shop> => {
 		const [name, token, isLiar] = [settings.member, randomUUID(), place < liars];
 		const child = fork(new URL('./shop.ts', import.meta.url));
 		const exited = once(child, 'exit');
 		opened.defer(async () => void (child.kill() && (await exited)));
-		child.send({ dataDir: `${folder}/${name}`, settings, token, isLiar });
+		child.send({ dataDir: `${directory}/${name}`, settings, token, isLiar });
 		const [address] = await Promise.race([once(child, 'message'), exited]);
 		if (address?.port === undefined) throw new Error(`The ${name} did not start.`);
 		let lies = 0;
 		child.on('message', () => lies++);
 		const transport = { token, registry: staticRegistry({ vouchers: [address as Address] }) };
 		const till = await run(app('shop', [vouchers]), {
-			dataDir: `${folder}/till-${name}`,
+			dataDir: `${directory}/till-${name}`,
 			serve: [],
 			logLevel: 'warn',
 			transport,

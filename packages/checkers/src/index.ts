@@ -54,7 +54,7 @@ export {
 export { type FencedLockInput, type FencedLockOutput, fencedLock } from './models/fenced-lock.ts';
 export { fifoQueue, type QueueInput, type QueueOutput } from './models/fifo-queue.ts';
 export { type KeyValueInput, type KeyValueOutput, keyValue } from './models/key-value.ts';
-export { type Model, refused, type Value } from './models/model.ts';
+export { type Model, rejected, type Value } from './models/model.ts';
 export { type MutexInput, type MutexOutput, mutex } from './models/mutex.ts';
 export { type RegisterInput, type RegisterOutput, register } from './models/register.ts';
 export {

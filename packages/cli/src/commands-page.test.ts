@@ -40,9 +40,9 @@ test('docs/reference/commands.md has every command, its arguments, and each of i
 		const usage = ['flotilla', path, ...argumentsOf(command), '[options]'].join(' ');
 		assert.ok(section.includes(`\`${usage}\``), usage);
 		const rows = section.split('\n').filter((line) => line.startsWith('| `--'));
-		const told = rows.map((line) => /^\| `([^`]+)`/.exec(line)?.[1]);
+		const shown = rows.map((line) => /^\| `([^`]+)`/.exec(line)?.[1]);
 		assert.deepEqual(
-			told.toSorted(),
+			shown.toSorted(),
 			command.options.map(({ flags }) => flags).toSorted(),
 			`the options of ${path}`,
 		);
@@ -60,8 +60,8 @@ test('every command tells examples, and those that scripts read have --json', ()
 });
 
 test('the help lists every command in one of five groups, with a description of one line', () => {
-	const program = commands();
-	const all = program.createHelp().visibleCommands(program);
+	const cli = commands();
+	const all = cli.createHelp().visibleCommands(cli);
 	assert.equal(new Set(all.map((command) => command.helpGroup())).size, 5);
 	for (const command of all) {
 		assert.notEqual(command.helpGroup(), '', command.name());
@@ -82,14 +82,14 @@ test('every command line in the documents and in the help is one that the parser
 	];
 	const lines = texts.flatMap(({ path, text }) => linesOf(text).map((line) => ({ path, ...line })));
 	assert.ok(lines.length > 300, `only ${lines.length} lines`);
-	const program = commands();
-	disarm(program);
-	const refused: string[] = [];
+	const cli = commands();
+	disarm(cli);
+	const rejected: string[] = [];
 	for (const { path, words, isWhole } of lines) {
-		const refusal = isWhole ? await refusalOf(program, words) : unknownName(program, words);
-		if (refusal !== undefined) refused.push(`${path}: flotilla ${words.join(' ')}: ${refusal}`);
+		const rejection = isWhole ? await rejectionOf(cli, words) : unknownName(cli, words);
+		if (rejection !== undefined) rejected.push(`${path}: flotilla ${words.join(' ')}: ${rejection}`);
 	}
-	assert.deepEqual(refused, []);
+	assert.deepEqual(rejected, []);
 });
 
 const FENCE = /^ *```(?<language>\w*).*\n(?<code>[\s\S]*?)^ *```$/gm;
@@ -127,10 +127,10 @@ function disarm(command: Command): void {
 	command.commands.forEach(disarm);
 }
 
-async function refusalOf(program: Command, words: readonly string[]): Promise<string | undefined> {
+async function rejectionOf(cli: Command, words: readonly string[]): Promise<string | undefined> {
 	const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words;
 	try {
-		await program.parseAsync(own, { from: 'user' });
+		await cli.parseAsync(own, { from: 'user' });
 		return undefined;
 	} catch (error) {
 		const { exitCode, message } = error as CommanderError;
@@ -139,8 +139,8 @@ async function refusalOf(program: Command, words: readonly string[]): Promise<st
 	}
 }
 
-function unknownName(program: Command, words: readonly string[]): string | undefined {
-	let command = program;
+function unknownName(cli: Command, words: readonly string[]): string | undefined {
+	let command = cli;
 	for (const word of words) {
 		if (word.startsWith('--') && word !== '--help') {
 			// `flotilla members` stands for one of its commands.

@@ -14,13 +14,13 @@ test('a misspelt command or option is told what was probably meant', async () =>
 });
 
 /** Prints the path of each loaded file to standard error. */
-const TELLING = `data:text/javascript,${encodeURIComponent(`
+const REPORTER = `data:text/javascript,${encodeURIComponent(`
 	import { registerHooks } from 'node:module';
 	registerHooks({ load(url, context, next) { console.error(url); return next(url, context); } });`)}`;
 
 test('a command that explains or helps loads neither simulator, nor checkers, nor gateway', async () => {
 	for (const args of [['explain', 'FLOTILLA_LOCKED'], ['--help'], ['run', '--help']]) {
-		const variables = { NODE_OPTIONS: `--import ${TELLING}` };
+		const variables = { NODE_OPTIONS: `--import ${REPORTER}` };
 		const { code, stderr } = await ended(startWith({ cwd: '/', variables }, ...args));
 		assert.equal(code, 0, stderr);
 		const loaded = stderr.split('\n');

@@ -3,7 +3,7 @@ import {
 	addOperatorCommands,
 	addRun,
 	addUp,
-	createProgram,
+	createCli,
 	runCommand,
 } from '@flotilla/server/cli';
 import type { Command } from 'commander';
@@ -40,47 +40,47 @@ export async function main(args: readonly string[]): Promise<void> {
 /**
  * Builds all commands.
  *
- * @param programArguments The arguments after `--`.
+ * @param appArguments The arguments after `--`.
  */
-export function commands(programArguments: readonly string[] = []): Command {
-	const program = createProgram();
+export function commands(appArguments: readonly string[] = []): Command {
+	const cli = createCli();
 
-	program.commandsGroup('Develop:');
-	addNew(program);
-	addDev(program, programArguments);
-	addCall(program);
-	addRoute(program);
-	addContract(program);
-	addExplain(program);
-	addCompletion(program);
+	cli.commandsGroup('Develop:');
+	addNew(cli);
+	addDev(cli, appArguments);
+	addCall(cli);
+	addRoute(cli);
+	addContract(cli);
+	addExplain(cli);
+	addCompletion(cli);
 
-	program.commandsGroup('Test:');
-	addSim(program);
-	addLoad(program);
-	addDrill(program);
-	addVerify(program);
-	addMaelstrom(program);
+	cli.commandsGroup('Test:');
+	addSim(cli);
+	addLoad(cli);
+	addDrill(cli);
+	addVerify(cli);
+	addMaelstrom(cli);
 
-	program.commandsGroup('Run and deploy:');
-	addRun(program, programArguments, async (server) => {
+	cli.commandsGroup('Run and deploy:');
+	addRun(cli, appArguments, async (server) => {
 		const { openConsoleOf } = await import('./console/serve.ts');
 		return openConsoleOf(server, false);
 	});
-	addUp(program, upTools);
-	addMigrate(program);
-	addImage(program);
-	addDeploy(program);
-	addCapacity(program);
-	addMesh(program);
+	addUp(cli, upTools);
+	addMigrate(cli);
+	addImage(cli);
+	addDeploy(cli);
+	addCapacity(cli);
+	addMesh(cli);
 
-	program.commandsGroup('Operate a running app:');
-	addOperatorCommands(program);
-	addMembers(program);
+	cli.commandsGroup('Operate a running app:');
+	addOperatorCommands(cli);
+	addMembers(cli);
 
-	program.commandsGroup('Observe:');
-	addConsoleCommands(program);
-	addCollect(program);
-	return program;
+	cli.commandsGroup('Observe:');
+	addConsoleCommands(cli);
+	addCollect(cli);
+	return cli;
 }
 
 async function explainHistoryError(error: unknown): Promise<string | undefined> {

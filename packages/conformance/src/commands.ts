@@ -11,7 +11,7 @@ const Count = z.object({ n: z.int() });
 /** Tests commands and their transactions. */
 export function commands(scenario: Register): void {
 	commits(scenario);
-	refusals(scenario);
+	rejections(scenario);
 	contradictions(scenario);
 	misuse(scenario);
 	withoutTransaction(scenario);
@@ -36,7 +36,7 @@ function commits(scenario: Register): void {
 			engine,
 			(input, _call, environment) => record(environment, input, ++runs),
 			async ({ act, failure, faults, ids, deliveredEvents }) => {
-				faults.fail('tested', 'refused');
+				faults.fail('tested', 'rejected');
 				assert.deepEqual(await failure({ id: 'a' }, key), unavailable);
 				assert.deepEqual(await ids(), []);
 				assert.deepEqual(await act({ id: 'a' }, key), { id: 'a', run: 2 });
@@ -80,7 +80,7 @@ function commits(scenario: Register): void {
 	});
 }
 
-function refusals(scenario: Register): void {
+function rejections(scenario: Register): void {
 	scenario('a declared error rolls back rows and events, and is recorded', async (engine) => {
 		let runs = 0;
 		await withTestService(
@@ -89,12 +89,12 @@ function refusals(scenario: Register): void {
 				tx(async (t) => {
 					runs += 1;
 					await write(t, input);
-					throw errors.refused({ id: input.id });
+					throw errors.rejected({ id: input.id });
 				}),
 			async ({ failure, ids, deliveredEvents }) => {
-				const refused = { code: 'refused', effect: 'none' };
-				assert.deepEqual(await failure({ id: 'a' }, key), refused);
-				assert.deepEqual(await failure({ id: 'a' }, key), refused);
+				const rejected = { code: 'rejected', effect: 'none' };
+				assert.deepEqual(await failure({ id: 'a' }, key), rejected);
+				assert.deepEqual(await failure({ id: 'a' }, key), rejected);
 				assert.equal(runs, 1);
 				assert.deepEqual(await ids(), []);
 				assert.deepEqual(await deliveredEvents(), []);
@@ -108,11 +108,11 @@ function refusals(scenario: Register): void {
 			engine,
 			async ({ id }, { errors }) => {
 				runs += 1;
-				throw errors.refused({ id });
+				throw errors.rejected({ id });
 			},
 			async ({ failure }) => {
 				for (let time = 0; time < 2; time++) {
-					assert.equal((await failure({ id: 'a' }, key)).code, 'refused');
+					assert.equal((await failure({ id: 'a' }, key)).code, 'rejected');
 				}
 				assert.equal(runs, 1);
 			},
@@ -125,9 +125,9 @@ function refusals(scenario: Register): void {
 			engine,
 			(input, _call, { tx }) =>
 				tx(async (t) => {
-					const answer = await write(t, input, ++runs);
+					const result = await write(t, input, ++runs);
 					if (runs === 1) throw new TypeError('a bug');
-					return answer;
+					return result;
 				}),
 			async ({ act, failure, ids, deliveredEvents }) => {
 				const failed = { code: 'FLOTILLA_HANDLER_FAILED', effect: 'none' };
@@ -198,7 +198,7 @@ function refusals(scenario: Register): void {
 
 /** Tests handlers whose result contradicts their transaction. */
 function contradictions(scenario: Register): void {
-	const answers = { id: 'a', run: 1 };
+	const results = { id: 'a', run: 1 };
 	const done = { code: 'FLOTILLA_TX_RESULT_MISMATCH', effect: 'done' };
 
 	scenario('a response that the transaction did not return is an error, with effect', (engine) =>
@@ -208,7 +208,7 @@ function contradictions(scenario: Register): void {
 			async ({ act, failure, ids }) => {
 				assert.deepEqual(await failure({ id: 'a' }, key), done);
 				assert.deepEqual(await ids(), ['a']);
-				assert.deepEqual(await act({ id: 'a' }, key), answers);
+				assert.deepEqual(await act({ id: 'a' }, key), results);
 			},
 		),
 	);
@@ -218,12 +218,12 @@ function contradictions(scenario: Register): void {
 			engine,
 			async (input, { errors }, environment) => {
 				await record(environment, input);
-				throw errors.refused({ id: input.id });
+				throw errors.rejected({ id: input.id });
 			},
 			async ({ act, failure }) => {
 				const freely = { operation: 'actFreely' } as const;
 				assert.deepEqual(await failure({ id: 'a' }, key), done);
-				assert.deepEqual(await act({ id: 'a' }, key), answers);
+				assert.deepEqual(await act({ id: 'a' }, key), results);
 				assert.deepEqual(await failure({ id: 'b' }, freely), done);
 			},
 		),
@@ -239,7 +239,7 @@ function contradictions(scenario: Register): void {
 			async ({ act, failure }) => {
 				const failed = { code: 'FLOTILLA_HANDLER_FAILED', effect: 'done' };
 				assert.deepEqual(await failure({ id: 'a' }, key), failed);
-				assert.deepEqual(await act({ id: 'a' }, key), answers);
+				assert.deepEqual(await act({ id: 'a' }, key), results);
 			},
 		),
 	);
@@ -254,13 +254,13 @@ function contradictions(scenario: Register): void {
 					});
 				}
 				await record(environment, input).catch(() => {});
-				return answers;
+				return results;
 			},
 			async ({ act, failure, faults }) => {
 				faults.fail('tested', 'lost after commit');
 				const hidden = { code: 'FLOTILLA_TX_RESULT_MISMATCH', effect: 'unknown' };
 				assert.deepEqual(await failure({ id: 'a' }, key), hidden);
-				assert.deepEqual(await act({ id: 'a' }, key), answers);
+				assert.deepEqual(await act({ id: 'a' }, key), results);
 				faults.fail('tested', 'lost after commit');
 				const failed = { code: 'FLOTILLA_HANDLER_FAILED', effect: 'unknown' };
 				assert.deepEqual(await failure({ id: 'b', note: 'bug' }), failed);
@@ -273,13 +273,13 @@ function contradictions(scenario: Register): void {
 			engine,
 			async (input, _call, environment) => {
 				void record(environment, input);
-				return answers;
+				return results;
 			},
 			async ({ failure, faults }) => {
 				const early = { code: 'FLOTILLA_TX_RESULT_MISMATCH', effect: 'unknown' };
 				assert.deepEqual(await failure({ id: 'a' }), early);
 				// If that transaction fails, the service stays usable.
-				faults.fail('tested', 'refused');
+				faults.fail('tested', 'rejected');
 				assert.deepEqual(await failure({ id: 'b' }), early);
 			},
 		),
@@ -394,9 +394,9 @@ function misuse(scenario: Register): void {
 					if (note === 'event') await new Promise(() => {});
 				}),
 			async ({ failure, ids, deliveredEvents }) => {
-				const foreign = caused('FLOTILLA_TX_EXTERNAL_AWAIT');
-				assert.deepEqual(await failure({ id: 'a', note: 'hash' }), foreign);
-				assert.deepEqual(await failure({ id: 'a', note: 'event' }), foreign);
+				const external = caused('FLOTILLA_TX_EXTERNAL_AWAIT');
+				assert.deepEqual(await failure({ id: 'a', note: 'hash' }), external);
+				assert.deepEqual(await failure({ id: 'a', note: 'event' }), external);
 				const called = caused('FLOTILLA_CALL_IN_TX');
 				assert.deepEqual(await failure({ id: 'a', note: 'stream' }), called);
 				assert.deepEqual(await ids(), []);
@@ -410,11 +410,11 @@ function misuse(scenario: Register): void {
 			engine,
 			({ id, note }, _call, { tx }) =>
 				tx(async (t) => {
-					const answer = await write(t, { id });
+					const result = await write(t, { id });
 					if (note === 'one')
 						void t.one(z.object({}))`insert into acts (id) values (${id}) returning id`;
 					else void t.run`insert into acts (id) values (${id})`;
-					return answer;
+					return result;
 				}),
 			async ({ failure, ids }) => {
 				const twice = caused('FLOTILLA_DATABASE_CONSTRAINT');
@@ -449,7 +449,7 @@ function misuse(scenario: Register): void {
 			engine,
 			async (input, _call, { tx }) => {
 				const kept: Parameters<Parameters<typeof tx>[0]>[0][] = [];
-				const answer = await tx((t) => {
+				const result = await tx((t) => {
 					kept.push(t);
 					return write(t, input);
 				});
@@ -460,7 +460,7 @@ function misuse(scenario: Register): void {
 				});
 				late = write(t, { id: 'late' });
 				await assert.rejects(late, { code: 'FLOTILLA_TX_CLOSED' });
-				return answer;
+				return result;
 			},
 			async ({ act, ids, deliveredEvents }) => {
 				await act({ id: 'a' });

@@ -45,7 +45,7 @@ export function databaseSuite(name: string, open: () => Promise<DatabaseUnderTes
 		prepared(scenario);
 		isolation(scenario);
 		asyncContexts(scenario);
-		foreignWaits(scenario);
+		externalWaits(scenario);
 		values(scenario);
 		failures(scenario);
 		snapshots(scenario);
@@ -68,11 +68,11 @@ function commits(scenario: Register): void {
 	scenario('committed data is there after the database was reopened', async (world) => {
 		const { database, subject } = world;
 		await makeAccounts(database);
-		const answer = await database.transaction(async (t) => {
+		const result = await database.transaction(async (t) => {
 			await deposit(t, 'ann', 5);
 			return { of: 'work' };
 		});
-		assert.deepEqual(answer, { of: 'work' });
+		assert.deepEqual(result, { of: 'work' });
 		await database.close();
 		const again = await subject.reopen();
 		try {
@@ -194,13 +194,13 @@ function prepared(scenario: Register): void {
 		async (world) => {
 			const { database, subject } = world;
 			await makeAccounts(database);
-			const answer = await database.prepare('wallets/1', async (t) => {
+			const result = await database.prepare('wallets/1', async (t) => {
 				await deposit(t, 'ann', 5);
 				const { rows } = await t.query(sql`select balance from accounts where id = 'ann'`);
 				await t.query(sql`insert into accounts values (${'bob'}, ${rows[0]?.balance as number})`);
 				return 'promised';
 			});
-			assert.equal(answer, 'promised');
+			assert.equal(result, 'promised');
 			assert.equal(await totalOf(database), 0);
 			await database.close();
 			const again = await subject.reopen();
@@ -239,8 +239,8 @@ function prepared(scenario: Register): void {
 			throw reason;
 		});
 		await assert.rejects(failing, (error) => error === reason);
-		const refused = database.prepare('wallets/2', (t) => deposit(t, 'ann', -5));
-		await assert.rejects(refused, { code: 'FLOTILLA_DATABASE_CONSTRAINT' });
+		const rejected = database.prepare('wallets/2', (t) => deposit(t, 'ann', -5));
+		await assert.rejects(rejected, { code: 'FLOTILLA_DATABASE_CONSTRAINT' });
 		assert.deepEqual(await database.prepared(), []);
 		await database.transaction((t) => deposit(t, 'ann', 1));
 	});
@@ -388,16 +388,16 @@ function asyncContexts(scenario: Register): void {
 	});
 }
 
-function foreignWaits(scenario: Register): void {
-	const foreign: readonly (readonly [string, (world: World) => Promise<unknown>])[] = [
+function externalWaits(scenario: Register): void {
+	const external: readonly (readonly [string, (world: World) => Promise<unknown>])[] = [
 		['a timer', () => sleep(50)],
 		['the next turn of the event loop', () => new Promise(setImmediate)],
-		['a response from the network', () => refusedConnection()],
+		['a response from the network', () => failedConnection()],
 		['another transaction', ({ database }) => database.transaction((t) => deposit(t, 'eve', 1))],
 		['a snapshot', ({ database }) => database.snapshot((t) => t.query(sql`select 1 as one`))],
 		['a promise that never settles', () => new Promise(() => {})],
 	];
-	for (const [what, wait] of foreign) {
+	for (const [what, wait] of external) {
 		scenario(
 			`a transaction that waits for ${what} is rejected and leaves nothing`,
 			async (world) => {
@@ -596,9 +596,9 @@ function values(scenario: Register): void {
 
 	scenario('a value that some engine cannot store is refused', async ({ database }) => {
 		const texts = ['a\0b', '\ud800', 'a\udfff'];
-		const refused = [Number.NaN, Number.POSITIVE_INFINITY, ...texts, ...texts.map(json)];
+		const rejected = [Number.NaN, Number.POSITIVE_INFINITY, ...texts, ...texts.map(json)];
 		const wrong = [undefined, {}, 1n, Symbol('s'), new Date(0)] as unknown as readonly SqlValue[];
-		for (const value of [...refused, ...wrong]) {
+		for (const value of [...rejected, ...wrong]) {
 			const outcome = database.transaction((t) => t.query(sql`select ${value} as value`));
 			await assert.rejects(outcome, { code: 'FLOTILLA_DATABASE_STATEMENT', effect: 'none' });
 		}
@@ -909,10 +909,10 @@ function closing(scenario: Register): void {
 		);
 		const reading = database.snapshot((t) => t.query(sql`select 1 as one`));
 		const closed = database.close();
-		const refused = { code: 'FLOTILLA_DATABASE_UNAVAILABLE', effect: 'none' };
-		await assert.rejects(() => database.transaction((t) => deposit(t, 'late', 1)), refused);
-		await assert.rejects(() => database.snapshot((t) => t.query(sql`select 1`)), refused);
-		await assert.rejects(() => database.exclusive((t) => t.script('select 1')), refused);
+		const rejected = { code: 'FLOTILLA_DATABASE_UNAVAILABLE', effect: 'none' };
+		await assert.rejects(() => database.transaction((t) => deposit(t, 'late', 1)), rejected);
+		await assert.rejects(() => database.snapshot((t) => t.query(sql`select 1`)), rejected);
+		await assert.rejects(() => database.exclusive((t) => t.script('select 1')), rejected);
 		await Promise.all([...under, reading, closed]);
 		await database.close();
 	});
@@ -960,7 +960,7 @@ async function totalOf(database: Database): Promise<number> {
 }
 
 /** Connects to a closed local port: the fastest I/O that leaves the process. */
-function refusedConnection(): Promise<unknown> {
+function failedConnection(): Promise<unknown> {
 	const socket = connect({ host: '127.0.0.1', port: 1 });
 	return new Promise((resolve) => socket.once('error', resolve));
 }

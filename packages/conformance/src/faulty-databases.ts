@@ -6,7 +6,7 @@ import type { Database, Databases, OpenDatabaseOptions, SqlSession } from 'floti
  */
 export type Fault =
 	/** The connection fails before COMMIT: nothing took effect, and the client knows it. */
-	| 'refused'
+	| 'rejected'
 	/**
 	 * The connection fails before COMMIT arrives: nothing took effect, but the client does not know
 	 * it.
@@ -59,7 +59,7 @@ export class FaultyDatabases implements Databases {
 			const value = await work(session);
 			// The engine may rerun the function. It is still one transaction, with one fault.
 			fault ??= faults.shift();
-			if (fault === 'refused' || fault === 'lost before commit') throw errorOf(fault, database);
+			if (fault === 'rejected' || fault === 'lost before commit') throw errorOf(fault, database);
 			return value;
 		});
 		if (fault !== undefined) throw errorOf(fault, database);
@@ -68,6 +68,6 @@ export class FaultyDatabases implements Databases {
 }
 
 function errorOf(fault: Fault, { name }: Database): FlotillaError {
-	const code = fault === 'refused' ? 'FLOTILLA_DATABASE_UNAVAILABLE' : 'FLOTILLA_COMMIT_UNKNOWN';
+	const code = fault === 'rejected' ? 'FLOTILLA_DATABASE_UNAVAILABLE' : 'FLOTILLA_COMMIT_UNKNOWN';
 	return new FlotillaError(code, `Database ${name} was ${fault} on purpose.`);
 }

@@ -36,8 +36,8 @@ function scopes(scenario: Register): void {
 				];
 				for (let time = 0; time < 2; time++) {
 					for (const [index, caller] of callers.entries()) {
-						const answer = await act({ id: 'a' }, { ...caller, idempotencyKey: 'k' });
-						assert.deepEqual(answer, { id: 'a', run: index + 1 });
+						const result = await act({ id: 'a' }, { ...caller, idempotencyKey: 'k' });
+						assert.deepEqual(result, { id: 'a', run: index + 1 });
 					}
 				}
 			},
@@ -105,8 +105,8 @@ function keys(scenario: Register): void {
 				const first = await act({ id: 'a', note: '500000' }, key);
 				assert.deepEqual(await act({ id: 'a', note: '500000' }, key), first);
 				assert.equal(runs, 1);
-				const refused = { code: 'FLOTILLA_OUTPUT_INVALID', effect: 'none' };
-				assert.deepEqual(await failure({ id: 'b', note: '1000000' }), refused);
+				const rejected = { code: 'FLOTILLA_OUTPUT_INVALID', effect: 'none' };
+				assert.deepEqual(await failure({ id: 'b', note: '1000000' }), rejected);
 				assert.deepEqual(await ids(), ['a']);
 			},
 		);
@@ -122,8 +122,8 @@ function duplicates(scenario: Register): void {
 				engine,
 				(input, _call, environment) => record(environment, input, ++runs),
 				async ({ act, ids, deliveredEvents }) => {
-					const answers = await twenty(() => act({ id: 'a' }, { idempotencyKey: 'k' }));
-					for (const answer of answers) assert.deepEqual(answer, { id: 'a', run: 1 });
+					const results = await twenty(() => act({ id: 'a' }, { idempotencyKey: 'k' }));
+					for (const result of results) assert.deepEqual(result, { id: 'a', run: 1 });
 					assert.equal(runs, 1);
 					assert.deepEqual(await ids(), ['a']);
 					assert.deepEqual(await deliveredEvents(), ['a']);
@@ -139,12 +139,12 @@ function duplicates(scenario: Register): void {
 			async ({ act, ids }) => {
 				const outcomes = await twenty((index) =>
 					act({ id: `a${index}` }, { idempotencyKey: 'k' }).then(
-						() => 'answered',
+						() => 'responded',
 						(error) => failureFrom(error).code,
 					),
 				);
-				const refused = Array(19).fill('FLOTILLA_IDEMPOTENCY_KEY_REUSED');
-				assert.deepEqual(outcomes, ['answered', ...refused]);
+				const rejected = Array(19).fill('FLOTILLA_IDEMPOTENCY_KEY_REUSED');
+				assert.deepEqual(outcomes, ['responded', ...rejected]);
 				assert.deepEqual(await ids(), ['a0']);
 			},
 		),
@@ -186,11 +186,11 @@ function duplicates(scenario: Register): void {
 			engine,
 			async ({ id }, { errors }) => {
 				runs += 1;
-				throw errors.refused({ id });
+				throw errors.rejected({ id });
 			},
 			async ({ failure }) => {
 				const failures = await twenty(() => failure({ id: 'a' }, { idempotencyKey: 'k' }));
-				for (const one of failures) assert.deepEqual(one, { code: 'refused', effect: 'none' });
+				for (const one of failures) assert.deepEqual(one, { code: 'rejected', effect: 'none' });
 				assert.equal(runs, 1);
 			},
 		);
@@ -227,7 +227,7 @@ function takingOver(scenario: Register): void {
 					const others = twenty(() => world.act({ id: 'a' }, { idempotencyKey: 'k' }));
 					if ('abort' in way) controller.abort();
 					assert.deepEqual(await first, { code: way.code, effect: 'unknown' });
-					for (const answer of await others) assert.deepEqual(answer, { id: 'a', run: 2 });
+					for (const result of await others) assert.deepEqual(result, { id: 'a', run: 2 });
 					assert.equal(runs, 2);
 					assert.deepEqual(await world.deliveredEvents(), ['a']);
 				},

@@ -16,7 +16,7 @@ export function migrations(scenario: Register): void {
 	applied(scenario);
 	changed(scenario);
 	older(scenario);
-	refused(scenario);
+	rejected(scenario);
 }
 
 function applied(scenario: Register): void {
@@ -72,7 +72,7 @@ function changed(scenario: Register): void {
 			await start(engine, all);
 			const before = await applications(engine);
 			const later = { name: '0009-later', sql: "insert into books values ('Emma', 474)" };
-			await refusal(engine, [...others, later], 'FLOTILLA_MIGRATION_CHANGED');
+			await rejection(engine, [...others, later], 'FLOTILLA_MIGRATION_CHANGED');
 			assert.deepEqual(await applications(engine), before);
 			await start(engine, all);
 			assert.deepEqual(await titles(engine), ['Moby Dick']);
@@ -98,7 +98,7 @@ function changed(scenario: Register): void {
 			}),
 		);
 		await database.close();
-		await refusal(engine, [books, pages], 'FLOTILLA_DATA_NEWER');
+		await rejection(engine, [books, pages], 'FLOTILLA_DATA_NEWER');
 		const names = (await applications(engine)).map(({ name }) => name);
 		assert.deepEqual(names, ['0001-books']);
 	});
@@ -112,8 +112,8 @@ function older(scenario: Register): void {
 		await start(engine, [books]);
 		await start(engine, [books, pages, moby]);
 		assert.equal((await applications(engine)).length, 3);
-		await refusal(engine, [books, pages], 'FLOTILLA_MIGRATION_CHANGED');
-		await refusal(engine, [books], 'FLOTILLA_MIGRATION_CHANGED');
+		await rejection(engine, [books, pages], 'FLOTILLA_MIGRATION_CHANGED');
+		await rejection(engine, [books], 'FLOTILLA_MIGRATION_CHANGED');
 		await start(engine, [books, pages, moby]);
 	});
 
@@ -121,9 +121,9 @@ function older(scenario: Register): void {
 		'a migration may exclude older versions, but cannot declare itself compatible',
 		async (engine) => {
 			await start(engine, [books, { ...pages, compatible: false }]);
-			await refusal(engine, [books], 'FLOTILLA_MIGRATION_CHANGED');
+			await rejection(engine, [books], 'FLOTILLA_MIGRATION_CHANGED');
 			const bold = { name: '0003-bold', sql: 'drop table books', compatible: true };
-			await refusal(engine, [books, pages, bold], 'FLOTILLA_MIGRATION_FAILED');
+			await rejection(engine, [books, pages, bold], 'FLOTILLA_MIGRATION_FAILED');
 			const shy = {
 				name: '0003-shy',
 				sql: 'create table shy (id text primary key)',
@@ -162,13 +162,13 @@ function older(scenario: Register): void {
 
 const stamp = 'create table books (title text primary key, printed_at timestamp)';
 
-function refused(scenario: Register): void {
+function rejected(scenario: Register): void {
 	scenario('a failed migration changes nothing', async (engine) => {
 		await start(engine, [books]);
 		const half = { name: '0003-half', sql: "insert into books values ('a', 1); nonsense" };
-		await refusal(engine, [books, pages, half, moby], 'FLOTILLA_MIGRATION_FAILED');
+		await rejection(engine, [books, pages, half, moby], 'FLOTILLA_MIGRATION_FAILED');
 		const twice = { ...half, sql: `${moby.sql}; ${moby.sql}` };
-		await refusal(engine, [books, pages, twice], 'FLOTILLA_MIGRATION_FAILED');
+		await rejection(engine, [books, pages, twice], 'FLOTILLA_MIGRATION_FAILED');
 		assert.deepEqual(await titles(engine), []);
 		assert.equal((await applications(engine)).length, 1);
 		await start(engine, [books, pages, moby]);
@@ -179,7 +179,7 @@ function refused(scenario: Register): void {
 		const ending = { name: '0002-ending', sql: `${pages.sql}; commit; nonsense` };
 		const inDialects = { sqlite: ending.sql, postgres: ending.sql };
 		for (const sql of [ending.sql, inDialects]) {
-			await refusal(engine, [books, { ...ending, sql }], 'FLOTILLA_MIGRATION_FAILED');
+			await rejection(engine, [books, { ...ending, sql }], 'FLOTILLA_MIGRATION_FAILED');
 		}
 		await start(engine, [books, pages]);
 		assert.equal((await applications(engine)).length, 2);
@@ -187,7 +187,7 @@ function refused(scenario: Register): void {
 
 	scenario('SQL that is not portable is refused before anything changes', async (engine) => {
 		const local = { name: '0002-local', sql: stamp };
-		await refusal(engine, [books, local], 'FLOTILLA_MIGRATION_NOT_PORTABLE');
+		await rejection(engine, [books, local], 'FLOTILLA_MIGRATION_NOT_PORTABLE');
 		await start(engine, []);
 		assert.deepEqual(await applications(engine), []);
 	});
@@ -197,7 +197,7 @@ function refused(scenario: Register): void {
 		async (engine) => {
 			await start(engine, [books], [books]);
 			const edited = { ...books, sql: `${books.sql} ` };
-			await refusal(engine, [books, pages], 'FLOTILLA_MIGRATION_CHANGED', [edited]);
+			await rejection(engine, [books, pages], 'FLOTILLA_MIGRATION_CHANGED', [edited]);
 			assert.equal((await applications(engine)).length, 1);
 			// All databases have been released.
 			await start(engine, [books, pages], [books, pages]);
@@ -209,7 +209,7 @@ function refused(scenario: Register): void {
 		'if the migrations of the last service fail, all databases are released',
 		async (engine) => {
 			const failing = { name: '0001-failing', sql: 'nonsense' };
-			await refusal(engine, [books], 'FLOTILLA_MIGRATION_FAILED', [failing]);
+			await rejection(engine, [books], 'FLOTILLA_MIGRATION_FAILED', [failing]);
 			await start(engine, [books, pages], [books]);
 			assert.equal((await applications(engine)).length, 2);
 		},
@@ -231,7 +231,7 @@ async function start(
 	await fleet.close();
 }
 
-async function refusal(
+async function rejection(
 	engine: EngineUnderTest,
 	ofShelf: readonly Migration[],
 	code: string,

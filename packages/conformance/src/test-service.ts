@@ -17,7 +17,7 @@ import { z } from 'zod';
 import { FaultyDatabases } from './faulty-databases.ts';
 
 const Id = z.object({ id: z.string() });
-const AnswerSchema = z.object({ id: z.string(), run: z.int() });
+const ResultSchema = z.object({ id: z.string(), run: z.int() });
 const Ids = z.object({ ids: z.array(z.string()) });
 const Act = z.object({ id: z.string(), note: z.string().optional() });
 
@@ -26,12 +26,12 @@ const Tested = contract('tested', {
 	version: 1,
 	queries: {
 		ids: { output: Ids },
-		look: { input: Act, output: AnswerSchema },
+		look: { input: Act, output: ResultSchema },
 	},
 	commands: {
-		act: { input: Act, output: AnswerSchema, errors: { refused: Id } },
-		actAlike: { input: Act, output: AnswerSchema, errors: { refused: Id } },
-		actFreely: { input: Act, output: AnswerSchema, errors: { refused: Id }, idempotent: true },
+		act: { input: Act, output: ResultSchema, errors: { rejected: Id } },
+		actAlike: { input: Act, output: ResultSchema, errors: { rejected: Id } },
+		actFreely: { input: Act, output: ResultSchema, errors: { rejected: Id }, idempotent: true },
 	},
 	// One key for all events, so the last one arrives last.
 	events: { acted: { data: Id.extend({ order: z.string() }), key: 'order' } },
@@ -55,7 +55,7 @@ export interface ActResult {
 }
 
 export interface ActCall {
-	readonly errors: { refused(data: { readonly id: string }): Error };
+	readonly errors: { rejected(data: { readonly id: string }): Error };
 }
 
 /** The part of the environment that handlers of tests use. */
@@ -128,7 +128,7 @@ function testService(handler: Handler): Service {
 					const rows = await environment.read((t) => t.all(Id)`select id from acts order by id`);
 					return { ids: rows.map(({ id }) => id) };
 				},
-				look: (input) => act(input, { errors: { refused: notDeclared } }),
+				look: (input) => act(input, { errors: { rejected: notDeclared } }),
 			},
 			commands: { act, actAlike: act, actFreely: act },
 		};
@@ -201,8 +201,8 @@ function worldOf(fleet: Fleet, faults: FaultyDatabases): World {
 	};
 }
 
-function unexpected(answer: unknown): never {
-	throw new assert.AssertionError({ message: `it answered ${JSON.stringify(answer)}` });
+function unexpected(result: unknown): never {
+	throw new assert.AssertionError({ message: `it answered ${JSON.stringify(result)}` });
 }
 
 /** Returns the parts of an error that callers act on. */

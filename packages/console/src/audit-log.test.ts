@@ -9,8 +9,8 @@ import { limits } from './limits.ts';
 const intent = { commandId: 'first', subject: 'ada', action: 'drop', target: 'job 1' };
 
 test('a change that was interrupted stays unknown, and does not happen again', async () => {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-audit-'));
-	const file = join(folder.path, 'audit.sqlite');
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-audit-'));
+	const file = join(directory.path, 'audit.sqlite');
 	{
 		using interrupted = new AuditLog(file);
 		void interrupted.record(intent, () => new Promise(() => {}));
@@ -21,7 +21,7 @@ test('a change that was interrupted stays unknown, and does not happen again', a
 
 test('a cursor leads to the older entries', async () => {
 	using log = new AuditLog(':memory:');
-	for (let place = 0; place <= limits.answerRows; place++) {
+	for (let place = 0; place <= limits.resultRows; place++) {
 		await log.record({ ...intent, commandId: `${place}` }, async () => undefined);
 	}
 	const { rows, next } = log.list(log.list(undefined).next);

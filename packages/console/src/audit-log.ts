@@ -5,6 +5,9 @@ import { limits } from './limits.ts';
 /** Makes a change. Returns the reason if it has changed nothing, and rejects if nobody knows. */
 export type Change = () => Promise<string | undefined>;
 
+// Stored spelling of the outcome 'rejected'.
+const storedRejected = 'refused';
+
 interface Intent extends Pick<AuditEntry, 'subject' | 'action' | 'target'> {
 	/** The same for each try of a command. */
 	readonly commandId: string;
@@ -43,10 +46,10 @@ export class AuditLog implements Disposable {
 			const id = Number(added.lastInsertRowid);
 			database
 				.prepare('update entries set outcome = ?, reason = ? where id = ?')
-				.run(outcome, reason, id);
+				.run(outcome === 'rejected' ? storedRejected : outcome, reason, id);
 			database.prepare('delete from entries where id <= ?').run(id - limits.auditEntries);
 		}
-		return AuditEntry.parse(
+		return entryOf(
 			database.prepare('select * from entries where commandId = ?').get(commandId),
 		);
 	}
@@ -54,9 +57,9 @@ export class AuditLog implements Disposable {
 	list(cursor: string | undefined): { rows: AuditEntry[]; next?: string } {
 		const rows = this.#database
 			.prepare('select * from entries where id < ? order by id desc limit ?')
-			.all(Number(cursor ?? Number.MAX_SAFE_INTEGER), limits.answerRows)
-			.map((row) => AuditEntry.parse(row));
-		return rows.length < limits.answerRows ? { rows } : { rows, next: String(rows.at(-1)?.id) };
+			.all(Number(cursor ?? Number.MAX_SAFE_INTEGER), limits.resultRows)
+			.map(entryOf);
+		return rows.length < limits.resultRows ? { rows } : { rows, next: String(rows.at(-1)?.id) };
 	}
 
 	[Symbol.dispose](): void {
@@ -64,11 +67,15 @@ export class AuditLog implements Disposable {
 	}
 }
 
+function entryOf(row: Readonly<Record<string, unknown>> | undefined): AuditEntry {
+	return AuditEntry.parse(row?.outcome === storedRejected ? { ...row, outcome: 'rejected' } : row);
+}
+
 async function outcomeOf(change: Change): Promise<Pick<AuditEntry, 'outcome' | 'reason'>> {
 	try {
-		const refusal = await change();
-		if (refusal === undefined) return { outcome: 'done', reason: '' };
-		return { outcome: 'refused', reason: `${refusal} Nothing was changed.` };
+		const rejection = await change();
+		if (rejection === undefined) return { outcome: 'done', reason: '' };
+		return { outcome: 'rejected', reason: `${rejection} Nothing was changed.` };
 	} catch (error) {
 		return {
 			outcome: 'unknown',

@@ -39,7 +39,7 @@ export const AuditEntry = z.object({
 		.describe('The principal, with its tenant if it has one: `ada (tenant acme)`.'),
 	action: z.string(),
 	target: z.string(),
-	outcome: z.enum(['done', 'refused', 'unknown']).describe('A refusal has changed nothing.'),
+	outcome: z.enum(['done', 'rejected', 'unknown']).describe('A refusal has changed nothing.'),
 	reason: z.string().describe('Empty when it is done.'),
 });
 export type AuditEntry = z.infer<typeof AuditEntry>;
@@ -92,7 +92,7 @@ const change = <Fields extends z.ZodRawShape>(path: string, description: string,
 			.extend(fields),
 		output: AuditEntry,
 		errors: {
-			refused: error(AuditEntry, { status: 409 }),
+			rejected: error(AuditEntry, { status: 409 }),
 			unknown: error(AuditEntry, { status: 424 }),
 		},
 		timeoutMs: 2 * limits.changeMs,

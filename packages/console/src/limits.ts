@@ -1,7 +1,7 @@
 /** The bounds of the console. */
 export const limits = {
 	/** The rows of each list in an answer. Lists of work have the urgent ones first. */
-	answerRows: 200,
+	resultRows: 200,
 	/** A process that answers a question later counts as unreachable. */
 	questionMs: 2_000,
 	/** If a process answers a change later, its outcome is unknown. */

@@ -35,7 +35,7 @@ async function startWhenVisited(
 	signal: AbortSignal,
 ): Promise<AsyncDisposable | undefined> {
 	const wanted = Promise.race([options.collector.visited, once(signal, 'abort')]);
-	for (let tries = 0; !signal.aborted; tries++) {
+	for (let attempts = 0; !signal.aborted; attempts++) {
 		try {
 			const token = keptToken(tokenFileOf(options.directory));
 			await wanted;
@@ -43,7 +43,7 @@ async function startWhenVisited(
 			const { serveConsole } = await import('./server.ts');
 			return await serveConsole(options, token);
 		} catch (error) {
-			if (tries === 0)
+			if (attempts === 0)
 				options.warn(`The console cannot start, and keeps trying: ${(error as Error).message}`);
 			await setTimeout(RETRY_MS, undefined, { signal }).catch(() => {});
 		}

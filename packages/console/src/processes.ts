@@ -26,8 +26,8 @@ export interface LocalProcess extends z.infer<typeof Description> {
  * Lists the operations ports of the processes on this machine. Their addresses come from data folders, never from
  * telemetry, whose senders could name any address.
  */
-export async function processesOn(folders: readonly string[]): Promise<readonly LocalProcess[]> {
-	return (await Promise.all(folders.map(processOn))).flat();
+export async function processesOn(directories: readonly string[]): Promise<readonly LocalProcess[]> {
+	return (await Promise.all(directories.map(processOn))).flat();
 }
 
 /** Connects to the local processes and to a remote app. Returns `undefined` if there is neither. */

@@ -31,7 +31,7 @@ interface ConsoleParts {
 interface CommandCall {
 	readonly commandId: string;
 	readonly principal: Principal | undefined;
-	readonly errors: Readonly<Record<'refused' | 'unknown', (entry: AuditEntry) => Error>>;
+	readonly errors: Readonly<Record<'rejected' | 'unknown', (entry: AuditEntry) => Error>>;
 }
 
 interface Decision {

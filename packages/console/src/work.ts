@@ -28,13 +28,13 @@ export class Lists {
 
 	/** Reads the first rows of a list. @param parts Its queries, the most urgent first. */
 	async first<Item>(name: string, ...parts: readonly Query<Item>[]): Promise<Item[]> {
-		const options = { limit: limits.answerRows, timeoutMs: limits.questionMs };
+		const options = { limit: limits.resultRows, timeoutMs: limits.questionMs };
 		const pages = await Promise.all(parts.map((query) => this.#read(name, query, options)));
 		const items = pages.flatMap((page) => page?.items ?? []);
-		if (items.length > limits.answerRows || pages.some((page) => page?.hasMore)) {
+		if (items.length > limits.resultRows || pages.some((page) => page?.hasMore)) {
 			this.truncated.add(name);
 		}
-		return items.slice(0, limits.answerRows);
+		return items.slice(0, limits.resultRows);
 	}
 
 	async all<Item>(name: string, query: Query<Item>): Promise<readonly Item[]> {

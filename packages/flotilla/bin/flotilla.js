@@ -24,7 +24,7 @@ const isModern = Number.parseInt(process.versions.node, 10) >= OLDEST_NODE;
 endWithNpm();
 if (isModern && (hasCondition || !isCheckout)) await runCommands();
 else
-	startAnew(isModern ? process.execPath : (nodeAbove(dirname(here)) ?? nodeAbove(process.cwd())));
+	startAgain(isModern ? process.execPath : (nodeAbove(dirname(here)) ?? nodeAbove(process.cwd())));
 
 async function runCommands() {
 	// Compiling takes half the time of a short command. Worker threads find the cache by its
@@ -67,22 +67,22 @@ function endWithNpm() {
 }
 
 /** Finds the Node that npm installed as a package, in a folder above. */
-function nodeAbove(folder) {
+function nodeAbove(directory) {
 	const platform = process.platform === 'win32' ? 'win' : process.platform;
 	const file = process.platform === 'win32' ? 'node.exe' : 'node';
 	for (const name of [`node-${platform}-${process.arch}`, `node-bin-${platform}-${process.arch}`]) {
-		const path = join(folder, 'node_modules', name, 'bin', file);
+		const path = join(directory, 'node_modules', name, 'bin', file);
 		if (existsSync(path)) return path;
 	}
-	const parent = dirname(folder);
-	return parent === folder ? undefined : nodeAbove(parent);
+	const parent = dirname(directory);
+	return parent === directory ? undefined : nodeAbove(parent);
 }
 
 /**
  * Runs the same command in another Node, or with the condition that makes a checkout run its
  * sources.
  */
-function startAnew(node) {
+function startAgain(node) {
 	if (node === undefined) {
 		const install = isCheckout ? ', or run `npm ci` here, which brings one' : '';
 		fail(

@@ -99,7 +99,7 @@ export { PasswordHasher } from './node/password-hash.ts';
 export { alternativeNames } from './node/peer-identity.ts';
 export { NodeSqliteConnection } from './node/sqlite-connection.ts';
 export { connectingTls, listeningTls } from './node/tls-options.ts';
-export { makeDataDirectory } from './run/data-folder.ts';
+export { makeDataDirectory } from './run/data-directory.ts';
 // The token of a fleet, for the tools of operators.
 export { withToken } from './run/fleet-token.ts';
 // For exporters of telemetry.

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { refuseOptions } from './refusals.ts';
+import { throwInvalidOptions } from './rejections.ts';
 
 /** Where a request comes from, as the headers `X-Forwarded-For`, `-Proto` and `-Host` tell it. */
 export interface ForwardedFrom {
@@ -101,7 +101,7 @@ function subnetsOf(entries: readonly string[]): BlockList {
 			if (bits === undefined) subnets.addAddress(address, familyOf(address));
 			else subnets.addSubnet(address, Number(bits), familyOf(address));
 		} catch (cause) {
-			refuseOptions(`'${entry}' in trustedProxies is no address or subnet`, cause);
+			throwInvalidOptions(`'${entry}' in trustedProxies is no address or subnet`, cause);
 		}
 	}
 	return subnets;

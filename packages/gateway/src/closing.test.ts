@@ -11,10 +11,10 @@ test('a request in progress gets its response, with Connection: close', async ()
 	await gateway.handlers.begun('a');
 	const closing = gateway.gateway.close();
 	gateway.handlers.release('a');
-	const answer = await connection.answer();
-	assert.equal(answer.status, 200);
-	assert.equal(answer.headers.get('connection'), 'close');
-	assert.equal(answer.body, '{"name":"a"}');
+	const response = await connection.response();
+	assert.equal(response.status, 200);
+	assert.equal(response.headers.get('connection'), 'close');
+	assert.equal(response.body, '{"name":"a"}');
 	assert.equal(await connection.rest(), '');
 	await closing;
 });
@@ -26,18 +26,18 @@ test('a request that is sent on an open connection at the moment of closing is a
 	for (const [index, connection] of connections.entries()) {
 		if (index % 2 === 0) continue;
 		connection.write(get('/v1/probe/first'));
-		assert.equal((await connection.answer()).status, 200);
+		assert.equal((await connection.response()).status, 200);
 	}
 	using probe = await gateway.connect();
 	const closing = gateway.gateway.close();
 	// Once this request is answered, the gateway has been closing for a while.
 	probe.write(get('/health/ready'));
-	assert.equal((await probe.answer()).status, 503);
+	assert.equal((await probe.response()).status, 503);
 	for (const connection of connections) connection.write(get('/v1/probe/last'));
 	for (const connection of connections) {
-		const answer = await connection.answer();
-		assert.equal(answer.status, 200);
-		assert.equal(answer.headers.get('connection'), 'close');
+		const response = await connection.response();
+		assert.equal(response.status, 200);
+		assert.equal(response.headers.get('connection'), 'close');
 		connection[Symbol.dispose]();
 	}
 	await closing;
@@ -49,9 +49,9 @@ test('clients that connect and send without a pause lose nothing when it closes'
 	const sending = connections.map(async (connection) => {
 		for (;;) {
 			connection.write(get('/v1/probe/a'));
-			const answer = await connection.answer();
-			assert.equal(answer.status, 200);
-			if (answer.headers.get('connection') === 'close') return;
+			const response = await connection.response();
+			assert.equal(response.status, 200);
+			if (response.headers.get('connection') === 'close') return;
 		}
 	});
 	// Most of the requests are still on their way now.
@@ -69,9 +69,9 @@ test('for a moment it accepts connections that come while it says that it is not
 	] as const) {
 		using connection = await gateway.connect();
 		connection.write(get(path));
-		const answer = await connection.answer();
-		assert.equal(answer.status, status);
-		assert.equal(answer.headers.get('connection'), 'close');
+		const response = await connection.response();
+		assert.equal(response.status, status);
+		assert.equal(response.headers.get('connection'), 'close');
 	}
 	await closing;
 	await assert.rejects(gateway.connect(), { code: 'ECONNREFUSED' });
@@ -79,7 +79,7 @@ test('for a moment it accepts connections that come while it says that it is not
 
 test('clients that keep making connections do not delay it, and only what is answered runs', async () => {
 	await using gateway = await openTestGateway();
-	let answered = 0;
+	let response = 0;
 	const first = Promise.withResolvers<void>();
 	const clients = Array.from({ length: 20 }, async () => {
 		for (;;) {
@@ -88,10 +88,10 @@ test('clients that keep making connections do not delay it, and only what is ans
 			using _ = connection;
 			connection.write(get('/v1/probe/a'));
 			// A connection that is reset at the end was never accepted.
-			const answer = await connection.answer().catch(() => undefined);
-			if (answer === undefined) continue;
-			assert.equal(answer.status, 200);
-			answered++;
+			const reply = await connection.response().catch(() => undefined);
+			if (reply === undefined) continue;
+			assert.equal(reply.status, 200);
+			response++;
 			first.resolve();
 		}
 	});
@@ -99,7 +99,7 @@ test('clients that keep making connections do not delay it, and only what is ans
 	// The clients continue until the gateway has closed.
 	await gateway.gateway.close();
 	await Promise.all(clients);
-	assert.equal(gateway.handlers.ran.length, answered);
+	assert.equal(gateway.handlers.ran.length, response);
 });
 
 test('a request of which only a part had come is answered when the rest comes', async () => {
@@ -113,14 +113,14 @@ test('a request of which only a part had come is answered when the rest comes', 
 	);
 	using idle = await gateway.connect();
 	idle.write(get('/v1/probe/a'));
-	await idle.answer();
+	await idle.response();
 	const closing = gateway.gateway.close();
 	// By the time the idle connection is closed, the others would have been closed as well.
 	assert.equal(await idle.rest(), '');
 	halfHead.write('st: gateway\r\n\r\n');
 	halfBody.write(body.slice(1));
-	assert.equal((await halfHead.answer()).status, 200);
-	assert.equal((await halfBody.answer()).status, 201);
+	assert.equal((await halfHead.response()).status, 200);
+	assert.equal((await halfBody.response()).status, 201);
 	await closing;
 });
 
@@ -132,9 +132,9 @@ test('it says that it is not ready as soon as it closes', async () => {
 	using probe = await gateway.connect();
 	const closing = gateway.gateway.close();
 	probe.write(get('/health/ready'));
-	const answer = await probe.answer();
-	assert.equal(answer.status, 503);
-	assert.match(answer.body, /^\{"ready":false\}$/);
+	const response = await probe.response();
+	assert.equal(response.status, 503);
+	assert.match(response.body, /^\{"ready":false\}$/);
 	gateway.handlers.release('a');
 	await closing;
 });
@@ -181,7 +181,7 @@ test('closing does not wait for connections without a request', async () => {
 	// Connections are accepted in order: once this one is answered, the other one is accepted.
 	using speaking = await gateway.connect();
 	speaking.write(get('/v1/probe/a'));
-	await speaking.answer();
+	await speaking.response();
 	const startMs = performance.now();
 	await gateway.gateway.close();
 	assert.equal(await silent.rest(), '');

@@ -32,7 +32,7 @@ export class Connections {
 	/** The same connections after their handshake, if the gateway encrypts them. */
 	readonly #secured = new Set<Socket>();
 	readonly #tls: GatewayTls | undefined;
-	readonly #underWay = new Set<ServerResponse>();
+	readonly #inFlight = new Set<ServerResponse>();
 	/** The number of pipelined requests that wait on each connection. */
 	readonly #queued = new WeakMap<Socket, { count: number }>();
 	readonly #limits: GatewayLimits;
@@ -145,12 +145,12 @@ export class Connections {
 	/** Counts a request until `ended`. */
 	began(response: ServerResponse): void {
 		if (this.#draining) response.setHeader('connection', 'close');
-		this.#underWay.add(response);
+		this.#inFlight.add(response);
 	}
 
 	/** Called when a response has ended, complete or not. */
 	ended(response: ServerResponse): void {
-		this.#underWay.delete(response);
+		this.#inFlight.delete(response);
 		this.#changed?.();
 	}
 
@@ -158,7 +158,7 @@ export class Connections {
 	beginDraining(): void {
 		this.#draining = true;
 		this.#http2.beginDraining();
-		for (const response of this.#underWay) {
+		for (const response of this.#inFlight) {
 			if (!response.headersSent) response.setHeader('connection', 'close');
 		}
 	}
@@ -210,7 +210,7 @@ export class Connections {
 	 */
 	#limitStalls(): void {
 		const unread = new Set<ServerResponse>();
-		for (const response of this.#underWay) {
+		for (const response of this.#inFlight) {
 			if (!response.writableEnded) continue;
 			unread.add(response);
 			if (this.#unread.has(response)) continue;

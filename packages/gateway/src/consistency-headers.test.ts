@@ -9,11 +9,11 @@ import { z } from 'zod';
 import { gateway } from './gateway.ts';
 import { fixedLimits } from './limits.ts';
 
-const told = { output: z.object({ level: z.string() }), auth: 'public' } as const;
+const reported = { output: z.object({ level: z.string() }), auth: 'public' } as const;
 const Levels = contract('levels', {
 	version: 1,
-	queries: { own: { ...told, http: 'GET /own' }, below: { ...told, http: 'GET /below' } },
-	commands: { change: { ...told, http: 'POST /own', idempotent: true } },
+	queries: { own: { ...reported, http: 'GET /own' }, below: { ...reported, http: 'GET /below' } },
+	commands: { change: { ...reported, http: 'POST /own', idempotent: true } },
 });
 const levels = service(Levels, { needs: { levels: Levels } }, ({ call }) => ({
 	queries: {
@@ -24,9 +24,9 @@ const levels = service(Levels, { needs: { levels: Levels } }, ({ call }) => ({
 }));
 
 test('a client chooses the level of its own query only, and malformed choices are refused', async () => {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'levels-'));
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'levels-'));
 	await using fleet = await run(app('tested', [levels]), {
-		dataDir: folder.path,
+		dataDir: directory.path,
 		logLevel: 'error',
 	});
 	await using server = await gateway(fleet, { port: 0 });

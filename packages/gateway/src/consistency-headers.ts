@@ -33,9 +33,9 @@ export function sessionOf(
 			`The header Flotilla-Seen must be 'v1' or that of an earlier response, with at most ${fixedLimits.seenLength} characters.`,
 		);
 	}
-	const tell = (): void => {
+	const report = (): void => {
 		if (!response.headersSent) response.setHeader('flotilla-seen', seen.text);
 	};
-	seen.onAdvance = tell;
+	seen.onAdvance = report;
 	return seen;
 }

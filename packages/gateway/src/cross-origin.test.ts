@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { testFolder } from './pages/testing-folder.ts';
+import { testDirectory } from './pages/testing-directory.ts';
 import { openTestGateway, type TestGateway } from './testing-gateway.ts';
 
 const origin = 'https://shop.example.com';
@@ -48,7 +48,7 @@ test('a page of a named origin may read answers and refusals, and their headers'
 	}
 	using connection = await gateway.connect();
 	connection.write(`GET /v1/probe/a HTTP/1.1\r\norigin: ${origin}\r\n\r\n`);
-	const { status, headers } = await connection.answer();
+	const { status, headers } = await connection.response();
 	assert.equal(status, 400);
 	assert.equal(headers.get('access-control-allow-origin'), origin);
 });
@@ -100,7 +100,7 @@ test('without the option no page of another origin may read anything', async () 
 });
 
 test('pages depend on the encoding and on the origin', async () => {
-	await using directory = await testFolder({ 'a.txt': 'ahoy '.repeat(1_000) });
+	await using directory = await testDirectory({ 'a.txt': 'ahoy '.repeat(1_000) });
 	await using pages = await openTestGateway({
 		pages: [{ at: '/', directory: directory.path }],
 		cors: { origins: [origin] },

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { FlotillaError } from 'flotilla';
 import { fixedLimits } from './limits.ts';
-import { refuseOptions } from './refusals.ts';
+import { throwInvalidOptions } from './rejections.ts';
 
 /** The origins whose pages may call the gateway from a browser and read its responses. */
 export interface CorsOptions {
@@ -29,13 +29,13 @@ export class CrossOrigin {
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: an origin is invalid, or there are too many. */
 	constructor({ origins, credentials = false }: CorsOptions) {
 		if (origins.length > fixedLimits.corsOrigins) {
-			refuseOptions(
+			throwInvalidOptions(
 				`cors has ${origins.length} origins, but the limit is ${fixedLimits.corsOrigins}`,
 			);
 		}
 		for (const origin of origins) {
 			if (!isOrigin(origin)) {
-				refuseOptions(
+				throwInvalidOptions(
 					`'${origin}' in cors.origins is not an origin such as https://shop.example.com`,
 				);
 			}
@@ -81,7 +81,7 @@ export class CrossOrigin {
  * @throws {FlotillaError} `FLOTILLA_ORIGIN_NOT_ALLOWED`
  * @see https://words.filippo.io/csrf/ for the rules, which are those of Go's `http.CrossOriginProtection`.
  */
-export function refuseForged(
+export function rejectForged(
 	{ headers }: Pick<IncomingMessage, 'headers'>,
 	address: string,
 	allowed: CrossOrigin | undefined,

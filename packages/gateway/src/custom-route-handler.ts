@@ -55,12 +55,12 @@ export class CustomRouteHandler {
 		return new Request(whole, { method, headers, signal, ...(body?.length && { body }) });
 	}
 
-	async #send(answer: Response, context: RequestContext, reply: FastifyReply): Promise<void> {
+	async #send(result: Response, context: RequestContext, reply: FastifyReply): Promise<void> {
 		const { response, request, admission } = context;
-		const cookies = answer.headers.getSetCookie();
+		const cookies = result.headers.getSetCookie();
 		const given = {
 			...(admission?.principal && { 'cache-control': 'no-store' }),
-			...Object.fromEntries(answer.headers),
+			...Object.fromEntries(result.headers),
 			...(cookies.length > 0 && { 'set-cookie': cookies }),
 		};
 		reply.hijack();
@@ -69,10 +69,10 @@ export class CustomRouteHandler {
 			context.headers,
 			(location) => location,
 		);
-		response.writeHead(answer.status, writableHeaders(headers));
-		holdEvents(answer.headers.get('content-type'), context, this.#parts.pipeline);
-		if (request.method === 'HEAD') await answer.body?.cancel();
-		else if (answer.body !== null) await this.#stream(answer.body, context);
+		response.writeHead(result.status, writableHeaders(headers));
+		holdEvents(result.headers.get('content-type'), context, this.#parts.pipeline);
+		if (request.method === 'HEAD') await result.body?.cancel();
+		else if (result.body !== null) await this.#stream(result.body, context);
 		response.end();
 	}
 

@@ -49,18 +49,18 @@ export interface CustomRoute extends RouteOptions {
  */
 export function route(address: string, options: RouteOptions, handle: RouteHandler): CustomRoute {
 	const { auth, bodyBytes = 0 } = options;
-	const refuse = (reason: string): never => {
+	const reject = (reason: string): never => {
 		const message = `The route '${address}' is invalid: ${reason}.`;
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	};
 	const found =
 		/^(GET|POST|PUT|PATCH|DELETE) ((?:\/(?:[\w.~-]+|\{\w+\}))*(?:\/\*?)?)$/.exec(address) ??
-		refuse('it must look like GET /reports/{month}');
+		reject('it must look like GET /reports/{month}');
 	const [, method = '', path = ''] = found;
-	if (typeof auth !== 'string' || auth === '') refuse("auth must be 'public' or a scope");
+	if (typeof auth !== 'string' || auth === '') reject("auth must be 'public' or a scope");
 	const { max } = gatewayLimitTable.bodyBytes;
 	if (!(Number.isInteger(bodyBytes) && bodyBytes >= 0 && bodyBytes <= max)) {
-		refuse(`bodyBytes must be 0 to ${max}`);
+		reject(`bodyBytes must be 0 to ${max}`);
 	}
 	return { ...options, type: 'custom', address, method, path, handle };
 }

@@ -7,7 +7,7 @@ import type { Operation } from 'flotilla/gateway';
  *
  * @see RFC 9745 (Deprecation), RFC 8594 (Sunset)
  */
-export function tellDeprecation({ deprecated }: Operation, response: ServerResponse): void {
+export function reportDeprecation({ deprecated }: Operation, response: ServerResponse): void {
 	if (deprecated === undefined) return;
 	for (const [name, value] of Object.entries(deprecationHeaders(deprecated)))
 		response.setHeader(name, value);

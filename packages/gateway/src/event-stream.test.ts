@@ -84,22 +84,22 @@ test('no more streams are opened than the limits allow', async () => {
 	using connection = await gateway.connect();
 	connection.write(get('/v1/count?to=1&thenFail=false'));
 	await connection.until('data:');
-	const refused = await gateway.fetch('/v1/count?to=1');
-	assert.equal(refused.status, 503);
-	assert.equal(refused.headers.get('retry-after'), '1');
-	assert.equal(((await refused.json()) as { code: string }).code, 'FLOTILLA_OVERLOADED');
+	const rejected = await gateway.fetch('/v1/count?to=1');
+	assert.equal(rejected.status, 503);
+	assert.equal(rejected.headers.get('retry-after'), '1');
+	assert.equal(((await rejected.json()) as { code: string }).code, 'FLOTILLA_OVERLOADED');
 	gateway.handlers.release('count');
 	await connection.until('0\r\n\r\n');
 	assert.equal(await (await gateway.fetch('/v1/count?to=1')).text(), 'data: {"number":1}\n\n');
 });
 
 /** Waits until a number has not changed for a hundred milliseconds, and returns it. */
-async function stands(figure: () => number): Promise<number> {
+async function stands(metric: () => number): Promise<number> {
 	let last = -1;
 	let sinceMs = performance.now();
 	while (performance.now() - sinceMs < 100 || last <= 0) {
-		if (figure() !== last) {
-			last = figure();
+		if (metric() !== last) {
+			last = metric();
 			sinceMs = performance.now();
 		}
 		await new Promise(setImmediate);

@@ -5,7 +5,7 @@ import type { GatewayOptions } from './gateway.ts';
 import { proxiedMethods } from './gateway-routes.ts';
 import { resolveGatewayLimits } from './limits.ts';
 import { graphqlPath, ownPaths } from './own-routes.ts';
-import { loadPages } from './pages/page-folder.ts';
+import { loadPages } from './pages/page-directory.ts';
 import { PageRoutes } from './pages/page-routes.ts';
 import type { ProxyRoute } from './proxy-route.ts';
 import { countedRates, rateInWords } from './rates/request-rate.ts';
@@ -23,7 +23,7 @@ export interface FoundRoute {
 	/** The part that answers: an operation, the origins of a foreign service with their share, or a page. */
 	readonly targets: readonly string[];
 	/** The reason why the gateway would refuse the path all the same. */
-	readonly refusal?: string;
+	readonly rejection?: string;
 }
 
 /** A route with everything that a report about it needs. */
@@ -84,8 +84,8 @@ export async function findRoute(
 		({ operations }) => reachable && operations?.has(reachable) !== false,
 	);
 	const isOperation = reachable?.kind !== undefined;
-	const refusal = reachable && (isOperation ? traversalOf(path) : ambiguityOf(path));
-	return { route, auth, rates: rates.map(rateInWords), targets, ...(refusal && { refusal }) };
+	const rejection = reachable && (isOperation ? traversalOf(path) : ambiguityOf(path));
+	return { route, auth, rates: rates.map(rateInWords), targets, ...(rejection && { rejection }) };
 }
 
 async function grpcEntries(contracts: readonly Contract[]): Promise<readonly Entry[]> {

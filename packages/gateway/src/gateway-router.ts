@@ -8,7 +8,7 @@ import type { GraphqlHandler } from './graphql/graphql-handler.ts';
 import type { HandlerRules, LastingParts } from './handler-parts.ts';
 import { OperationHandler } from './operation-handler.ts';
 import { type ApiTitles, addOwnRoutes, graphqlPath, ownPaths } from './own-routes.ts';
-import type { LoadedPages } from './pages/page-folder.ts';
+import type { LoadedPages } from './pages/page-directory.ts';
 import { PageRoutes, serve } from './pages/page-routes.ts';
 import { problemHeaders } from './problem.ts';
 import type { Rates } from './rates/rates.ts';
@@ -55,7 +55,7 @@ export class GatewayRouter {
 				querystringParser: () => ({}),
 			},
 			frameworkErrors: (error, request, reply) =>
-				this.#refuse(error, contextOf(request.raw), reply),
+				this.#reject(error, contextOf(request.raw), reply),
 		});
 	}
 
@@ -73,7 +73,7 @@ export class GatewayRouter {
 			reply.headers(context.headers);
 			if (request.is404) {
 				const fallback = this.#pages.fallbackFor(context);
-				done(fallback === undefined ? this.#refusalOfUnknown(context) : undefined);
+				done(fallback === undefined ? this.#rejectionOfUnknown(context) : undefined);
 			} else {
 				context.route = request.routeOptions.url ?? '';
 				done();
@@ -92,7 +92,7 @@ export class GatewayRouter {
 				.send();
 		});
 		app.setErrorHandler((error, request, reply) => {
-			this.#refuse(error, contextOf(request.raw), reply);
+			this.#reject(error, contextOf(request.raw), reply);
 		});
 		for (const route of this.#routes) this.#addRoute(route);
 		addOwnRoutes(app, this.options, this.options.graphql !== undefined);
@@ -129,7 +129,7 @@ export class GatewayRouter {
 		});
 	}
 
-	#refusalOfUnknown({ request }: RequestContext): FlotillaError | undefined {
+	#rejectionOfUnknown({ request }: RequestContext): FlotillaError | undefined {
 		const { url = '', method = '' } = request;
 		const allow = this.allowed.of(url);
 		if (allow === undefined) {
@@ -143,7 +143,7 @@ export class GatewayRouter {
 		);
 	}
 
-	#refuse(thrown: unknown, context: RequestContext, reply: FastifyReply): void {
+	#reject(thrown: unknown, context: RequestContext, reply: FastifyReply): void {
 		const error = platformErrorOf(thrown);
 		const problem = context.recordProblem(error);
 		const { operation, reachable, request } = context;
@@ -156,7 +156,7 @@ export class GatewayRouter {
 			.code(problem.status)
 			.headers({
 				...context.headers,
-				...problemAnswer,
+				...problemResponse,
 				...problemHeaders(problem, operation ?? reachable, hadToken),
 			});
 		if (context.isReplay) reply.header('idempotency-replayed', 'true');
@@ -169,7 +169,7 @@ export class GatewayRouter {
 	}
 }
 
-export const problemAnswer = {
+export const problemResponse = {
 	'content-type': 'application/problem+json',
 	'cache-control': 'no-store',
 } as const;

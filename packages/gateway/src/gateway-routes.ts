@@ -5,7 +5,7 @@ import { CustomRouteHandler } from './custom-route-handler.ts';
 import type { HandlerParts } from './handler-parts.ts';
 import type { ProxyRoute } from './proxy-route.ts';
 import type { Reachable } from './reachable.ts';
-import { refuseOptions } from './refusals.ts';
+import { throwInvalidOptions } from './rejections.ts';
 import { contextOf, type RequestContext } from './request-context.ts';
 import { type AllowedMethods, routerPath } from './routes.ts';
 
@@ -93,6 +93,6 @@ function addRoute(app: FastifyInstance, route: RouteDefinition): void {
 		app.route(route);
 	} catch (cause) {
 		if ((cause as { code?: unknown }).code !== 'FST_ERR_DUPLICATED_ROUTE') throw cause;
-		refuseOptions(`the route ${route.url} is already in use`, cause);
+		throwInvalidOptions(`the route ${route.url} is already in use`, cause);
 	}
 }

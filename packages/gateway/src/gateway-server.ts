@@ -5,7 +5,7 @@ import type { Forwarder } from '@flotilla/http/proxy';
 import { FlotillaError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import { Connections } from './connections.ts';
-import { GatewayRouter, problemAnswer, type RouterRules } from './gateway-router.ts';
+import { GatewayRouter, problemResponse, type RouterRules } from './gateway-router.ts';
 import type { GatewayTls } from './gateway-tls.ts';
 import type { GrpcHandler } from './grpc/grpc-handler.ts';
 import type { LastingParts } from './handler-parts.ts';
@@ -13,7 +13,7 @@ import { withLastResponse } from './last-response.ts';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
 import type { GatewayListener } from './listener.ts';
 import { OperationPipeline } from './pipeline/operation-pipeline.ts';
-import { refuseConnection } from './refused-connection.ts';
+import { rejectConnection } from './rejected-connection.ts';
 import { RequestBodies } from './request-bodies.ts';
 import { contextOf, HttpRequest, RequestContext, RequestDuration } from './request-context.ts';
 import { JsonResponses } from './responses/json-responses.ts';
@@ -128,8 +128,8 @@ export class GatewayServer {
 			const error = new FlotillaError('FLOTILLA_EXPECTATION_FAILED', message);
 			this.#receive(request, response, error);
 		});
-		server.on('clientError', (error, socket) => refuseConnection(fleet, error, socket as Socket));
-		server.on('connect', (request: HttpRequest) => this.#refuseTunnel(request));
+		server.on('clientError', (error, socket) => rejectConnection(fleet, error, socket as Socket));
+		server.on('connect', (request: HttpRequest) => this.#rejectTunnel(request));
 		// Before Node.js 24.9, a listener would get every offer to upgrade, and lose the body of its request.
 		if (Object.hasOwn(server, 'shouldUpgradeCallback')) {
 			server.on('upgrade', (request: HttpRequest, socket, early) => {
@@ -144,9 +144,9 @@ export class GatewayServer {
 	}
 
 	/** @param refusal The response to a request that is not malformed; that of its route when absent. */
-	#receive(request: HttpRequest, response: ServerResponse, refusal?: FlotillaError): void {
+	#receive(request: HttpRequest, response: ServerResponse, rejection?: FlotillaError): void {
 		if (response.socket === null) {
-			this.connections.queue(response, () => this.#receive(request, response, refusal));
+			this.connections.queue(response, () => this.#receive(request, response, rejection));
 			return;
 		}
 		const { options } = this.#router;
@@ -166,18 +166,18 @@ export class GatewayServer {
 		});
 		const malformed = malformedHead(request);
 		if (malformed === undefined) {
-			if (refusal !== undefined) this.#refuseHead(refusal, request);
+			if (rejection !== undefined) this.#rejectHead(rejection, request);
 			else if (this.#grpc?.takes(request)) void this.#grpc.serve(context);
 			else this.#router.serve(request, response);
 			return;
 		}
 		// The rest of this connection cannot be trusted either.
 		response.setHeader('connection', 'close');
-		this.#refuseHead(new FlotillaError('FLOTILLA_REQUEST_MALFORMED', malformed), request);
+		this.#rejectHead(new FlotillaError('FLOTILLA_REQUEST_MALFORMED', malformed), request);
 	}
 
 	/** Responds to requests that never reach Fastify. */
-	#refuseHead(error: FlotillaError, request: HttpRequest): void {
+	#rejectHead(error: FlotillaError, request: HttpRequest): void {
 		const context = contextOf(request);
 		const problem = context.recordProblem(error);
 		const body = JSON.stringify(problem);
@@ -185,14 +185,14 @@ export class GatewayServer {
 		request.resume();
 		context.response.writeHead(problem.status, {
 			...context.headers,
-			...problemAnswer,
+			...problemResponse,
 			...(typeof allow === 'string' && { allow }),
 			'content-length': Buffer.byteLength(body),
 		});
 		context.response.end(body);
 	}
 
-	#refuseTunnel(request: HttpRequest): void {
+	#rejectTunnel(request: HttpRequest): void {
 		const allow = this.#router.allowed.all;
 		const message = `This server is not a proxy and does not support CONNECT, only ${allow}.`;
 		const error = new FlotillaError('FLOTILLA_METHOD_NOT_ALLOWED', message, { details: { allow } });

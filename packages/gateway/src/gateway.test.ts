@@ -10,7 +10,7 @@ after(() => gateway[Symbol.asyncDispose]());
 
 const user = { authorization: 'Bearer user-token-ada' };
 
-async function answerOf(path: string, init?: RequestInit): Promise<[number, unknown]> {
+async function resultKindOf(path: string, init?: RequestInit): Promise<[number, unknown]> {
 	const response = await gateway.fetch(path, init);
 	return [response.status, await response.json()];
 }
@@ -24,7 +24,7 @@ function post(body: unknown, headers: Record<string, string> = {}): RequestInit 
 }
 
 test('path and query make the input of a query', async () => {
-	assert.deepEqual(await answerOf('/v1/probe/a%2Fb%20c?limit=3&open=true&tag=x&tag=y'), [
+	assert.deepEqual(await resultKindOf('/v1/probe/a%2Fb%20c?limit=3&open=true&tag=x&tag=y'), [
 		200,
 		{ input: { id: 'a/b c', limit: 3, open: true, tag: ['x', 'y'] } },
 	]);
@@ -32,7 +32,7 @@ test('path and query make the input of a query', async () => {
 
 test('path and body make the input of a command', async () => {
 	const renaming = { ...post({ name: 'b' }), method: 'PUT' };
-	assert.deepEqual(await answerOf('/v1/things/7', renaming), [
+	assert.deepEqual(await resultKindOf('/v1/things/7', renaming), [
 		200,
 		{ input: { id: 7, name: 'b' } },
 	]);
@@ -94,7 +94,7 @@ test('a bug is reported only with the request id', async () => {
 
 test('a call that outlives its deadline is answered with 504', async () => {
 	assert.deepEqual(
-		(await answerOf('/v1/hurried?name=slow')).map(
+		(await resultKindOf('/v1/hurried?name=slow')).map(
 			(part) => (part as { code?: string }).code ?? part,
 		),
 		[504, 'FLOTILLA_DEADLINE_EXCEEDED'],
@@ -132,11 +132,11 @@ test('an unsupported method is refused with the list of supported ones', async (
 });
 
 test('the handler gets the principal, and an operation with a scope requires one', async () => {
-	assert.deepEqual(await answerOf('/v1/member', { headers: user }), [
+	assert.deepEqual(await resultKindOf('/v1/member', { headers: user }), [
 		200,
 		{ input: null, subject: 'ada' },
 	]);
-	assert.deepEqual((await answerOf('/v1/probe/a', { headers: user }))[1], {
+	assert.deepEqual((await resultKindOf('/v1/probe/a', { headers: user }))[1], {
 		input: { id: 'a' },
 		subject: 'ada',
 	});
@@ -185,9 +185,9 @@ test('a valid request id is kept, any other is replaced', async () => {
 		['<script>', false],
 	] as const) {
 		const response = await gateway.fetch('/v1/probe/a', { headers: { 'x-request-id': given } });
-		const answered = response.headers.get('x-request-id') ?? '';
-		assert.equal(answered === given, taken);
-		assert.match(answered, /^[\w.-]{1,128}$/);
+		const responded = response.headers.get('x-request-id') ?? '';
+		assert.equal(responded === given, taken);
+		assert.match(responded, /^[\w.-]{1,128}$/);
 	}
 });
 
@@ -249,8 +249,8 @@ test('the document describes the operations', async () => {
 });
 
 test('probes of health are answered', async () => {
-	assert.deepEqual(await answerOf('/health/live'), [200, { live: true }]);
-	assert.deepEqual(await answerOf('/health/ready'), [200, { ready: true }]);
+	assert.deepEqual(await resultKindOf('/health/live'), [200, { live: true }]);
+	assert.deepEqual(await resultKindOf('/health/ready'), [200, { ready: true }]);
 });
 
 test('readiness probes share one check a second', async (t) => {

@@ -13,12 +13,12 @@ import { GatewayTls, type GatewayTlsOptions, type RenewedTls } from './gateway-t
 import type { Link } from './graphql-link.ts';
 import { type GatewayLimits, resolveGatewayLimits } from './limits.ts';
 import { type GatewayListener, listen } from './listener.ts';
-import { loadPages, type Pages } from './pages/page-folder.ts';
+import { loadPages, type Pages } from './pages/page-directory.ts';
 import { LocalRateCounter } from './rates/rate-counter.ts';
 import { Rates } from './rates/rates.ts';
 import { countedRates, type RequestRate } from './rates/request-rate.ts';
 import { SharedRateCounter } from './rates/shared-rate-counter.ts';
-import { refuseOptions } from './refusals.ts';
+import { throwInvalidOptions } from './rejections.ts';
 import type { Transform } from './responses/transform.ts';
 
 /** The address, the access and the limits of a gateway. */
@@ -227,7 +227,7 @@ async function openTls(
 	const authority = auth?.certificate?.authority;
 	if (tls !== undefined) return GatewayTls.open({ fleet, limits, files: tls, authority });
 	if (authority === undefined) return undefined;
-	refuseOptions('clientCertificates() needs the option tls');
+	throwInvalidOptions('clientCertificates() needs the option tls');
 }
 
 async function openRates(
@@ -267,7 +267,7 @@ async function pagesOf(
 	{ pages = [], docs }: GatewayOptions,
 ): Promise<readonly Pages[]> {
 	if (docs !== undefined && docs !== 'public' && docs !== false) {
-		refuseOptions(`docs is '${String(docs)}', but must be 'public' or false`);
+		throwInvalidOptions(`docs is '${String(docs)}', but must be 'public' or false`);
 	}
 	if (docs === false) return pages;
 	const { directory } = await import('@flotilla/api-page');

@@ -33,7 +33,7 @@ export {
 	resolveGatewayLimits,
 } from './limits.ts';
 export { type GatewayListener, type ListenOptions, listen } from './listener.ts';
-export type { Pages } from './pages/page-folder.ts';
+export type { Pages } from './pages/page-directory.ts';
 // Errors.
 export type { Problem } from './problem.ts';
 export type { HeaderChanges } from './proxy/forwarded-headers.ts';

@@ -304,12 +304,12 @@ export const fixedLimits = {
 export function resolveGatewayLimits(given: Partial<GatewayLimits> = {}): GatewayLimits {
 	const limits = resolveLimitTable(gatewayLimitTable, given);
 	if (limits.headersTimeoutMs > limits.requestTimeoutMs) {
-		refuse(
+		reject(
 			`headersTimeoutMs (${limits.headersTimeoutMs}) must not be longer than requestTimeoutMs (${limits.requestTimeoutMs})`,
 		);
 	}
 	if (limits.bodyBytes > limits.bodiesBytes) {
-		refuse(
+		reject(
 			`bodyBytes (${limits.bodyBytes}) must not be larger than bodiesBytes (${limits.bodiesBytes})`,
 		);
 	}
@@ -323,6 +323,6 @@ export function resolveGatewayLimits(given: Partial<GatewayLimits> = {}): Gatewa
 	};
 }
 
-function refuse(reason: string): never {
+function reject(reason: string): never {
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', `The gateway cannot start: ${reason}.`);
 }

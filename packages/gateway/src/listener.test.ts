@@ -13,10 +13,10 @@ test('a connection that comes before the gateway waits and is answered', async (
 	using silent = await RawConnection.open(listener.address.port);
 	early.write(request + request);
 	await using gateway = await openTestGateway({ listener });
-	assert.equal((await early.answer()).status, 200);
-	assert.equal((await early.answer()).status, 200);
+	assert.equal((await early.response()).status, 200);
+	assert.equal((await early.response()).status, 200);
 	silent.write(request);
-	assert.equal((await silent.answer()).status, 200);
+	assert.equal((await silent.response()).status, 200);
 	assert.equal(gateway.gateway.url, listener.url);
 });
 
@@ -28,7 +28,7 @@ test('a large request that comes before the gateway is whole', async () => {
 		`POST /v1/things HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`,
 	);
 	await using gateway = await openTestGateway({ listener });
-	assert.equal((await early.answer()).status, 201);
+	assert.equal((await early.response()).status, 201);
 	assert.deepEqual(gateway.handlers.ran, ['write']);
 });
 
@@ -46,7 +46,7 @@ test('only so many connections are open', async () => {
 	await using gateway = await openTestGateway({ limits: { connections: 1 } });
 	using first = await gateway.connect();
 	first.write(request);
-	assert.equal((await first.answer()).status, 200);
+	assert.equal((await first.response()).status, 200);
 	using second = await gateway.connect();
 	assert.equal(await second.rest(), '');
 });

@@ -466,16 +466,16 @@ for (const [what, request, status, code, field] of rows) {
 		using connection = await gateway.connect();
 		gateway.handlers.ran.length = 0;
 		connection.write(request);
-		const answer = await connection.answer();
-		assert.equal(answer.status, status, answer.body);
-		assert.equal(answer.headers.get('content-type'), 'application/problem+json');
-		assert.match(answer.headers.get('x-request-id') ?? '', /^[\w-]+$/);
-		assert.equal(answer.problem.code, code);
-		const fields = answer.problem.errors?.map(({ path }) => path);
+		const response = await connection.response();
+		assert.equal(response.status, status, response.body);
+		assert.equal(response.headers.get('content-type'), 'application/problem+json');
+		assert.match(response.headers.get('x-request-id') ?? '', /^[\w-]+$/);
+		assert.equal(response.problem.code, code);
+		const fields = response.problem.errors?.map(({ path }) => path);
 		if (field === undefined) assert.equal(fields, undefined);
-		else assert.ok(fields?.includes(field), answer.body);
+		else assert.ok(fields?.includes(field), response.body);
 		assert.deepEqual(gateway.handlers.ran, []);
-		assert.ok(!/node_modules|\.[jt]s:\d|FST_/.test(answer.body), answer.body);
+		assert.ok(!/node_modules|\.[jt]s:\d|FST_/.test(response.body), response.body);
 	});
 }
 
@@ -496,24 +496,24 @@ for (const [what, request] of [
 	test(`${what} is taken`, async () => {
 		using connection = await gateway.connect();
 		connection.write(request);
-		const answer = await connection.answer();
-		assert.equal(answer.status, 201, answer.body);
+		const response = await connection.response();
+		assert.equal(response.status, 201, response.body);
 	});
 }
 
 test('a body that comes byte by byte is taken', async () => {
 	using connection = await gateway.connect();
 	for (const byte of Buffer.from(write(ok))) connection.write(Uint8Array.of(byte));
-	assert.equal((await connection.answer()).status, 201);
+	assert.equal((await connection.response()).status, 201);
 });
 
 test('requests that are sent all at once are answered one after another', async () => {
 	using connection = await gateway.connect();
 	const get = (id: string): string => `GET /v1/probe/${id} HTTP/1.1\r\nhost: gateway\r\n\r\n`;
 	connection.write(get('a') + get('missing') + get('c'));
-	const answers = [await connection.answer(), await connection.answer(), await connection.answer()];
+	const responses = [await connection.response(), await connection.response(), await connection.response()];
 	assert.deepEqual(
-		answers.map(({ status }) => status),
+		responses.map(({ status }) => status),
 		[200, 404, 200],
 	);
 });
@@ -522,7 +522,7 @@ test('a request behind a malformed one never runs', async () => {
 	using connection = await gateway.connect();
 	const ran = gateway.handlers.ran.length;
 	connection.write(`GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\nhost: other\r\n\r\n${write(ok)}`);
-	assert.equal((await connection.answer()).status, 400);
+	assert.equal((await connection.response()).status, 400);
 	assert.equal(await connection.rest(), '');
 	assert.deepEqual(gateway.handlers.ran.slice(ran), []);
 });
@@ -533,7 +533,7 @@ test('a request line of HTTP/1.1 cannot claim another version, whose features it
 		using connection = await own.connect();
 		const request = body('POST /probe.v1.Probe/Ping', '', 'content-type: application/grpc');
 		connection.write(request.replace('1.1', version));
-		assert.equal((await connection.answer()).status, 400, version);
+		assert.equal((await connection.response()).status, 400, version);
 	}
 });
 
@@ -542,17 +542,17 @@ test('a refused body does not spoil the next request on its connection', async (
 	const large = ' '.repeat(20_000);
 	const keep = 'content-type: application/json\r\nhost: gateway\r\n';
 	connection.write(`POST /v1/things HTTP/1.1\r\n${keep}content-length: ${large.length}\r\n\r\n`);
-	assert.equal((await connection.answer()).status, 413);
+	assert.equal((await connection.response()).status, 413);
 	connection.write(large);
 	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\n\r\n');
-	assert.equal((await connection.answer()).status, 200);
+	assert.equal((await connection.response()).status, 200);
 });
 
 test('a list of issues is bounded', async () => {
 	using connection = await gateway.connect();
 	const fields = Array.from({ length: 200 }, (_, index) => `"x${index}":1`);
 	connection.write(write(`{"name":"a",${fields.join(',')}}`));
-	const { problem } = await connection.answer();
+	const { problem } = await connection.response();
 	assert.equal(problem.errors?.length, 50);
 });
 
@@ -561,7 +561,7 @@ test('the error for a malformed request is not mistaken for the response of an e
 	connection.write('GET /v1/held/first HTTP/1.1\r\nhost: gateway\r\n\r\nno request\r\n\r\n');
 	await gateway.handlers.begun('first');
 	gateway.handlers.release('first');
-	const first = await connection.answer();
+	const first = await connection.response();
 	assert.equal(first.status, 200);
 	assert.equal(first.body, '{"name":"first"}');
 	assert.match(await connection.rest(), /^(HTTP\/1\.1 400 |$)/);
@@ -572,7 +572,7 @@ test('the end of a body that is refused is not waited for longer than a moment',
 	connection.write(
 		'POST /v1/things HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/json\r\ncontent-length: 9000\r\n\r\n{',
 	);
-	assert.equal((await connection.answer()).status, 413);
+	assert.equal((await connection.response()).status, 413);
 	assert.equal(await connection.rest(), '');
 });
 
@@ -581,11 +581,11 @@ test('a client that asks before it sends a large body is refused before it does'
 	const ask = (length: number): string =>
 		`POST /v1/things HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/json\r\nexpect: 100-continue\r\ncontent-length: ${length}\r\n\r\n`;
 	connection.write(ask(ok.length));
-	assert.equal((await connection.answer()).status, 100);
+	assert.equal((await connection.response()).status, 100);
 	connection.write(ok);
-	assert.equal((await connection.answer()).status, 201);
+	assert.equal((await connection.response()).status, 201);
 	connection.write(ask(5_000));
-	assert.equal((await connection.answer()).status, 413);
+	assert.equal((await connection.response()).status, 413);
 });
 
 test('CONNECT is answered after what came before it, and ends its connection', async () => {
@@ -595,12 +595,12 @@ test('CONNECT is answered after what came before it, and ends its connection', a
 	);
 	await gateway.handlers.begun('tunnel');
 	gateway.handlers.release('tunnel');
-	assert.equal((await connection.answer()).body, '{"name":"tunnel"}');
-	const refused = await connection.answer();
-	assert.equal(refused.status, 405);
-	assert.equal(refused.headers.get('allow'), 'DELETE, GET, HEAD, OPTIONS, POST, PUT');
-	assert.equal(refused.headers.get('connection'), 'close');
-	assert.equal(refused.headers.get('x-request-id'), 'tunnel');
+	assert.equal((await connection.response()).body, '{"name":"tunnel"}');
+	const rejected = await connection.response();
+	assert.equal(rejected.status, 405);
+	assert.equal(rejected.headers.get('allow'), 'DELETE, GET, HEAD, OPTIONS, POST, PUT');
+	assert.equal(rejected.headers.get('connection'), 'close');
+	assert.equal(rejected.headers.get('x-request-id'), 'tunnel');
 	assert.equal(await connection.rest(), '');
 });
 
@@ -619,7 +619,7 @@ test('an expectation that is not met does not spoil the next request on its conn
 	connection.write(
 		`POST /v1/things HTTP/1.1\r\nhost: gateway\r\nexpect: a-miracle\r\ncontent-type: application/json\r\ncontent-length: ${ok.length}\r\n\r\n${ok}`,
 	);
-	assert.equal((await connection.answer()).status, 417);
+	assert.equal((await connection.response()).status, 417);
 	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\n\r\n');
-	assert.equal((await connection.answer()).status, 200);
+	assert.equal((await connection.response()).status, 200);
 });

@@ -104,10 +104,10 @@ test('an answer without a secret deletes the cookie, and so does no answer', asy
 		['POST /renew', 200],
 		['DELETE /session', 204],
 	] as const) {
-		const answer = await send(route, { cookie: '__Host-keeper.kept=old' });
+		const response = await send(route, { cookie: '__Host-keeper.kept=old' });
 		assert.equal(ran.at(-1), 'old');
-		assert.equal(answer.status, status);
-		assert.equal(answer.cookie, `__Host-keeper.kept=; ${rules}; Max-Age=0`);
+		assert.equal(response.status, status);
+		assert.equal(response.cookie, `__Host-keeper.kept=; ${rules}; Max-Age=0`);
 	}
 	await send('POST /renew');
 	assert.equal(ran.at(-1), undefined, 'a request without a cookie has no secret');
@@ -129,8 +129,8 @@ test('the secret is refused in a body, and one that is no cookie is a bug', asyn
 		[422, [{ path: '/kept', message: 'This field comes from a cookie' }]],
 	);
 	for (const secret of ['a;Domain=example', 'a\r\nx: y', 'a b', 'ü', '"', ',']) {
-		const answer = await send('POST /begin', {}, { secret });
-		assert.deepEqual([answer.status, answer.cookie], [500, null], secret);
+		const response = await send('POST /begin', {}, { secret });
+		assert.deepEqual([response.status, response.cookie], [500, null], secret);
 	}
 });
 
@@ -153,16 +153,16 @@ test('a page of another origin can neither use the cookie nor plant one', async 
 		for (const route of ['POST /renew', 'DELETE /session', 'POST /begin']) {
 			const before = ran.length;
 			const body = route === 'POST /begin' ? { secret: 'theirs' } : undefined;
-			const answer = await send(route, { ...headers, cookie }, body);
+			const response = await send(route, { ...headers, cookie }, body);
 			const place = `${route} ${JSON.stringify(headers)}`;
-			if (isAllowed) assert.ok(answer.status < 300, place);
+			if (isAllowed) assert.ok(response.status < 300, place);
 			else {
 				assert.deepEqual(
-					[answer.status, answer.body.code],
+					[response.status, response.body.code],
 					[403, 'FLOTILLA_ORIGIN_NOT_ALLOWED'],
 					place,
 				);
-				assert.deepEqual([answer.cookie, ran.length], [null, before], place);
+				assert.deepEqual([response.cookie, ran.length], [null, before], place);
 			}
 		}
 	}

@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { FastifyReply } from 'fastify';
 import { type Contract, FlotillaError } from 'flotilla';
 import { allowedTypes, cookieName, knownFields, type Operation } from 'flotilla/gateway';
-import { type CrossOrigin, refuseForged } from './cross-origin.ts';
+import { type CrossOrigin, rejectForged } from './cross-origin.ts';
 import type { Route } from './routes.ts';
 
 /**
@@ -43,8 +43,8 @@ export class OperationCookie {
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_ORIGIN_NOT_ALLOWED`
 	 */
-	refuseForged(request: IncomingMessage): void {
-		refuseForged(request, this.#address, this.#crossOrigin);
+	rejectForged(request: IncomingMessage): void {
+		rejectForged(request, this.#address, this.#crossOrigin);
 	}
 
 	/** Returns the value of the cookie. */
@@ -55,8 +55,8 @@ export class OperationCookie {
 	}
 
 	/** Makes the browser keep what the answer has in the field, or nothing. Returns the rest of the answer. */
-	move(answer: unknown, reply: FastifyReply): unknown {
-		const { [this.#field]: value, ...rest } = (answer ?? {}) as Readonly<Record<string, unknown>>;
+	move(response: unknown, reply: FastifyReply): unknown {
+		const { [this.#field]: value, ...rest } = (response ?? {}) as Readonly<Record<string, unknown>>;
 		const kept = typeof value === 'string' ? value : '';
 		if (!/^[\x21\x23-\x2b\x2d-\x3a\x3c-\x5b\x5d-\x7e]*$/.test(kept)) {
 			throw new TypeError(`The field '${this.#field}' of ${this.#address} cannot be a cookie.`);
@@ -66,7 +66,7 @@ export class OperationCookie {
 			'set-cookie',
 			`${this.#name}=${kept}; Path=/; Secure; HttpOnly; SameSite=Strict${end}`,
 		);
-		return answer === undefined ? undefined : rest;
+		return response === undefined ? undefined : rest;
 	}
 }
 

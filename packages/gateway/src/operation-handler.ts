@@ -3,12 +3,12 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import { FlotillaError } from 'flotilla';
 import { successStatus } from 'flotilla/gateway';
 import { type BodySize, largestBody } from './body-size.ts';
-import { tellDeprecation } from './deprecation.ts';
+import { reportDeprecation } from './deprecation.ts';
 import { eventText, writeEvents } from './event-stream.ts';
 import type { HandlerParts } from './handler-parts.ts';
 import { idempotencyKeyOf } from './idempotency-key.ts';
 import { OperationCookie } from './operation-cookie.ts';
-import { type Admission, recordsAnswers } from './pipeline/operation-pipeline.ts';
+import { type Admission, recordsResults } from './pipeline/operation-pipeline.ts';
 import { preferredWaitMs } from './prefer.ts';
 import { problemOf } from './problem.ts';
 import { parseQuery } from './query-string.ts';
@@ -52,9 +52,9 @@ export class OperationHandler {
 		}
 		const traversal = traversalOf(request.url ?? '');
 		if (traversal !== undefined) throw new FlotillaError('FLOTILLA_REQUEST_MALFORMED', traversal);
-		tellDeprecation(operation, context.response);
+		reportDeprecation(operation, context.response);
 		context.operation = operation;
-		this.#cookie?.refuseForged(request);
+		this.#cookie?.rejectForged(request);
 		context.bodyBytes = this.#largestBody.bytes;
 		const gatewayRequest = context.gatewayRequest(this.#preferencesOf(context));
 		context.admission = await this.#parts.pipeline.admit(operation, gatewayRequest);
@@ -65,7 +65,7 @@ export class OperationHandler {
 		const { operation, http } = this.#route;
 		const { prefer, 'idempotency-key': key } = request.headers;
 		return {
-			idempotencyKey: recordsAnswers(operation) ? idempotencyKeyOf(key as string) : undefined,
+			idempotencyKey: recordsResults(operation) ? idempotencyKeyOf(key as string) : undefined,
 			waitMs: http.awaitOutcome && preferredWaitMs(prefer as string | undefined),
 		};
 	}
@@ -84,13 +84,13 @@ export class OperationHandler {
 			reply.header('cache-control', 'no-store');
 		}
 		if (operation.streaming) return this.#stream(context, input, admission, reply);
-		const answer = await this.#parts.pipeline.invoke(operation, input, admission);
+		const response = await this.#parts.pipeline.invoke(operation, input, admission);
 		const { waitMs } = admission.request;
 		if (waitMs !== undefined && !admission.hasExpired) {
 			reply.header('preference-applied', `wait=${waitMs / 1_000}`);
 		}
 		if (context.isReplay) reply.header('idempotency-replayed', 'true');
-		await this.#answer(answer, context, reply);
+		await this.#respond(response, context, reply);
 	}
 
 	#inputOf(context: RequestContext, request: FastifyRequest): unknown {
@@ -108,14 +108,14 @@ export class OperationHandler {
 		});
 	}
 
-	async #answer(answer: unknown, context: RequestContext, reply: FastifyReply): Promise<void> {
+	async #respond(response: unknown, context: RequestContext, reply: FastifyReply): Promise<void> {
 		const { operation, http } = this.#route;
-		const hasBody = context.isReplay ? answer !== undefined : operation.output !== undefined;
+		const hasBody = context.isReplay ? response !== undefined : operation.output !== undefined;
 		// When the answer was recorded, the contract may have had another output.
 		const isOther = hasBody !== (operation.output !== undefined);
 		reply.code(isOther ? (hasBody ? 200 : 204) : successStatus(operation, http));
-		const tags = entityTag(http, answer);
-		let body = this.#cookie === undefined ? answer : this.#cookie.move(answer, reply);
+		const tags = entityTag(http, response);
+		let body = this.#cookie === undefined ? response : this.#cookie.move(response, reply);
 		if (!hasBody) return void reply.send();
 		if (this.#transform !== undefined) body = await this.#inNewForm(this.#transform, body, context);
 		const json = JSON.stringify(body) ?? 'null';
@@ -135,13 +135,13 @@ export class OperationHandler {
 
 	async #inNewForm(
 		transform: Transform,
-		answer: unknown,
+		response: unknown,
 		context: RequestContext,
 	): Promise<unknown> {
 		const { operation } = this.#route;
 		const { admission, id: requestId } = context;
 		try {
-			return await transformed(transform, answer, { principal: admission?.principal, requestId });
+			return await transformed(transform, response, { principal: admission?.principal, requestId });
 		} catch (cause) {
 			context.hiddenCause = cause;
 			const effect = operation.kind === 'command' ? 'done' : 'none';

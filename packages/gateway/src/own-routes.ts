@@ -34,7 +34,7 @@ export function addOwnRoutes(
 		// The page at /docs looks for it.
 		...(servesGraphql && { 'x-graphql': graphqlPath }),
 	});
-	const own = (url: string, answer: (reply: FastifyReply) => unknown): void => {
+	const own = (url: string, response: (reply: FastifyReply) => unknown): void => {
 		app.route({
 			method: ['GET', 'HEAD'],
 			url,
@@ -42,7 +42,7 @@ export function addOwnRoutes(
 				const context = contextOf(request.raw);
 				context.quiet = true;
 				reply.header('cache-control', 'no-store');
-				return answer(reply);
+				return response(reply);
 			},
 		});
 	};

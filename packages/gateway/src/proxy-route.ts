@@ -56,37 +56,37 @@ export interface ProxyRoute extends Omit<ProxyOptions, 'to'> {
  */
 export function proxy(path: string, options: ProxyOptions): ProxyRoute {
 	const { to, timeoutMs = 30_000, mirror, bodyBytes = 0, auth, headers } = options;
-	const refuse = (reason: string): never => {
+	const reject = (reason: string): never => {
 		const message = `The route ${path} is invalid: ${reason}.`;
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	};
-	if (!/^(?:\/[\w.~-]+)*\/\*$/.test(path)) refuse('its path must look like /erp/*');
-	if (typeof auth !== 'string' || auth === '') refuse("auth must be 'public' or a scope");
+	if (!/^(?:\/[\w.~-]+)*\/\*$/.test(path)) reject('its path must look like /erp/*');
+	if (typeof auth !== 'string' || auth === '') reject("auth must be 'public' or a scope");
 	const targets = typeof to === 'string' ? { [to]: 1 } : to;
 	for (const origin of [...Object.keys(targets), ...(mirror === undefined ? [] : [mirror])]) {
 		if (!isOrigin(origin)) {
-			refuse(`'${origin}' is not an origin such as http://10.0.0.9:3000`);
+			reject(`'${origin}' is not an origin such as http://10.0.0.9:3000`);
 		}
 	}
 	const weights = Object.values(targets);
 	if (!weights.every((weight) => Number.isInteger(weight) && weight >= 0 && weight <= 1_000)) {
-		refuse('weights must be whole numbers from 0 to 1000');
+		reject('weights must be whole numbers from 0 to 1000');
 	}
-	if (!weights.some((weight) => weight > 0)) refuse('no target has a weight above 0');
+	if (!weights.some((weight) => weight > 0)) reject('no target has a weight above 0');
 	if (!(Number.isInteger(timeoutMs) && timeoutMs >= 1 && timeoutMs <= 600_000)) {
-		refuse('timeoutMs must be 1 to 600000');
+		reject('timeoutMs must be 1 to 600000');
 	}
 	if (!(Number.isInteger(bodyBytes) && bodyBytes >= 0 && bodyBytes <= 2 ** 40)) {
-		refuse(`bodyBytes must be 0 to ${2 ** 40}`);
+		reject(`bodyBytes must be 0 to ${2 ** 40}`);
 	}
 	for (const [name, value] of Object.entries(headers?.add ?? {})) {
 		if (!/^[\w-]+$/.test(name) || !/^[\t\x20-\x7e]*$/.test(value)) {
-			refuse(`the header '${name}' or its value is invalid`);
+			reject(`the header '${name}' or its value is invalid`);
 		}
 	}
 	for (const name of headers?.keep ?? []) {
 		if (!/^(?!x-forwarded-)[a-z0-9-]+$/i.test(name)) {
-			refuse(
+			reject(
 				`'${name}' cannot be kept: a name has only letters, digits and -, and only the gateway sets X-Forwarded-*`,
 			);
 		}

@@ -98,7 +98,7 @@ async function openGifts(opened: AsyncDisposableStack, options: GatewayOptions =
 }
 
 const ada = 'token-of-ada';
-const refused = '401 FLOTILLA_UNAUTHENTICATED';
+const rejected = '401 FLOTILLA_UNAUTHENTICATED';
 
 test('who repeats a command with an expired token gets its answer, and nothing else runs', async () => {
 	await using opened = new AsyncDisposableStack();
@@ -106,8 +106,8 @@ test('who repeats a command with an expired token gets its answer, and nothing e
 	assert.equal(await give(ada), 5);
 	world.expired = ['ada'];
 	assert.equal(await give(ada), 5);
-	assert.equal(await give(ada, 'gift-2'), refused);
-	assert.equal(await give('token-of-nobody at all'), refused);
+	assert.equal(await give(ada, 'gift-2'), rejected);
+	assert.equal(await give('token-of-nobody at all'), rejected);
 	world.issuer = 'away';
 	assert.equal(await give(ada), '503 FLOTILLA_UNAVAILABLE');
 	assert.equal(await total(), 5);
@@ -119,7 +119,7 @@ test('an expired token uses up neither the rate of its user nor that of an opera
 		const rates = [{ by, requests: 1, perSeconds: 86_400 }];
 		const { world, give } = await openGifts(opened, { rates });
 		world.expired = ['ada'];
-		assert.equal(await give(ada), refused);
+		assert.equal(await give(ada), rejected);
 		assert.equal(await give(ada), '429 FLOTILLA_RATE_LIMITED');
 		world.expired = [];
 		assert.equal(await give(ada), 5, by);
@@ -142,10 +142,10 @@ test('a command takes effect once when its sender signs out between the tries', 
 	await using opened = new AsyncDisposableStack();
 	const { world, give, total } = await openGifts(opened);
 	assert.equal(await give(ada), 5);
-	assert.equal(await give(undefined), refused, 'the answer is for ada only');
+	assert.equal(await give(undefined), rejected, 'the answer is for ada only');
 	world.failures = 1;
 	assert.equal(await give(ada, 'gift-2'), '500 FLOTILLA_HANDLER_FAILED');
-	assert.equal(await give(undefined, 'gift-2'), refused);
+	assert.equal(await give(undefined, 'gift-2'), rejected);
 	assert.equal(await give(ada, 'gift-2'), 10);
 	assert.equal(await total(), 10);
 });

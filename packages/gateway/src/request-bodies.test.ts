@@ -17,8 +17,8 @@ test('half-sent bodies of many connections share a bounded memory, and others ar
 	const senders = await Promise.all(Array.from({ length: 64 }, () => gateway.connect()));
 	for (const sender of senders) sender.write(head('/v1/things', large.length) + large.slice(0, -1));
 	// The gateway refuses all but the newest, and keeps half a megabyte for each of the others.
-	const refused = senders.slice(0, 40).map((sender) => sender.answer());
-	for (const { status, problem } of await Promise.all(refused)) {
+	const rejected = senders.slice(0, 40).map((sender) => sender.response());
+	for (const { status, problem } of await Promise.all(rejected)) {
 		assert.deepEqual([status, problem.code], [503, 'FLOTILLA_OVERLOADED']);
 	}
 	assert.equal(await write(gateway, large), 201);

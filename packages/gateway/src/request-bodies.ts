@@ -44,12 +44,12 @@ export class RequestBodies {
 			this.#bytes -= buffer.length;
 			buffer = empty;
 		};
-		const refuse = (error: Error): void => {
+		const reject = (error: Error): void => {
 			free();
 			received.reject(error);
 		};
 		const evict = (): void => {
-			if (!hasArrived) refuse(noRoom());
+			if (!hasArrived) reject(noRoom());
 			else if (response.headersSent) {
 				free();
 				response.destroy();
@@ -61,7 +61,7 @@ export class RequestBodies {
 				const size = Math.min(Math.max(2 * buffer.length, needed), bytesMax);
 				const error = needed > bytesMax ? tooLarge(bytesMax) : this.#makeRoom(size, evict);
 				if (error !== undefined) {
-					refuse(error);
+					reject(error);
 					return;
 				}
 				const larger = Buffer.allocUnsafeSlow(size);
@@ -74,12 +74,12 @@ export class RequestBodies {
 		};
 		this.#evictable.add(evict);
 		response.on('close', free);
-		request.on('error', refuse);
-		if (Number(request.headers['content-length']) > bytesMax) refuse(tooLarge(bytesMax));
+		request.on('error', reject);
+		if (Number(request.headers['content-length']) > bytesMax) reject(tooLarge(bytesMax));
 		else request.on('data', take);
 		request.on('end', () => {
 			// In HTTP/2, the half of a cancelled body ends like a whole one.
-			if (request.aborted) return refuse(cancelled());
+			if (request.aborted) return reject(cancelled());
 			hasArrived = true;
 			if (buffer.length <= fixedLimits.lastingBodyBytes) this.#evictable.delete(evict);
 			received.resolve(buffer.subarray(0, length));

@@ -134,8 +134,8 @@ export class RequestContext implements RequestRecord {
 		const durationMs = endMs - this.#startMs;
 		const method = knownMethods.has(request.method ?? '') ? (request.method as string) : '_OTHER';
 		// An incomplete response counts as successful once its headers are sent: the client may leave a stream.
-		const answered = complete || response.headersSent ? response.statusCode : 499;
-		const status = this.status ?? answered;
+		const responded = complete || response.headersSent ? response.statusCode : 499;
+		const status = this.status ?? responded;
 		const outcome = this.problemCode ?? (status === 499 ? 'FLOTILLA_CANCELLED' : 'ok');
 		const { durations, shape } = duration.seriesOf(method, this.route, status);
 		durations.record(durationMs);

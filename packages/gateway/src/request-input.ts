@@ -81,7 +81,7 @@ export class RequestInput {
 		if (matchField !== undefined) input[matchField] = this.#versionIn(ifMatch);
 		if (this.#cookieField !== undefined && cookie !== undefined) input[this.#cookieField] = cookie;
 		if (this.#operation.input === undefined) return undefined;
-		refuseUnknownFields(this.#operation, input);
+		rejectUnknownFields(this.#operation, input);
 		return input;
 	}
 
@@ -110,7 +110,7 @@ export class RequestInput {
 				issues.push({ path, message: 'This field is unknown' });
 			} else input[name] = this.#textsOf(name, values);
 		}
-		if (issues.length > 0) refuseInput(this.#operation, issues);
+		if (issues.length > 0) throwInvalidInput(this.#operation, issues);
 		return input;
 	}
 
@@ -131,7 +131,7 @@ export class RequestInput {
 			issues.push({ path: pointer(name), message });
 		}
 		if (body !== undefined && !isObject(body)) {
-			refuseInput(this.#operation, [{ path: '', message: 'The body must be an object' }]);
+			throwInvalidInput(this.#operation, [{ path: '', message: 'The body must be an object' }]);
 		}
 		const input = (body ?? {}) as Record<string, unknown>;
 		for (const name of Object.keys(input)) {
@@ -145,7 +145,7 @@ export class RequestInput {
 				issues.push({ path: pointer(name), message: 'This field is unknown' });
 			}
 		}
-		if (issues.length > 0) refuseInput(this.#operation, issues);
+		if (issues.length > 0) throwInvalidInput(this.#operation, issues);
 		return input;
 	}
 
@@ -169,16 +169,16 @@ export class RequestInput {
  *
  * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`
  */
-export function refuseUnknownFields(operation: Operation, input: unknown): void {
+export function rejectUnknownFields(operation: Operation, input: unknown): void {
 	const unknown = unknownFields(operation.input?.json ?? {}, input);
 	if (unknown.length === 0) return;
-	refuseInput(
+	throwInvalidInput(
 		operation,
 		unknown.map((path) => ({ path, message: 'This field is unknown' })),
 	);
 }
 
-function refuseInput({ address }: Operation, issues: readonly Issue[]): never {
+function throwInvalidInput({ address }: Operation, issues: readonly Issue[]): never {
 	const named = issues.slice(0, 3).map(({ path, message }) => `${shortened(path)}: ${message}`);
 	throw new FlotillaError(
 		'FLOTILLA_INPUT_INVALID',

@@ -10,9 +10,9 @@ test('a connection whose headers never arrive is closed', async () => {
 	await using gateway = await openTestGateway({ limits });
 	using connection = await gateway.connect();
 	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\n');
-	const answer = await connection.answer();
-	assert.equal(answer.status, 408);
-	assert.equal(answer.problem.code, 'FLOTILLA_REQUEST_TIMEOUT');
+	const response = await connection.response();
+	assert.equal(response.status, 408);
+	assert.equal(response.problem.code, 'FLOTILLA_REQUEST_TIMEOUT');
 });
 
 test('a connection whose headers arrive too slowly is closed', async () => {
@@ -20,7 +20,7 @@ test('a connection whose headers arrive too slowly is closed', async () => {
 	using connection = await gateway.connect();
 	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\n');
 	using _drops = dripping(connection, 'x-a: b\r\n');
-	assert.equal((await connection.answer()).status, 408);
+	assert.equal((await connection.response()).status, 408);
 });
 
 test('a connection without data is closed', async () => {
@@ -36,7 +36,7 @@ test('a body that arrives too slowly is refused, and its operation does not run'
 		'POST /v1/things HTTP/1.1\r\nhost: gateway\r\ncontent-type: application/json\r\ncontent-length: 1000\r\n\r\n',
 	);
 	using _drops = dripping(connection, ' ');
-	assert.equal((await connection.answer()).status, 408);
+	assert.equal((await connection.response()).status, 408);
 	assert.deepEqual(gateway.handlers.ran, []);
 });
 
@@ -44,7 +44,7 @@ test('a connection that is idle between requests is closed', async () => {
 	await using gateway = await openTestGateway({ limits });
 	using connection = await gateway.connect();
 	connection.write('GET /v1/probe/a HTTP/1.1\r\nhost: gateway\r\n\r\n');
-	assert.equal((await connection.answer()).status, 200);
+	assert.equal((await connection.response()).status, 200);
 	assert.equal(await connection.rest(), '');
 });
 
@@ -93,7 +93,7 @@ test('a call may take longer than a request may', async () => {
 	using other = await gateway.connect();
 	await other.rest();
 	gateway.handlers.release('long');
-	assert.equal((await connection.answer()).status, 200);
+	assert.equal((await connection.response()).status, 200);
 });
 
 test('a client that does not read its answer is cut off', async () => {

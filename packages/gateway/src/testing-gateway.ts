@@ -84,7 +84,7 @@ const Probe = contract('probe', {
 		},
 		enter: {
 			input: z.object({ name: z.string().trim(), secret: z.string() }),
-			errors: { refused: error(z.object({}), { status: 401 }) },
+			errors: { rejected: error(z.object({}), { status: 401 }) },
 			http: { route: 'POST /enter', limitAttemptsBy: 'name' },
 			auth: 'public',
 			idempotent: true,
@@ -199,7 +199,7 @@ function probe(handlers: Handlers): ReturnType<typeof service> {
 			enter: async ({ name, secret }, { errors, signal }) => {
 				handlers.ran.push('enter');
 				if (secret === 'held') await handlers.hold(name, signal);
-				if (secret !== 'right') throw errors.refused({});
+				if (secret !== 'right') throw errors.rejected({});
 			},
 			ping: () => {
 				handlers.ran.push('ping');
@@ -297,7 +297,7 @@ export async function openTestGateway(options: GatewayOptions = {}): Promise<Tes
 }
 
 /** A response as received. */
-export interface RawAnswer {
+export interface RawResponse {
 	readonly status: number;
 	/** Headers by name in lower case. */
 	readonly headers: ReadonlyMap<string, string>;
@@ -339,7 +339,7 @@ export class RawConnection implements Disposable {
 	}
 
 	/** The next response, which must have a `content-length` or no body. */
-	async answer(): Promise<RawAnswer> {
+	async response(): Promise<RawResponse> {
 		const head = await this.#take(() => {
 			const end = this.#received.indexOf('\r\n\r\n');
 			return end < 0 ? undefined : end + 4;

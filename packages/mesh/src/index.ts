@@ -4,8 +4,8 @@ export { type ControlPlane, type ControlPlaneOptions, serveMesh } from './contro
 export type { KubernetesOptions } from './control/kubernetes.ts';
 export type { CallCount, MeshStatus } from './control/messages.ts';
 export { type ExportOptions, exportMesh, type MeshExport } from './export/export-mesh.ts';
-export { type AgentOptions, type MeshAgent, meshAgent } from './foreign/agent.ts';
-export { type MeshProxy, type MeshProxyOptions, meshProxy } from './foreign/proxy.ts';
+export { type AgentOptions, type MeshAgent, meshAgent } from './external/agent.ts';
+export { type MeshProxy, type MeshProxyOptions, meshProxy } from './external/proxy.ts';
 export { meshLimits } from './limits.ts';
 export { type JoinOptions, storedIdentity } from './member/join.ts';
 export { type MeshRunOptions, runInMesh } from './member/run-in-mesh.ts';

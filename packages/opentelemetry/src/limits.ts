@@ -67,7 +67,7 @@ export const limits = {
 	/** Processes that have sent something in the last hour; further ones are counted as `other`. */
 	processes: 2_000,
 	/** Rows of an answer; `next` leads to the rest. */
-	answerRows: 200,
+	resultRows: 200,
 	/** The time of a search; then it answers with the rows so far, and with `next`. */
 	searchMs: 2_000,
 	/** The last words of a search, which may be beginnings; earlier ones must be whole. */

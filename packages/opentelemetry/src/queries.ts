@@ -24,7 +24,7 @@ const page = {
 	limit: z
 		.int()
 		.min(1)
-		.max(limits.answerRows)
+		.max(limits.resultRows)
 		.optional()
 		.describe('The most rows; 200 when absent.'),
 	cursor: z

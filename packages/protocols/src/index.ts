@@ -25,7 +25,7 @@ export type {
 	PieceRequest,
 	Position,
 	Proposal,
-	Refusal,
+	Rejection,
 	Snapshot,
 	Status,
 	Tuning,

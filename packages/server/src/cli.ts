@@ -6,7 +6,7 @@ export { main } from './commands/main.ts';
 export { addMigrate } from './commands/migrate.ts';
 export { addressOption } from './commands/operator-command.ts';
 export { addOperatorCommands } from './commands/operator-commands.ts';
-export { createProgram, runCommand } from './commands/program.ts';
+export { createCli, runCommand } from './commands/cli.ts';
 export { addRun } from './commands/run.ts';
 export { addUp } from './commands/up.ts';
 export { addressOf } from './config/address.ts';
@@ -19,7 +19,7 @@ export {
 	appSourceOf,
 	findProject,
 	type Project,
-	packageFolderOf,
+	packageDirectoryOf,
 	projectAround,
 	projectOf,
 	upwards,
@@ -30,7 +30,7 @@ export {
 	developerTokenOf,
 	findGone,
 	findRunning,
-	foldersIn,
+	directoriesIn,
 	isOwnProcess,
 	type RunningProcess,
 	readOwn,

@@ -9,7 +9,7 @@ export {
 	groupOf,
 	groupsOf,
 	type ProcessGroup,
-	type Refuse,
+	type Reject,
 	type Storage,
 	serveOf,
 	WAYS_OUT,
@@ -19,7 +19,7 @@ export { type LoadedProject, runProject } from './project/run-project.ts';
 export { directoriesOf } from './serve/data-directory.ts';
 export { verifierOf } from './serve/gateway-rules.ts';
 export { isReplicated, registryOf } from './serve/part.ts';
-export { telemetryFolder } from './serve/telemetry.ts';
+export { telemetryDirectory } from './serve/telemetry.ts';
 export { CAN_SHARE_PORTS } from './serve/workers.ts';
 export { writeRunning } from './serve/write-running.ts';
 export { runMember } from './up/run-member.ts';

@@ -67,9 +67,9 @@ export class PackageDeclarations {
 }
 
 export function readDeclarations(path: string, text: string): DeclarationFile {
-	const { program, module, comments } = parseSync(path, text);
+	const { program: ast, module, comments } = parseSync(path, text);
 	const declarations = new Map<string, Declaration>();
-	for (const statement of program.body) {
+	for (const statement of ast.body) {
 		const name = nameOf(statement);
 		if (name === undefined) continue;
 		const comment = comments.findLast(({ end }) => end <= statement.start);

@@ -111,7 +111,7 @@ function paymentsService() {
 
 /** Runs a small app as two fleets that call each other, and gathers their telemetry. */
 export async function observe(): Promise<Observation> {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-telemetry-'));
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-telemetry-'));
 	const records: LogRecord[] = [];
 	const logs = { write: (record: LogRecord) => void records.push(record), flush: async () => {} };
 	const shop = app('shop', [orders, paymentsService()]);
@@ -120,7 +120,7 @@ export async function observe(): Promise<Observation> {
 		const fleet = await run(shop, {
 			host: { ...nodeHost(), logs },
 			logLevel: 'debug',
-			dataDir: join(folder.path, name),
+			dataDir: join(directory.path, name),
 			serve: [name],
 			transport: {
 				token: 'a secret of the reference',

@@ -4,7 +4,7 @@ import { type SequenceStep, toSvg } from '@flotilla/simulator';
 import { blockingWindow } from './scenario.ts';
 
 const [path = ''] = process.argv.slice(2);
-const { report, crashedMs, restartedMs, bobAnsweredMs, adaAnsweredMs } = await blockingWindow();
+const { report, crashedMs, restartedMs, bobRespondedMs, adaRespondedMs } = await blockingWindow();
 
 const machines = ['client-1', 'exchange-1', 'euros-1', 'db-euros', 'dollars-1', 'db-dollars'];
 const [id = ''] = report.messages.flatMap(({ text }) => /^prepare (\S+)/.exec(text)?.[1] ?? []);
@@ -15,7 +15,7 @@ const isShown = (text: string, atMs: number): boolean =>
 		: text.startsWith('reply #1 abort') || (!text.startsWith('prepare') && text.includes(id));
 const steps: SequenceStep[] = report.messages
 	.filter(({ from, to }) => machines.includes(from) && machines.includes(to))
-	.filter(({ text, sentAtMs }) => isShown(text, sentAtMs) && sentAtMs < adaAnsweredMs)
+	.filter(({ text, sentAtMs }) => isShown(text, sentAtMs) && sentAtMs < adaRespondedMs)
 	.map(({ from, to, text, sentAtMs: atMs }) => ({
 		kind: 'message',
 		atMs,
@@ -32,7 +32,7 @@ note(crashedMs, 'exchange-1 ends: both have voted, and nobody knows the outcome'
 	'exchange-1',
 ]);
 note(
-	bobAnsweredMs,
+	bobRespondedMs,
 	"another customer of the same service gets an answer; ada's accounts are locked",
 	'remark',
 );
@@ -40,7 +40,7 @@ for (const { atMs, machine, message } of report.logs) {
 	if (message.includes('is in doubt')) note(atMs, `warns: ${message}`, 'remark', [machine]);
 }
 note(restartedMs, 'exchange-1 starts again', 'remark', ['exchange-1']);
-note(adaAnsweredMs, "ada's accounts are free; the repeated command can run", 'remark');
+note(adaRespondedMs, "ada's accounts are free; the repeated command can run", 'remark');
 steps.sort((left, right) => left.atMs - right.atMs);
 
 const title = 'Two-phase commit: the coordinator ends after the last vote';

@@ -8,16 +8,16 @@ export interface BlockingWindow {
 	readonly crashedMs: number;
 	readonly restartedMs: number;
 	/** When a customer who was not part of the transaction got an answer. */
-	readonly bobAnsweredMs: number;
+	readonly bobRespondedMs: number;
 	/** When the customer of the transaction could use the account again. */
-	readonly adaAnsweredMs: number;
+	readonly adaRespondedMs: number;
 }
 
-const awayMs = 12_000;
+const outageMs = 12_000;
 
 /** Kills a coordinator after the last vote, before its decision, and starts it again after a while. */
 export async function blockingWindow(): Promise<BlockingWindow> {
-	const times = { crashedMs: 0, restartedMs: 0, bobAnsweredMs: 0, adaAnsweredMs: 0 };
+	const times = { crashedMs: 0, restartedMs: 0, bobRespondedMs: 0, adaRespondedMs: 0 };
 	const options = {
 		seed: 1,
 		instances: 1,
@@ -46,11 +46,11 @@ export async function blockingWindow(): Promise<BlockingWindow> {
 			return world.nowMs();
 		};
 		const ada = depositTo('ada');
-		times.bobAnsweredMs = await depositTo('bob');
-		await world.sleep(times.crashedMs + awayMs - world.nowMs());
+		times.bobRespondedMs = await depositTo('bob');
+		await world.sleep(times.crashedMs + outageMs - world.nowMs());
 		times.restartedMs = world.nowMs();
 		world.faults.restart('exchange-1');
-		times.adaAnsweredMs = await ada;
+		times.adaRespondedMs = await ada;
 		await exchanging;
 		const balances = (service: string) => world.rows(service)`
 			select balance from accounts where owner in ('ada', 'bob') order by owner`;

@@ -1,5 +1,5 @@
 import { app, type Environment, service } from 'flotilla';
-import { Answers, Desk, Page, Questions } from './contracts.ts';
+import { Replies, Desk, Page, Questions } from './contracts.ts';
 
 const migrations = [
 	{
@@ -27,14 +27,14 @@ function book({
 	};
 }
 
-const desk = service(Desk, { needs: { questions: Questions, answers: Answers } }, ({ call }) => ({
+const desk = service(Desk, { needs: { questions: Questions, replies: Replies } }, ({ call }) => ({
 	queries: { read: ({ book }, { consistency }) => call[book].read(undefined, { consistency }) },
 	commands: { write: ({ book, text }) => call[book].write({ text }, { idempotencyKey: text }) },
 }));
 
 const library = app('library', [
 	service(Questions, { migrations }, book),
-	service(Answers, { migrations }, book as never),
+	service(Replies, { migrations }, book as never),
 	desk,
 ]);
 export default library;

@@ -4,7 +4,7 @@ import { z } from 'zod';
 /** The last text on a page, and how many it has had. */
 export const Page = z.object({ text: z.string(), version: z.int() });
 const Text = z.object({ text: z.string() });
-const Book = z.object({ book: z.enum(['questions', 'answers']) });
+const Book = z.object({ book: z.enum(['questions', 'replies']) });
 
 const book = {
 	version: 1,
@@ -14,7 +14,7 @@ const book = {
 
 /** Two services, each with one page in its database. */
 export const Questions = contract('questions', book);
-export const Answers = contract('answers', book);
+export const Replies = contract('replies', book);
 
 /** Stands between the clients and the books, so that sessions pass through two services. */
 export const Desk = contract('desk', {

@@ -17,7 +17,7 @@ export const Life = contract('life', {
 /**
  * Tells the test directly that code of this process ran. Works because built-in objects are shared.
  */
-function tell(what: string): void {
+function report(what: string): void {
 	const listener = Reflect.get(Array, Symbol.for('lifecycle')) as
 		| ((process: string, what: string) => void)
 		| undefined;
@@ -25,12 +25,12 @@ function tell(what: string): void {
 }
 
 const life = service(Life, {}, () => {
-	setInterval(() => tell('interval'), 100);
+	setInterval(() => report('interval'), 100);
 	void (async () => {
 		try {
-			for await (const _ of intervals(130)) tell('iterator');
+			for await (const _ of intervals(130)) report('iterator');
 		} finally {
-			tell('finally');
+			report('finally');
 		}
 	})();
 	return {
@@ -38,9 +38,9 @@ const life = service(Life, {}, () => {
 			work: async ({ forMs }) => {
 				try {
 					await sleep(forMs);
-					tell('resumed');
+					report('resumed');
 				} finally {
-					tell('finally');
+					report('finally');
 				}
 				return { pid: process.pid };
 			},

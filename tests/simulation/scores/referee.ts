@@ -14,9 +14,9 @@ const referee = service(
 		on: {
 			games: {
 				scored: async ({ player, points }, { t, id }) => {
-					const tries = (failures.get(id) ?? 0) + 1;
-					failures.set(id, tries);
-					if (points % 7 === 3 && tries <= 6) throw new Error('the video is not there yet');
+					const attempts = (failures.get(id) ?? 0) + 1;
+					failures.set(id, attempts);
+					if (points % 7 === 3 && attempts <= 6) throw new Error('the video is not there yet');
 					await t.run`
 						insert into seen (player, points, late) values (${player}, ${points}, 0)
 						on conflict (player) do update set points = excluded.points,

@@ -59,9 +59,9 @@ function changed(path: string, diff: string): string {
 
 /** Writes the scenario into a file inside the checkout, where imports find its packages. */
 function copied(name: string, source: string): string {
-	const folder = new URL(`.flotilla/tutorial/${name}/`, root);
-	mkdirSync(folder, { recursive: true });
-	const file = new URL('shop.sim.ts', folder);
+	const directory = new URL(`.flotilla/tutorial/${name}/`, root);
+	mkdirSync(directory, { recursive: true });
+	const file = new URL('shop.sim.ts', directory);
 	const beside = new URL('.', new URL(scenario, root)).href;
 	writeFileSync(file, source.replaceAll("'./", `'${beside}`));
 	return file.href;

@@ -3,7 +3,7 @@ import { DBOS } from '@dbos-inc/dbos-sdk';
 import pg from 'pg';
 import { steps } from '../../saga/trips.ts';
 
-class Refused extends Error {}
+class Rejected extends Error {}
 
 /** @type {import('../../saga/trips.ts').TripsModule['open']} */
 export async function open({ databaseUrl, callsServices, work }) {
@@ -28,7 +28,7 @@ export async function open({ databaseUrl, callsServices, work }) {
 		work.release();
 	};
 	const book = DBOS.registerWorkflow(
-		async ({ amount, isRefused }) => {
+		async ({ amount, isRejected }) => {
 			const undos = [];
 			try {
 				let sum = 0;
@@ -36,11 +36,11 @@ export async function open({ databaseUrl, callsServices, work }) {
 					undos.unshift(() => release(name));
 					sum += await DBOS.runStep(() => take(name, amount), { name });
 				}
-				if (isRefused) throw new Refused();
+				if (isRejected) throw new Rejected();
 				return sum;
 			} catch (error) {
 				for (const undo of undos) await DBOS.runStep(undo, { name: 'undo' });
-				if (error instanceof Refused) return;
+				if (error instanceof Rejected) return;
 				throw error;
 			}
 		},

@@ -5,12 +5,12 @@ import { fileURLToPath } from 'node:url';
 import * as restate from '@restatedev/restate-sdk';
 import { stopped } from '../../harness/child-process.ts';
 import { HttpClient } from '../../load/http-client.ts';
-import { freePorts, whenAnswering } from '../../load/ports.ts';
+import { freePorts, whenResponding } from '../../load/ports.ts';
 import { spawnWithUs } from '../../load/spawn-with-us.ts';
 import { steps } from '../../saga/trips.ts';
 
 const START_LIMIT_MS = 60_000;
-const REFUSED = 409;
+const REJECTED = 409;
 
 /** @type {import('../../saga/trips.ts').TripsModule['open']} */
 export async function open({ directory, callsServices, work }) {
@@ -33,7 +33,7 @@ export async function open({ directory, callsServices, work }) {
 	const agency = restate.service({
 		name: 'agency',
 		handlers: {
-			book: async (ctx, { trip, amount, isRefused }) => {
+			book: async (ctx, { trip, amount, isRejected }) => {
 				const undos = [];
 				try {
 					let sum = 0;
@@ -46,7 +46,7 @@ export async function open({ directory, callsServices, work }) {
 							? service.take(amount)
 							: ctx.run(name, () => work.take(amount)));
 					}
-					if (isRefused) throw new restate.TerminalError('refused', { errorCode: REFUSED });
+					if (isRejected) throw new restate.TerminalError('rejected', { errorCode: REJECTED });
 					return sum;
 				} catch (error) {
 					if (error instanceof restate.TerminalError) for (const undo of undos) await undo();
@@ -76,7 +76,7 @@ export async function open({ directory, callsServices, work }) {
 				headers: { 'idempotency-key': trip },
 				body: { trip, ...input },
 			});
-			if (status === REFUSED) return undefined;
+			if (status === REJECTED) return undefined;
 			if (status !== 200) throw new Error(`Restate answered ${status}: ${body}`);
 			return JSON.parse(body);
 		},
@@ -96,7 +96,7 @@ async function portsOf(directory) {
 }
 
 async function startServer(directory, { ingress, admin, node }) {
-	const program = `@restatedev/restate-server-${process.platform}-${process.arch}/bin/restate-server`;
+	const script = `@restatedev/restate-server-${process.platform}-${process.arch}/bin/restate-server`;
 	const env = {
 		...process.env,
 		RESTATE_BASE_DIR: directory,
@@ -107,11 +107,11 @@ async function startServer(directory, { ingress, admin, node }) {
 		RESTATE_INGRESS__BIND_PORT: `${ingress}`,
 		RESTATE_ADMIN__BIND_PORT: `${admin}`,
 	};
-	const child = spawnWithUs([fileURLToPath(import.meta.resolve(program)), '--no-logo'], {
+	const child = spawnWithUs([fileURLToPath(import.meta.resolve(script)), '--no-logo'], {
 		env,
 		stdio: ['ignore', 'ignore', 'inherit'],
 	});
-	await whenAnswering(admin, '/health', START_LIMIT_MS, { status: 200 });
-	await whenAnswering(ingress, '/restate/health', START_LIMIT_MS, { status: 200 });
+	await whenResponding(admin, '/health', START_LIMIT_MS, { status: 200 });
+	await whenResponding(ingress, '/restate/health', START_LIMIT_MS, { status: 200 });
 	return child;
 }

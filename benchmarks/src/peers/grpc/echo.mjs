@@ -11,7 +11,7 @@ export async function serve(_option, security) {
 	const port = await listen(
 		EchoService,
 		{
-			echo: ({ request }, answer) => answer(null, echo.answer(request)),
+			echo: ({ request }, response) => response(null, echo.respond(request)),
 		},
 		security,
 	);
@@ -28,7 +28,7 @@ export async function connect(
 	return {
 		echo: (message) =>
 			new Promise((resolve, reject) => {
-				client.echo(message, (error, answer) => (error ? reject(error) : resolve(answer)));
+				client.echo(message, (error, response) => (error ? reject(error) : resolve(response)));
 			}),
 		close: () => client.close(),
 	};

@@ -12,10 +12,10 @@ const QuoteService = loadProto('quotes').quotes.v1.Quotes;
 export async function serve() {
 	const quotes = new Quotes();
 	const port = await listen(QuoteService, {
-		quote({ request }, answer) {
+		quote({ request }, response) {
 			const { data, error } = QuoteInput.safeParse(request);
-			if (error) answer({ code: status.INVALID_ARGUMENT, details: error.message });
-			else answer(null, Quote.parse(quotes.quote(data)));
+			if (error) response({ code: status.INVALID_ARGUMENT, details: error.message });
+			else response(null, Quote.parse(quotes.quote(data)));
 		},
 	});
 	return { port, handlerRuns: () => quotes.runs };

@@ -1,6 +1,6 @@
 import { type Context, Errors } from 'moleculer';
 import type { Emit } from '../peer-shop/model.ts';
-import { Refusal } from '../peer-shop/refusal.ts';
+import { Rejection } from '../peer-shop/rejection.ts';
 
 /** The metadata that the gateway adds to a call. */
 export interface Meta {
@@ -19,28 +19,28 @@ export function emitter(emit: (name: string, data: object) => unknown): Emit {
 }
 
 /** Converts a refusal to an error that Moleculer transports between nodes. */
-export async function refusing<Answer>(work: () => Answer | Promise<Answer>): Promise<Answer> {
+export async function rejecting<Result>(work: () => Result | Promise<Result>): Promise<Result> {
 	try {
 		return await work();
 	} catch (error) {
-		if (!(error instanceof Refusal)) throw error;
+		if (!(error instanceof Rejection)) throw error;
 		throw new Errors.MoleculerClientError(error.code, error.status, error.code, error.data);
 	}
 }
 
 export function userOf({ meta }: Call): string {
-	if (meta.userId === undefined) throw new Refusal(401, 'unauthenticated');
+	if (meta.userId === undefined) throw new Rejection(401, 'unauthenticated');
 	return meta.userId;
 }
 
 /** Responds with 201 and a `Location` header, which moleculer-web does not support by itself. */
-export async function creating<Answer>(
+export async function creating<Result>(
 	{ meta }: Call,
-	locationOf: (answer: Answer) => string,
-	work: () => Promise<Answer>,
-): Promise<Answer> {
-	const answer = await refusing(work);
+	locationOf: (response: Result) => string,
+	work: () => Promise<Result>,
+): Promise<Result> {
+	const response = await rejecting(work);
 	meta.$statusCode = 201;
-	meta.$location = locationOf(answer);
-	return answer;
+	meta.$location = locationOf(response);
+	return response;
 }

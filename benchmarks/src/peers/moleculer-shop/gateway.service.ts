@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { JWK } from 'jose';
 import type { Context, ServiceBroker, ServiceSchema } from 'moleculer';
 import ApiGateway from 'moleculer-web';
-import { Refusal } from '../peer-shop/refusal.ts';
+import { Rejection } from '../peer-shop/rejection.ts';
 import { type Principal, Tokens } from '../peer-shop/tokens.ts';
 
 const WAIT_SECONDS_MAX = 30;
@@ -83,7 +83,7 @@ function takeHeaders(context: RouteContext, _route: unknown, request: Request): 
 	const key = headers['idempotency-key'];
 	if (typeof key === 'string') {
 		const isLong = key.length > IDEMPOTENCY_KEY_LENGTH_MAX;
-		if (key === '' || isLong) throw new Refusal(400, 'idempotencyKeyInvalid');
+		if (key === '' || isLong) throw new Rejection(400, 'idempotencyKeyInvalid');
 		context.meta.idempotencyKey = key;
 	}
 	const seconds = /(?:^|[,;\s])wait=(\d+)/.exec(String(headers.prefer ?? ''))?.[1];
@@ -98,9 +98,9 @@ interface Failure {
 }
 
 function onError(_request: IncomingMessage, response: ServerResponse, error: Failure): void {
-	const isRefusal = error instanceof Refusal;
-	const status = isRefusal ? error.status : typeof error.code === 'number' ? error.code : 500;
-	const code = isRefusal ? error.code : (error.type ?? 'INTERNAL_ERROR');
+	const isRejection = error instanceof Rejection;
+	const status = isRejection ? error.status : typeof error.code === 'number' ? error.code : 500;
+	const code = isRejection ? error.code : (error.type ?? 'INTERNAL_ERROR');
 	const data = status < 500 ? error.data : undefined;
 	response.writeHead(status, { 'content-type': 'application/problem+json' });
 	response.end(JSON.stringify({ status, code, data }));

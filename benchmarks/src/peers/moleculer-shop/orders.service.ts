@@ -1,7 +1,7 @@
 import type { ServiceBroker, ServiceSchema } from 'moleculer';
 import type { Events, Line, Price } from '../peer-shop/model.ts';
 import { Orders } from '../peer-shop/orders.ts';
-import { type Call, creating, emitter, refusing, userOf } from './caller.ts';
+import { type Call, creating, emitter, rejecting, userOf } from './caller.ts';
 import { aboutOrder, byId, newOrder, paging } from './parameters.ts';
 
 const DEFAULT_WAIT_MS = 2_000;
@@ -31,23 +31,23 @@ export async function ordersService(broker: ServiceBroker): Promise<ServiceSchem
 			get: {
 				params: byId,
 				handler: (call: Call<{ id: string }>) =>
-					refusing(() => orders.get(userOf(call), call.params.id)),
+					rejecting(() => orders.get(userOf(call), call.params.id)),
 			},
 			list: {
 				params: paging,
 				handler: (call: Call<Parameters<Orders['list']>[1]>) =>
-					refusing(() => orders.list(userOf(call), call.params)),
+					rejecting(() => orders.list(userOf(call), call.params)),
 			},
 			cancel: {
 				params: byId,
 				handler: (call: Call<{ id: string }>) =>
-					refusing(() => orders.cancel(userOf(call), call.params.id)),
+					rejecting(() => orders.cancel(userOf(call), call.params.id)),
 			},
 		},
 		events: {
-			'products.stockRefused': {
+			'products.stockRejected': {
 				params: aboutOrder,
-				handler: ({ params }: Call<Events['products.stockRefused']>) =>
+				handler: ({ params }: Call<Events['products.stockRejected']>) =>
 					orders.report(params.orderId, 'outOfStock'),
 			},
 			'payments.captured': {

@@ -1,7 +1,7 @@
 import type { ServiceBroker, ServiceSchema } from 'moleculer';
 import type { Events } from '../peer-shop/model.ts';
 import { Products } from '../peer-shop/products.ts';
-import { type Call, emitter, refusing } from './caller.ts';
+import { type Call, emitter, rejecting } from './caller.ts';
 import { aboutOrder, adjustment, bySku, placed, search, skus } from './parameters.ts';
 
 export async function productsService(broker: ServiceBroker): Promise<ServiceSchema> {
@@ -15,21 +15,21 @@ export async function productsService(broker: ServiceBroker): Promise<ServiceSch
 			},
 			get: {
 				params: bySku,
-				handler: ({ params }: Call<{ sku: string }>) => refusing(() => products.get(params.sku)),
+				handler: ({ params }: Call<{ sku: string }>) => rejecting(() => products.get(params.sku)),
 			},
 			stock: {
 				params: bySku,
-				handler: ({ params }: Call<{ sku: string }>) => refusing(() => products.stock(params.sku)),
+				handler: ({ params }: Call<{ sku: string }>) => rejecting(() => products.stock(params.sku)),
 			},
 			quote: {
 				params: skus,
 				handler: ({ params }: Call<{ skus: string[] }>) =>
-					refusing(() => products.quote(params.skus)),
+					rejecting(() => products.quote(params.skus)),
 			},
 			adjustStock: {
 				params: adjustment,
 				handler: ({ params }: Call<Parameters<Products['adjustStock']>[0]>) =>
-					refusing(() => products.adjustStock(params)),
+					rejecting(() => products.adjustStock(params)),
 			},
 		},
 		events: {

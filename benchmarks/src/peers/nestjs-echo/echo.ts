@@ -21,8 +21,8 @@ class EchoController {
 	constructor(private readonly echo: Echo) {}
 
 	@MessagePattern('echo')
-	answer(@Payload({ schema: Message }) message: Message): Message {
-		return this.echo.answer(message);
+	respond(@Payload({ schema: Message }) message: Message): Message {
+		return this.echo.respond(message);
 	}
 }
 

@@ -10,7 +10,7 @@ import { OrdersModule } from './orders.module.ts';
 import { PaymentsModule } from './payments.module.ts';
 import { PromptSocket, portOf, type ServiceName } from './peers.ts';
 import { ProductsModule } from './products.module.ts';
-import { httpValidation, RefusalToHttp, RefusalToRpc, RpcValidation } from './refusal-filters.ts';
+import { httpValidation, RejectionToHttp, RejectionToRpc, RpcValidation } from './rejection-filters.ts';
 import { UsersModule } from './users.module.ts';
 
 const host = '127.0.0.1';
@@ -30,7 +30,7 @@ async function startService(name: ServiceName): Promise<void> {
 		options: { host, port: portOf(name), socketClass: PromptSocket },
 	});
 	app.useGlobalPipes(new RpcValidation());
-	app.useGlobalFilters(new RefusalToRpc());
+	app.useGlobalFilters(new RejectionToRpc());
 	await app.listen();
 }
 
@@ -40,7 +40,7 @@ async function startGateway(): Promise<void> {
 		logger: [...logger],
 	});
 	app.useGlobalPipes(httpValidation);
-	app.useGlobalFilters(new RefusalToHttp());
+	app.useGlobalFilters(new RejectionToHttp());
 	app.useGlobalInterceptors(new StandardSchemaSerializerInterceptor(app.get(Reflector)));
 	await app.listen(portOf('gateway'), host);
 }

@@ -30,8 +30,8 @@ class OrdersController {
 		return this.orders.cancel(userId, id);
 	}
 
-	@EventPattern('products.stockRefused')
-	whenRefused(@Payload({ schema: AboutOrder }) { orderId }: z.infer<typeof AboutOrder>) {
+	@EventPattern('products.stockRejected')
+	whenRejected(@Payload({ schema: AboutOrder }) { orderId }: z.infer<typeof AboutOrder>) {
 		return this.orders.report(orderId, 'outOfStock');
 	}
 

@@ -5,7 +5,7 @@ import { Inject } from '@nestjs/common';
 import { type ClientProxy, ClientsModule, JsonSocket, Transport } from '@nestjs/microservices';
 import { firstValueFrom, timeout } from 'rxjs';
 import type { Emit, Events } from '../peer-shop/model.ts';
-import { Refusal } from '../peer-shop/refusal.ts';
+import { Rejection } from '../peer-shop/rejection.ts';
 
 export type ServiceName = 'users' | 'products' | 'orders' | 'payments';
 
@@ -17,7 +17,7 @@ const LISTENERS: Readonly<Record<keyof Events, readonly ServiceName[]>> = {
 	'orders.rejected': ['products'],
 	'orders.cancelled': ['products', 'payments'],
 	'products.stockReserved': ['payments'],
-	'products.stockRefused': ['orders'],
+	'products.stockRejected': ['orders'],
 	'payments.captured': ['orders'],
 	'payments.declined': ['orders'],
 };
@@ -53,17 +53,17 @@ export function peers(...services: readonly ServiceName[]) {
 export const Peer = (name: ServiceName): ParameterDecorator => Inject(name);
 
 /** @throws {Refusal} The other service refused the request. */
-export async function ask<Answer>(
+export async function ask<Result>(
 	client: ClientProxy,
 	pattern: string,
 	data: object,
-): Promise<Answer> {
+): Promise<Result> {
 	try {
 		return await firstValueFrom(client.send(pattern, data).pipe(timeout(CALL_TIMEOUT_MS)));
 	} catch (error) {
-		const { status, code, data: more } = error as Partial<Refusal>;
+		const { status, code, data: more } = error as Partial<Rejection>;
 		if (typeof status !== 'number' || code === undefined) throw error;
-		throw new Refusal(status, code, more);
+		throw new Rejection(status, code, more);
 	}
 }
 

@@ -15,9 +15,9 @@ export class SqliteDatabase implements Database {
 	#last: Promise<unknown> = Promise.resolve();
 
 	constructor(name: string) {
-		const folder = process.env.STORE_DATA ?? '.';
-		mkdirSync(folder, { recursive: true });
-		this.#db = new DatabaseSync(join(folder, `${name}.sqlite`));
+		const directory = process.env.STORE_DATA ?? '.';
+		mkdirSync(directory, { recursive: true });
+		this.#db = new DatabaseSync(join(directory, `${name}.sqlite`));
 		this.#db.exec('pragma journal_mode = wal; pragma synchronous = full; pragma foreign_keys = on');
 	}
 

@@ -58,7 +58,7 @@ export interface Events {
 	'orders.rejected': { orderId: string; reason: Reason };
 	'orders.cancelled': { orderId: string };
 	'products.stockReserved': { orderId: string; userId: string; total: Money };
-	'products.stockRefused': { orderId: string };
+	'products.stockRejected': { orderId: string };
 	'payments.captured': { orderId: string };
 	'payments.declined': { orderId: string };
 }

@@ -13,7 +13,7 @@ import {
 	type Price,
 	type Reason,
 } from './model.ts';
-import { Refusal } from './refusal.ts';
+import { Rejection } from './rejection.ts';
 
 const MIGRATIONS = [
 	`create table orders (
@@ -112,7 +112,7 @@ export class Orders {
 	async get(userId: string, id: string): Promise<Order> {
 		const sql = `${SELECT_ORDERS} where id = ? and user_id = ?`;
 		const [row] = await this.#db.all<OrderRow>(sql, id, userId);
-		if (row === undefined) throw new Refusal(404, 'notFound', { id });
+		if (row === undefined) throw new Rejection(404, 'notFound', { id });
 		return toOrder(row);
 	}
 
@@ -122,7 +122,7 @@ export class Orders {
 	): Promise<Page<Order>> {
 		const [ms = '', behind = ''] = cursor === undefined ? [] : decodeCursor(cursor).split(' ');
 		if (cursor !== undefined && !/^\d+$/.test(ms))
-			throw new Refusal(422, 'invalidCursor', { cursor });
+			throw new Rejection(422, 'invalidCursor', { cursor });
 		const createdAtMs = cursor === undefined ? Number.MAX_SAFE_INTEGER : Number(ms);
 		const rows = await this.#db.all<OrderRow>(
 			`${SELECT_ORDERS} where user_id = ? and (created_at_ms, id) < (?, ?)
@@ -151,7 +151,7 @@ export class Orders {
 		}
 		const order = await this.get(userId, id);
 		if (order.status === 'cancelled') return order;
-		throw new Refusal(409, 'notCancellable', { id, status: order.status });
+		throw new Rejection(409, 'notCancellable', { id, status: order.status });
 	}
 
 	/** Handles a result from products or payments. Only pending orders change. */
@@ -198,7 +198,7 @@ export class Orders {
 			key,
 		);
 		if (row !== undefined && row.input_hash !== hash) {
-			throw new Refusal(422, 'idempotencyKeyReused');
+			throw new Rejection(422, 'idempotencyKeyReused');
 		}
 		return row?.order_id;
 	}

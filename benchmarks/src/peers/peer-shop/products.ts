@@ -13,7 +13,7 @@ import {
 	type Product,
 	type Stock,
 } from './model.ts';
-import { Refusal } from './refusal.ts';
+import { Rejection } from './rejection.ts';
 
 const MIGRATIONS = [
 	`create table products (
@@ -91,13 +91,13 @@ export class Products {
 
 	async get(sku: string): Promise<Product> {
 		const [row] = await this.#db.all<ProductRow>(`${SELECT_PRODUCTS} where products.sku = ?`, sku);
-		if (row === undefined) throw new Refusal(404, 'notFound', { sku });
+		if (row === undefined) throw new Rejection(404, 'notFound', { sku });
 		return toProduct(row);
 	}
 
 	async stock(sku: string): Promise<Stock> {
 		const [stock] = await this.#db.all<Stock>(`select ${STOCK} from stock where sku = ?`, sku);
-		if (stock === undefined) throw new Refusal(404, 'notFound', { sku });
+		if (stock === undefined) throw new Rejection(404, 'notFound', { sku });
 		return stock;
 	}
 
@@ -108,7 +108,7 @@ export class Products {
 		);
 		const known = new Set(rows.map(({ sku }) => sku));
 		const unknown = skus.filter((sku) => !known.has(sku));
-		if (unknown.length > 0) throw new Refusal(422, 'unknownProduct', { skus: unknown });
+		if (unknown.length > 0) throw new Rejection(422, 'unknownProduct', { skus: unknown });
 		return { prices: rows.map((row) => ({ sku: row.sku, price: euros(row.price_minor) })) };
 	}
 
@@ -123,7 +123,7 @@ export class Products {
 		);
 		if (adjusted !== undefined) return adjusted;
 		const stock = await this.stock(sku);
-		throw new Refusal(409, onHand < stock.reserved ? 'belowReserved' : 'stale', stock);
+		throw new Rejection(409, onHand < stock.reserved ? 'belowReserved' : 'stale', stock);
 	}
 
 	/** Reserves the stock for every line of an order, or for none. Ignores repeated events. */
@@ -131,8 +131,8 @@ export class Products {
 		try {
 			await this.#db.transaction((t) => reserve(t, orderId, lines));
 		} catch (error) {
-			if (!(error instanceof Refusal)) throw error;
-			this.#emit('products.stockRefused', { orderId });
+			if (!(error instanceof Rejection)) throw error;
+			this.#emit('products.stockRejected', { orderId });
 			return;
 		}
 		this.#emit('products.stockReserved', { orderId, userId, total });
@@ -169,7 +169,7 @@ async function reserve(t: Statements, orderId: string, lines: readonly Line[]): 
 			sku,
 			quantity,
 		);
-		if (changed === 0) throw new Refusal(409, 'outOfStock', { sku });
+		if (changed === 0) throw new Rejection(409, 'outOfStock', { sku });
 	}
 }
 

@@ -1,6 +1,6 @@
 import { timingSafeEqual } from 'node:crypto';
 import { createLocalJWKSet, type JWK, jwtVerify } from 'jose';
-import { Refusal } from './refusal.ts';
+import { Rejection } from './rejection.ts';
 import { TOKEN_ISSUER } from './users.ts';
 
 export interface Principal {
@@ -23,11 +23,11 @@ export class Tokens {
 		scope: Principal['scope'],
 	): Promise<Principal> {
 		const token = /^bearer +(\S+)$/i.exec(authorization ?? '')?.[1];
-		if (token === undefined) throw new Refusal(401, 'unauthenticated');
+		if (token === undefined) throw new Rejection(401, 'unauthenticated');
 		const principal = isOperator(token)
 			? ({ subject: 'operator', scope: 'operator' } as const)
 			: await this.#user(token);
-		if (principal.scope !== scope) throw new Refusal(403, 'forbidden');
+		if (principal.scope !== scope) throw new Rejection(403, 'forbidden');
 		return principal;
 	}
 
@@ -45,7 +45,7 @@ export class Tokens {
 			});
 			return { subject: payload.sub ?? '', scope: 'user' };
 		} catch {
-			throw new Refusal(401, 'unauthenticated');
+			throw new Rejection(401, 'unauthenticated');
 		}
 	}
 }

@@ -4,7 +4,7 @@ import { importJWK, type JWK, SignJWT } from 'jose';
 import type { Database } from '../peer-databases/database.ts';
 import { openDatabase } from './database.ts';
 import type { User } from './model.ts';
-import { Refusal } from './refusal.ts';
+import { Rejection } from './rejection.ts';
 
 export const TOKEN_ISSUER = 'shop';
 const TOKEN_LIFETIME = '12h';
@@ -53,7 +53,7 @@ export class Users {
 			passwordHash,
 			Date.now(),
 		);
-		if (changes === 0) throw new Refusal(409, 'emailTaken', { email });
+		if (changes === 0) throw new Rejection(409, 'emailTaken', { email });
 		return user;
 	}
 
@@ -64,7 +64,7 @@ export class Users {
 		);
 		const hash = account?.password_hash ?? (await this.#nobodysHash);
 		const matches = await verifyPassword(password, hash);
-		if (account === undefined || !matches) throw new Refusal(401, 'wrongCredentials');
+		if (account === undefined || !matches) throw new Rejection(401, 'wrongCredentials');
 		const key = await this.#key();
 		const token = await new SignJWT({ scope: 'user' })
 			.setProtectedHeader({ alg: 'EdDSA', typ: 'JWT', kid: key.kid ?? '' })

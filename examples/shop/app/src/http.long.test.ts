@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Products } from '@shop/contracts';
 import { httpClient } from 'flotilla/client';
-import { type HttpAnswer, openHttpShop } from './testing-http.ts';
+import { type HttpResponse, openHttpShop } from './testing-http.ts';
 
 const oneBag = { lines: [{ sku: 'COF-001', quantity: 1 }] };
 const tooDear = { lines: [{ sku: 'COF-011', quantity: 1 }] };
@@ -38,7 +38,7 @@ test('a browser stays signed in by its cookie until it signs out', async () => {
 	await using shop = await openHttpShop();
 	const body = { email: 'ada@example.com', password: 'analytical engine' };
 	await shop.ask('POST /v1/users', { body: { ...body, name: 'Ada' } });
-	const cookieOf = ({ headers }: HttpAnswer) => headers.get('set-cookie')?.split(';')[0] ?? '';
+	const cookieOf = ({ headers }: HttpResponse) => headers.get('set-cookie')?.split(';')[0] ?? '';
 	const begun = await shop.ask('POST /v1/sessions', { body });
 	const renewed = await shop.ask('POST /v1/sessions/renewal', {
 		headers: { cookie: cookieOf(begun) },
@@ -53,9 +53,9 @@ test('a browser stays signed in by its cookie until it signs out', async () => {
 test('a sign-in that fails is 401 and says nothing about the address', async () => {
 	await using shop = await openHttpShop();
 	const body = { email: 'nobody@example.com', password: 'analytical engine' };
-	const answer = await shop.ask('POST /v1/sessions', { body });
-	assert.equal(answer.status, 401);
-	assert.equal(answer.body.code, 'wrongCredentials');
+	const response = await shop.ask('POST /v1/sessions', { body });
+	assert.equal(response.status, 401);
+	assert.equal(response.body.code, 'wrongCredentials');
 });
 
 test('a hundred strangers who guess passwords do not keep customers from signing in', async () => {
@@ -68,9 +68,9 @@ test('a hundred strangers who guess passwords do not keep customers from signing
 	});
 	const session = await shop.ask('POST /v1/sessions', { body: ada });
 	assert.equal(session.status, 201);
-	const refused = (await Promise.all(guesses)).filter(({ status }) => status === 429);
+	const rejected = (await Promise.all(guesses)).filter(({ status }) => status === 429);
 	// Twenty attempts a minute are allowed.
-	assert.ok(refused.length > 60, `${refused.length}`);
+	assert.ok(rejected.length > 60, `${rejected.length}`);
 });
 
 test('the gateway waits for a decision as long as the client prefers', async () => {
@@ -93,9 +93,9 @@ for (const checkout of ['events', 'saga'] as const) {
 		await using shop = await openHttpShop({ checkout });
 		const token = await shop.newToken();
 		const outcomeOf = async (body: object) => {
-			const answer = await shop.ask('POST /v1/orders', { token, body });
-			assert.equal(answer.status, 201);
-			return answer.body.reason ?? answer.body.status;
+			const response = await shop.ask('POST /v1/orders', { token, body });
+			assert.equal(response.status, 201);
+			return response.body.reason ?? response.body.status;
 		};
 		assert.equal(await outcomeOf(oneBag), 'confirmed');
 		assert.equal(await outcomeOf(tooDear), 'declined');
@@ -106,8 +106,8 @@ for (const checkout of ['events', 'saga'] as const) {
 test('the limit above which payments are declined is a setting', async () => {
 	await using shop = await openHttpShop({ declineAboveMinor: 1_000_000 });
 	const token = await shop.newToken();
-	const answer = await shop.ask('POST /v1/orders', { token, body: tooDear });
-	assert.equal(answer.body.status, 'confirmed');
+	const response = await shop.ask('POST /v1/orders', { token, body: tooDear });
+	assert.equal(response.body.status, 'confirmed');
 });
 
 test('a confirmed order can be cancelled, a rejected one is a conflict', async () => {
@@ -120,10 +120,10 @@ test('a confirmed order can be cancelled, a rejected one is a conflict', async (
 	assert.equal((await shop.ask(`POST /v1/orders/${order.id}/cancel`, { token })).status, 200);
 
 	const { body: rejected } = await shop.ask('POST /v1/orders', { token, body: tooDear });
-	const refused = await shop.ask(`POST /v1/orders/${rejected.id}/cancel`, { token });
-	assert.equal(refused.status, 409);
-	assert.equal(refused.body.code, 'notCancellable');
-	assert.deepEqual(refused.body.data, { id: rejected.id, status: 'rejected' });
+	const denied = await shop.ask(`POST /v1/orders/${rejected.id}/cancel`, { token });
+	assert.equal(denied.status, 409);
+	assert.equal(denied.body.code, 'notCancellable');
+	assert.deepEqual(denied.body.data, { id: rejected.id, status: 'rejected' });
 });
 
 test('the response depends on the caller: 401, 403 and 404', async () => {
@@ -175,21 +175,21 @@ test('a token with an unknown key before the first sign-in does not shut out the
 test('invalid orders are refused with the names of the wrong fields, and nothing is written', async () => {
 	await using shop = await openHttpShop();
 	const token = await shop.newToken();
-	const refusal = async (body: unknown): Promise<string> => {
-		const answer = await shop.ask('POST /v1/orders', { token, body });
-		assert.equal(answer.status, 422);
-		return JSON.stringify(answer.body);
+	const rejection = async (body: unknown): Promise<string> => {
+		const response = await shop.ask('POST /v1/orders', { token, body });
+		assert.equal(response.status, 422);
+		return JSON.stringify(response.body);
 	};
 	const line = { sku: 'COF-001', quantity: 1 };
-	assert.match(await refusal({}), /lines/);
-	assert.match(await refusal({ lines: [] }), /lines/);
-	assert.match(await refusal({ lines: Array(51).fill(line) }), /lines/);
-	assert.match(await refusal({ lines: [{ ...line, quantity: 0 }] }), /quantity/);
-	assert.match(await refusal({ lines: [{ ...line, quantity: 1_001 }] }), /quantity/);
-	assert.match(await refusal({ lines: [{ ...line, quantity: 1.5 }] }), /quantity/);
-	assert.match(await refusal({ lines: [{ ...line, colour: 'red' }] }), /colour/);
-	assert.match(await refusal({ lines: [{ ...line, sku: 'no such sku' }] }), /sku/);
-	assert.match(await refusal({ lines: [{ ...line, sku: 'NOPE' }] }), /unknownProduct.*NOPE/);
+	assert.match(await rejection({}), /lines/);
+	assert.match(await rejection({ lines: [] }), /lines/);
+	assert.match(await rejection({ lines: Array(51).fill(line) }), /lines/);
+	assert.match(await rejection({ lines: [{ ...line, quantity: 0 }] }), /quantity/);
+	assert.match(await rejection({ lines: [{ ...line, quantity: 1_001 }] }), /quantity/);
+	assert.match(await rejection({ lines: [{ ...line, quantity: 1.5 }] }), /quantity/);
+	assert.match(await rejection({ lines: [{ ...line, colour: 'red' }] }), /colour/);
+	assert.match(await rejection({ lines: [{ ...line, sku: 'no such sku' }] }), /sku/);
+	assert.match(await rejection({ lines: [{ ...line, sku: 'NOPE' }] }), /unknownProduct.*NOPE/);
 	assert.deepEqual((await shop.ask('GET /v1/orders', { token })).body, { items: [] });
 });
 
@@ -263,9 +263,9 @@ test('clients of an older version go on, and learn that it will be gone', async 
 test('an invalid registration gets a readable message for each field', async () => {
 	await using shop = await openHttpShop();
 	const body = { email: 'ada', name: ' ', password: 'short' };
-	const answer = await shop.ask('POST /v1/users', { body });
-	assert.equal(answer.status, 422);
-	assert.deepEqual(answer.body.errors, [
+	const response = await shop.ask('POST /v1/users', { body });
+	assert.equal(response.status, 422);
+	assert.deepEqual(response.body.errors, [
 		{ path: '/email', message: 'must be an address such as ada@example.com' },
 		{ path: '/name', message: 'must not be blank' },
 		{ path: '/password', message: 'must have at least 8 characters' },

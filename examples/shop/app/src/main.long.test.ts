@@ -10,11 +10,11 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { askAt } from './testing-http.ts';
 
-const program = fileURLToPath(new URL('./main.ts', import.meta.url));
+const source = fileURLToPath(new URL('./main.ts', import.meta.url));
 
 test('the shop prints where it is and a script that orders something, again and again', async () => {
-	await using folder = await temporaryFolder();
-	await using shop = await start(['--port', '0', '--data', folder.path]);
+	await using directory = await temporaryDirectory();
+	await using shop = await start(['--port', '0', '--data', directory.path]);
 	// The page for customers is first, because some people open only one address.
 	assert.match(shop.output, new RegExp(`^\\s*The shop is open: ${shop.url}\\n`));
 	assert.match((await askAt(shop.url, 'GET /')).body, /<title>Quayside<\/title>/);
@@ -31,9 +31,9 @@ test('the shop prints where it is and a script that orders something, again and 
 });
 
 test("the operator's token is printed once, kept for its owner alone, and works", async () => {
-	await using folder = await temporaryFolder();
-	const args = ['--port', '0', '--data', folder.path];
-	const path = join(folder.path, 'operator-token');
+	await using directory = await temporaryDirectory();
+	const args = ['--port', '0', '--data', directory.path];
+	const path = join(directory.path, 'operator-token');
 	let token: string;
 	{
 		await using shop = await start(args);
@@ -41,7 +41,7 @@ test("the operator's token is printed once, kept for its owner alone, and works"
 		assert.match(token, /^[A-Za-z0-9_-]{43}$/);
 		assert.ok(shop.output.includes(token));
 		assert.equal((await stat(path)).mode & 0o777, 0o600);
-		assert.equal((await readFile(join(folder.path, 'pid'), 'utf8')).trim(), String(shop.pid));
+		assert.equal((await readFile(join(directory.path, 'pid'), 'utf8')).trim(), String(shop.pid));
 		assert.equal((await askAt(shop.url, 'GET /v1/ledger', { token })).status, 200);
 	}
 	await using shop = await start(args);
@@ -51,8 +51,8 @@ test("the operator's token is printed once, kept for its owner alone, and works"
 });
 
 test('a second start keeps the data', async () => {
-	await using folder = await temporaryFolder();
-	const args = ['--port', '0', '--data', folder.path];
+	await using directory = await temporaryDirectory();
+	const args = ['--port', '0', '--data', directory.path];
 	const body = { email: 'ada@example.com', password: 'analytical engine' };
 	let id: string;
 	{
@@ -67,86 +67,86 @@ test('a second start keeps the data', async () => {
 });
 
 test('a port in use is one clear error, and nothing is touched', async () => {
-	await using folder = await temporaryFolder();
+	await using directory = await temporaryDirectory();
 	const server = createServer().listen(0, '127.0.0.1');
 	await once(server, 'listening');
 	const { port } = server.address() as { port: number };
-	const data = join(folder.path, 'data');
-	await refused(['--port', String(port), '--data', data], 'FLOTILLA_ADDRESS_IN_USE');
+	const data = join(directory.path, 'data');
+	await rejected(['--port', String(port), '--data', data], 'FLOTILLA_ADDRESS_IN_USE');
 	server.close();
-	assert.deepEqual(await readdir(folder.path), []);
+	assert.deepEqual(await readdir(directory.path), []);
 });
 
 test('a folder that cannot be made is one clear error', async () => {
-	await using folder = await temporaryFolder();
-	const file = join(folder.path, 'file');
+	await using directory = await temporaryDirectory();
+	const file = join(directory.path, 'file');
 	await writeFile(file, 'no folder');
-	await refused(['--port', '0', '--data', join(file, 'data')], /^FLOTILLA_DISK_\w+/);
+	await rejected(['--port', '0', '--data', join(file, 'data')], /^FLOTILLA_DISK_\w+/);
 	assert.equal(await readFile(file, 'utf8'), 'no folder');
 });
 
 test('a corrupt database is one clear error, and stays as it was', async () => {
-	await using folder = await temporaryFolder();
-	const args = ['--port', '0', '--data', folder.path];
+	await using directory = await temporaryDirectory();
+	const args = ['--port', '0', '--data', directory.path];
 	await (await start(args))[Symbol.asyncDispose]();
-	const path = join(folder.path, 'payments.sqlite');
+	const path = join(directory.path, 'payments.sqlite');
 	const damaged = Buffer.from(`not a database ${'x'.repeat(10_000)}`);
 	await writeFile(path, damaged);
-	const before = await fingerprint(folder.path);
-	await refused(args, 'FLOTILLA_DATABASE_CORRUPT');
+	const before = await fingerprint(directory.path);
+	await rejected(args, 'FLOTILLA_DATABASE_CORRUPT');
 	assert.deepEqual(await readFile(path), damaged);
-	assert.deepEqual(await fingerprint(folder.path), before);
+	assert.deepEqual(await fingerprint(directory.path), before);
 });
 
 test('a folder of a newer version, or of another app, is one clear error, and stays as it was', async () => {
-	await using folder = await temporaryFolder();
-	const args = ['--port', '0', '--data', folder.path];
+	await using directory = await temporaryDirectory();
+	const args = ['--port', '0', '--data', directory.path];
 	await (await start(args))[Symbol.asyncDispose]();
-	const path = join(folder.path, 'flotilla.json');
+	const path = join(directory.path, 'flotilla.json');
 	const description = JSON.parse(await readFile(path, 'utf8'));
 	await writeFile(path, JSON.stringify({ ...description, format: 1_000 }));
-	const before = await fingerprint(folder.path);
-	await refused(args, 'FLOTILLA_DATA_NEWER');
-	assert.deepEqual(await fingerprint(folder.path), before);
+	const before = await fingerprint(directory.path);
+	await rejected(args, 'FLOTILLA_DATA_NEWER');
+	assert.deepEqual(await fingerprint(directory.path), before);
 	await writeFile(path, JSON.stringify({ ...description, app: 'bakery' }));
-	await refused(args, 'FLOTILLA_DATA_MISMATCH');
+	await rejected(args, 'FLOTILLA_DATA_MISMATCH');
 });
 
 test('a second shop on one folder is one clear error; the first goes on', async () => {
-	await using folder = await temporaryFolder();
-	await using shop = await start(['--port', '0', '--data', folder.path]);
-	await refused(['--port', '0', '--data', folder.path], 'FLOTILLA_LOCKED');
+	await using directory = await temporaryDirectory();
+	await using shop = await start(['--port', '0', '--data', directory.path]);
+	await rejected(['--port', '0', '--data', directory.path], 'FLOTILLA_LOCKED');
 	assert.equal((await askAt(shop.url, 'GET /health/ready')).status, 200);
-	assert.equal((await readFile(join(folder.path, 'pid'), 'utf8')).trim(), String(shop.pid));
+	assert.equal((await readFile(join(directory.path, 'pid'), 'utf8')).trim(), String(shop.pid));
 });
 
 test('an unknown key is one clear error wherever it stands, and nothing is touched', async () => {
-	await using folder = await temporaryFolder();
-	const data = join(folder.path, 'data');
-	const config = join(folder.path, 'flotilla.config.ts');
+	await using directory = await temporaryDirectory();
+	const data = join(directory.path, 'data');
+	const config = join(directory.path, 'flotilla.config.ts');
 	const misspelled = await run(['--prot', '1', '--data', data]);
 	assert.equal(misspelled.code, 1);
 	assert.match(misspelled.stderr, /unknown option '--prot'\n\(Did you mean --port\?\)/);
-	await refused(['--data', data], /^FLOTILLA_CONFIGURATION: .*FLOTILLA_PROT.*FLOTILLA_PORT/, {
+	await rejected(['--data', data], /^FLOTILLA_CONFIGURATION: .*FLOTILLA_PROT.*FLOTILLA_PORT/, {
 		FLOTILLA_PROT: '1',
 	});
 	await writeFile(config, "export default { prot: 1 as number, dataDir: 'x' };");
-	await refused(
+	await rejected(
 		['--data', data, '--config', config],
 		/^FLOTILLA_CONFIGURATION: .*'prot'.* Did you mean 'port'\?/,
 	);
-	await refused(['--data', data, '--port', 'http'], /^FLOTILLA_CONFIGURATION: .*--port/);
-	await refused(['--config', join(folder.path, 'none.ts')], 'FLOTILLA_CONFIGURATION');
-	assert.deepEqual(await readdir(folder.path), ['flotilla.config.ts']);
+	await rejected(['--data', data, '--port', 'http'], /^FLOTILLA_CONFIGURATION: .*--port/);
+	await rejected(['--config', join(directory.path, 'none.ts')], 'FLOTILLA_CONFIGURATION');
+	assert.deepEqual(await readdir(directory.path), ['flotilla.config.ts']);
 });
 
 test('a database server that does not answer is one clear error', async () => {
-	await using folder = await temporaryFolder();
+	await using directory = await temporaryDirectory();
 	const database = `postgres://somebody:secret@127.0.0.1:${await unusedPort()}/postgres`;
-	const args = ['--port', '0', '--data', folder.path, '--database', database];
-	const problem = await refused(args, 'FLOTILLA_DATABASE_UNAVAILABLE');
+	const args = ['--port', '0', '--data', directory.path, '--database', database];
+	const problem = await rejected(args, 'FLOTILLA_DATABASE_UNAVAILABLE');
 	assert.ok(!problem.includes('secret'));
-	const wrong = await refused(
+	const wrong = await rejected(
 		['--database', 'mysql://secret'],
 		/^FLOTILLA_CONFIGURATION: .*--database/,
 	);
@@ -154,18 +154,18 @@ test('a database server that does not answer is one clear error', async () => {
 });
 
 test('a token file that holds no token is one clear error', async () => {
-	await using folder = await temporaryFolder();
-	const args = ['--port', '0', '--data', folder.path];
-	await writeFile(join(folder.path, 'operator-token'), 'secret\n');
-	await refused(args, /^FLOTILLA_CONFIGURATION: .*operator-token/);
-	assert.deepEqual(await readdir(folder.path), ['operator-token'], 'no service has started');
+	await using directory = await temporaryDirectory();
+	const args = ['--port', '0', '--data', directory.path];
+	await writeFile(join(directory.path, 'operator-token'), 'secret\n');
+	await rejected(args, /^FLOTILLA_CONFIGURATION: .*operator-token/);
+	assert.deepEqual(await readdir(directory.path), ['operator-token'], 'no service has started');
 });
 
 test('settings come from the file, the environment and the arguments', async () => {
-	await using folder = await temporaryFolder();
-	const config = join(folder.path, 'flotilla.config.ts');
+	await using directory = await temporaryDirectory();
+	const config = join(directory.path, 'flotilla.config.ts');
 	await writeFile(config, "export default { port: 1, title: 'From the file' };");
-	const data = join(folder.path, 'data');
+	const data = join(directory.path, 'data');
 	await using shop = await start(['--port', '0', '--config', config], {
 		FLOTILLA_DATA: data,
 		SHOP_DECLINE_ABOVE_MINOR: '100',
@@ -186,8 +186,8 @@ test('--help tells every setting and starts nothing', async () => {
 });
 
 test('SIGTERM lets requests in flight end, answers no new ones, and exits with 0', async () => {
-	await using folder = await temporaryFolder();
-	const args = ['--port', '0', '--data', folder.path];
+	await using directory = await temporaryDirectory();
+	const args = ['--port', '0', '--data', directory.path];
 	const body = { email: 'ada@example.com', password: 'analytical engine' };
 	const placed: string[] = [];
 	{
@@ -203,13 +203,13 @@ test('SIGTERM lets requests in flight end, answers no new ones, and exits with 0
 		);
 		await orders[0];
 		assert.equal(await shop.stop(), 0);
-		for (const answer of await Promise.all(orders)) {
+		for (const result of await Promise.all(orders)) {
 			// The request was answered, or it never arrived: 503 means that nothing took effect.
-			assert.ok(answer === undefined || answer.status === 201 || answer.status === 503);
-			if (answer?.status === 201) placed.push(answer.body.id);
+			assert.ok(result === undefined || result.status === 201 || result.status === 503);
+			if (result?.status === 201) placed.push(result.body.id);
 		}
 		assert.ok(placed.length > 0);
-		assert.ok(!(await readdir(folder.path)).includes('pid'));
+		assert.ok(!(await readdir(directory.path)).includes('pid'));
 	}
 	await using shop = await start(args);
 	const { token } = (await askAt(shop.url, 'POST /v1/sessions', { body })).body;
@@ -262,7 +262,7 @@ async function start(
 }
 
 /** Checks that the shop refuses to start, prints one line with this beginning, and exits with 1. */
-async function refused(
+async function rejected(
 	args: readonly string[],
 	beginning: string | RegExp,
 	environment: Readonly<Record<string, string>> = {},
@@ -295,7 +295,7 @@ function spawnShop(
 	args: readonly string[],
 	environment: Readonly<Record<string, string>>,
 ): ChildProcess {
-	return spawn(process.execPath, ['--conditions=flotilla-src', program, ...args], {
+	return spawn(process.execPath, ['--conditions=flotilla-src', source, ...args], {
 		env: { ...process.env, ...environment },
 		stdio: ['ignore', 'pipe', 'pipe'],
 	});
@@ -321,8 +321,8 @@ async function placeAs(
 }
 
 /** Returns every file of a folder with its content. */
-async function fingerprint(folder: string): Promise<Record<string, string>> {
-	const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+async function fingerprint(directory: string): Promise<Record<string, string>> {
+	const entries = await readdir(directory, { recursive: true, withFileTypes: true });
 	const texts = entries.map(async (entry) => {
 		const path = join(entry.parentPath, entry.name);
 		return [path, entry.isDirectory() ? '' : await readFile(path, 'base64')];
@@ -330,7 +330,7 @@ async function fingerprint(folder: string): Promise<Record<string, string>> {
 	return Object.fromEntries(await Promise.all(texts));
 }
 
-async function temporaryFolder(): Promise<AsyncDisposable & { readonly path: string }> {
+async function temporaryDirectory(): Promise<AsyncDisposable & { readonly path: string }> {
 	const path = await mkdtemp(join(tmpdir(), 'shop-'));
 	return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
 }

@@ -34,8 +34,8 @@ const oldOrders = service(OldOrders, { migrations: migrations.slice(0, 1) }, ({ 
 }));
 
 test('orders from before event sourcing can be used at once, and count once after their import', async () => {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'shop-'));
-	const options = { dataDir: folder.path, logLevel: 'error' } as const;
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'shop-'));
+	const options = { dataDir: directory.path, logLevel: 'error' } as const;
 	{
 		await using old = await run(app('shop', [oldOrders]), options);
 		await old.client(OldOrders).fill();

@@ -103,15 +103,15 @@ export const orderScenarios: Readonly<Record<string, (shop: TestShop) => Promise
 	'one idempotency key makes one order, however often and however many at once': async (shop) => {
 		const ada = shop.customer('ada');
 		const lines = [{ sku: 'COF-001', quantity: 1 }];
-		const answers = await Promise.all(Array.from({ length: 8 }, () => ada.place(lines, 'k1')));
-		answers.push(await ada.place(lines, 'k1'));
-		assert.equal(new Set(answers.map(({ id }) => id)).size, 1);
+		const results = await Promise.all(Array.from({ length: 8 }, () => ada.place(lines, 'k1')));
+		results.push(await ada.place(lines, 'k1'));
+		assert.equal(new Set(results.map(({ id }) => id)).size, 1);
 		await assert.rejects(ada.place([{ sku: 'COF-001', quantity: 2 }], 'k1'), (error) =>
 			isFlotillaError(error, 'FLOTILLA_IDEMPOTENCY_KEY_REUSED'),
 		);
 		// An idempotency key belongs to one customer.
 		const other = await shop.customer('eve').place(lines, 'k1');
-		assert.notEqual(other.id, answers[0]?.id);
+		assert.notEqual(other.id, results[0]?.id);
 		assert.equal((await ada.list({})).items.length, 1);
 	},
 

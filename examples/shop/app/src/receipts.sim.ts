@@ -94,11 +94,11 @@ export const lateReport: Simulation = simulation(
 		)`select holder from flotilla_leases where lock_name is not null`;
 		const holder = world.instances('mailer').find((name) => String(lock?.holder).includes(name));
 		world.faults.pause(holder ?? assert.fail('nobody holds the lock'), 30_000);
-		const pause = world.sleep(31_000);
+		const delay = world.sleep(31_000);
 		const orders = world.client(Orders, { principal: principalOf('ada', 'user') });
 		await orders.place({ lines: [{ sku: 'COF-001', quantity: 1 }] });
 		await world.retry(() => mailer.reportCash());
-		await Promise.all([late, pause]);
+		await Promise.all([late, delay]);
 	},
 );
 

@@ -5,7 +5,7 @@ import { PaymentsV1 } from '@shop/payments';
 import { type Client, isFlotillaError, type Principal } from 'flotilla';
 import { type Purchase, Records } from './testing-records.ts';
 import { projectionsEqualReplay } from './testing-replay.ts';
-import { neverWrong, refusedForAReason, rightInTheEnd, SKUS } from './testing-rules.ts';
+import { neverWrong, rejectedForAReason, rightInTheEnd, SKUS } from './testing-rules.ts';
 
 const CUSTOMERS = 6;
 const ORDERS = 42;
@@ -21,7 +21,7 @@ interface Manner {
 	/** Whether they sometimes give up at once, or use one key for two orders. */
 	readonly isCareless: boolean;
 	/** Retries until there is a response. */
-	insist<T>(work: () => Promise<T>): Promise<T>;
+	retry<T>(work: () => Promise<T>): Promise<T>;
 	/** Calls once; `undefined` if there was no response. */
 	once<T>(work: () => Promise<T>, failed: (effect: string) => void): Promise<T | undefined>;
 	/** Reads a stream, without a time limit. */
@@ -44,7 +44,7 @@ interface Shop {
 export async function busyDay(world: World, manner: 'patient' | 'strict'): Promise<void> {
 	const records = new Records(world);
 	const shop = { world, records, manner: manner === 'patient' ? patient(world) : strict(world) };
-	refusedForAReason(world, records, neverWrong(world));
+	rejectedForAReason(world, records, neverWrong(world));
 	rightInTheEnd(world, records);
 	projectionsEqualReplay(world);
 	await Promise.all([
@@ -53,7 +53,7 @@ export async function busyDay(world: World, manner: 'patient' | 'strict'): Promi
 		world.times(AUDITS, (number) => audit(shop, number)),
 	]);
 	await world.times(CUSTOMERS, (number) => list(shop, customerOf(number)));
-	records.judge();
+	records.check();
 }
 
 function customerOf(number: number): string {
@@ -80,7 +80,7 @@ async function order(shop: Shop, number: number): Promise<void> {
 		willWatch && watch(shop, orders, purchase, willCancel),
 		willCancel && cancel(shop, orders, purchase),
 	]);
-	records.saw(purchase, await manner.insist(() => orders.get({ id })), 'read');
+	records.saw(purchase, await manner.retry(() => orders.get({ id })), 'read');
 	if (world.random.next() < 0.2) await list(shop, customer);
 	if (world.random.next() < 0.2) await spy(shop, id, customerOf(number + 1));
 }
@@ -100,7 +100,7 @@ async function place(
 		// collide.
 		const idempotencyKey = `order ${Math.floor(number / CUSTOMERS)}`;
 		const submit = (order: NewOrder): Promise<Order> =>
-			manner.insist(() => orders.place(order, { idempotencyKey }));
+			manner.retry(() => orders.place(order, { idempotencyKey }));
 		const other = { lines: [{ sku: pick(world, SKUS), quantity: quantity + 1 }] };
 		if (!manner.isCareless || world.random.next() < 0.8) placed = await submit(wanted);
 		else [wanted, placed] = await placeOne(submit, [wanted, other]);
@@ -108,7 +108,7 @@ async function place(
 		placed = await manner.once(
 			() => orders.place(wanted),
 			(effect) => {
-				if (effect !== 'none') records.unanswered++;
+				if (effect !== 'none') records.unresolved++;
 			},
 		);
 		world.sometimes('an order without a key is placed', placed !== undefined);
@@ -156,7 +156,7 @@ async function cancel(
 	purchase: Purchase,
 ): Promise<void> {
 	await world.sleep(world.random.next() * 500);
-	const cancelled = await manner.insist(() => orders.try.cancel({ id: purchase.order.id }));
+	const cancelled = await manner.retry(() => orders.try.cancel({ id: purchase.order.id }));
 	if (cancelled.ok) records.saw(purchase, cancelled.value, 'write');
 	world.sometimes('an order is cancelled', cancelled.ok);
 	world.sometimes('it is too late to cancel', !cancelled.ok);
@@ -192,7 +192,7 @@ async function list({ world, manner, records }: Shop, customer: string): Promise
 		let cursor: string | undefined;
 		do {
 			const after = cursor === undefined ? {} : { cursor };
-			const page = await manner.insist(() => orders.list({ limit: 3, ...after }));
+			const page = await manner.retry(() => orders.list({ limit: 3, ...after }));
 			ids.push(...page.items.map(({ id }) => id));
 			cursor = page.nextCursor;
 		} while (cursor !== undefined);
@@ -203,9 +203,9 @@ async function list({ world, manner, records }: Shop, customer: string): Promise
 /** Checks that a customer cannot see the orders of others. */
 async function spy({ world, manner }: Shop, id: string, other: string): Promise<void> {
 	const orders = world.client(Orders, { principal: principalOf(other, 'user') });
-	const found = await manner.insist(() => orders.try.get({ id }));
+	const found = await manner.retry(() => orders.try.get({ id }));
 	assert.ok(!found.ok, `${other} was shown order ${id} of somebody else`);
-	const cancelled = await manner.insist(() => orders.try.cancel({ id }));
+	const cancelled = await manner.retry(() => orders.try.cancel({ id }));
 	assert.ok(!cancelled.ok, `${other} cancelled order ${id} of somebody else`);
 }
 
@@ -213,39 +213,39 @@ async function spy({ world, manner }: Shop, id: string, other: string): Promise<
 async function browse({ world, manner }: Shop, number: number): Promise<void> {
 	await world.sleep(world.random.next() * OPEN_MS);
 	const products = world.client(Products);
-	const { categories } = await manner.insist(() => products.categories());
+	const { categories } = await manner.retry(() => products.categories());
 	const { name: category, products: count } = pick(world, categories);
 	const skus = new Set<string>();
 	let cursor: string | undefined;
 	do {
 		const after = cursor === undefined ? {} : { cursor };
-		const page = await manner.insist(() => products.search({ category, limit: 7, ...after }));
+		const page = await manner.retry(() => products.search({ category, limit: 7, ...after }));
 		for (const { sku } of page.items) skus.add(sku);
 		cursor = page.nextCursor;
 	} while (cursor !== undefined);
 	assert.equal(skus.size, count, `the pages of '${category}' do not have its products`);
 	const sku = pick(world, [...skus]);
-	assert.equal((await manner.insist(() => products.get({ sku }))).sku, sku);
+	assert.equal((await manner.retry(() => products.get({ sku }))).sku, sku);
 
 	const users = world.client(Users);
 	const account = { email: `visitor-${number}@example.com`, password: 'a long password' };
 	const idempotencyKey = account.email;
-	await manner.insist(() => users.prepareKeys());
-	await manner.insist(() => users.register({ ...account, name: 'Ada' }, { idempotencyKey }));
-	const begun = await manner.insist(() => users.signIn(account));
+	await manner.retry(() => users.prepareKeys());
+	await manner.retry(() => users.register({ ...account, name: 'Ada' }, { idempotencyKey }));
+	const begun = await manner.retry(() => users.signIn(account));
 	const calledAt = world.nowMs();
-	const { token = begun.token, refreshToken } = await manner.insist(() => users.renew(begun));
+	const { token = begun.token, refreshToken } = await manner.retry(() => users.renew(begun));
 	const isLate = world.nowMs() - calledAt > 25_000;
 	assert.ok(isLate || refreshToken !== undefined, 'a lost answer ended a session');
-	const { keys } = await manner.insist(() => users.keys());
+	const { keys } = await manner.retry(() => users.keys());
 	const [header = ''] = token.split('.');
 	const { kid } = JSON.parse(Buffer.from(header, 'base64url').toString());
 	assert.ok(
 		keys.some((key) => key.kid === kid),
 		'a token was signed by a key that nobody knows',
 	);
-	await manner.insist(() => users.signOut({ refreshToken }));
-	const ended = await manner.insist(() => users.renew({ refreshToken }));
+	await manner.retry(() => users.signOut({ refreshToken }));
+	const ended = await manner.retry(() => users.renew({ refreshToken }));
 	assert.deepEqual(ended, {}, 'a session went on after its end');
 }
 
@@ -254,9 +254,9 @@ async function audit({ world, manner, records }: Shop, number: number): Promise<
 	await world.sleep(world.random.next() * OPEN_MS);
 	const principal = principalOf('clerk', 'operator');
 	const payments = world.client(Payments, { principal });
-	await manner.insist(() => payments.limit());
+	await manner.retry(() => payments.limit());
 	const orders = world.client(Orders, { principal });
-	await manner.insist(() => Promise.all([orders.popular(), orders.revenue()]));
+	await manner.retry(() => Promise.all([orders.popular(), orders.revenue()]));
 	// Every other clerk has an old program.
 	const old = world.client(PaymentsV1, { principal });
 	const read = async (): Promise<readonly (readonly [string, number])[]> => {
@@ -267,19 +267,19 @@ async function audit({ world, manner, records }: Shop, number: number): Promise<
 		const { accounts } = await payments.ledger();
 		return accounts.map(({ name, balance }) => [name, balance.amountMinor]);
 	};
-	await records.ledger.run(`clerk ${number}`, null, () => manner.insist(read), Object.fromEntries);
+	await records.ledger.run(`clerk ${number}`, null, () => manner.retry(read), Object.fromEntries);
 	const products = world.client(Products, { principal });
 	const sku = pick(world, SKUS);
-	const { onHand, version } = await manner.insist(() => products.stock({ sku }));
+	const { onHand, version } = await manner.retry(() => products.stock({ sku }));
 	const idempotencyKey = `${sku} after version ${version}`;
 	const correction = { sku, onHand: onHand + 1, version };
-	await manner.insist(() => products.try.adjustStock(correction, { idempotencyKey }));
+	await manner.retry(() => products.try.adjustStock(correction, { idempotencyKey }));
 }
 
 function patient(world: World): Manner {
 	return {
 		isCareless: true,
-		insist: (work) => world.retry(() => inTime(world, work)),
+		retry: (work) => world.retry(() => inTime(world, work)),
 		once: (work, failed) =>
 			inTime(world, work).catch((error: unknown) => {
 				if (!isFlotillaError(error)) throw error;
@@ -291,7 +291,7 @@ function patient(world: World): Manner {
 }
 
 function strict(world: World): Manner {
-	const insist = <T>(work: () => Promise<T>): Promise<T> => inTime(world, work);
+	const retry = <T>(work: () => Promise<T>): Promise<T> => inTime(world, work);
 	const read = async (work: () => Promise<void>): Promise<void> => {
 		try {
 			await work();
@@ -304,7 +304,7 @@ function strict(world: World): Manner {
 			await read(work);
 		}
 	};
-	return { isCareless: false, insist, once: insist, read };
+	return { isCareless: false, retry, once: retry, read };
 }
 
 /**

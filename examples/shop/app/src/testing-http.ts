@@ -9,7 +9,7 @@ import { openShop } from './start.ts';
 export interface HttpShop extends AsyncDisposable {
 	readonly url: string;
 	readonly operatorToken: string;
-	ask(route: string, request?: HttpRequest): Promise<HttpAnswer>;
+	ask(route: string, request?: HttpRequest): Promise<HttpResponse>;
 	/** Registers and signs in a new customer. */
 	newToken(): Promise<string>;
 }
@@ -20,7 +20,7 @@ export interface HttpRequest {
 	readonly headers?: Readonly<Record<string, string>>;
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
 	readonly status: number;
 	// biome-ignore lint/suspicious/noExplicitAny: a test says what it expects.
 	readonly body: any;
@@ -36,7 +36,7 @@ export async function openHttpShop(
 	const shop = opened.use(
 		await openShop({ port: 0, dataDir: data, logLevel: 'error', ...settings }),
 	);
-	const ask = (route: string, request?: HttpRequest): Promise<HttpAnswer> =>
+	const ask = (route: string, request?: HttpRequest): Promise<HttpResponse> =>
 		askAt(shop.url, route, request);
 	let people = 0;
 	const close = opened.move();
@@ -58,7 +58,7 @@ export async function askAt(
 	url: string,
 	route: string,
 	{ token, body, headers }: HttpRequest = {},
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
 	const [method = '', path = ''] = route.split(' ');
 	const response = await fetch(url + path, {
 		method,

@@ -38,7 +38,7 @@ export class Records {
 	/** By the id of the order. */
 	readonly purchases = new Map<string, Purchase>();
 	/** The number of orders without a response. Each of them may exist. */
-	unanswered = 0;
+	unresolved = 0;
 	readonly ledger: History<null, Balances>;
 	readonly #world: World;
 	readonly #sessions: VersionedOperation[][] = [];
@@ -96,7 +96,7 @@ export class Records {
 	}
 
 	/** @throws {AssertionError} The responses contradict each other. */
-	judge(): void {
+	check(): void {
 		for (const guarantee of SESSION_GUARANTEES) {
 			pass(`orders keep ${guarantee}`, checkSessions(this.#sessions, guarantee));
 		}

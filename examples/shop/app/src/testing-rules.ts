@@ -102,7 +102,7 @@ export function rightInTheEnd(world: World, records: Records): void {
 		const ids = new Set(placed.map(({ id }) => id));
 		for (const id of records.purchases.keys()) assert.ok(ids.has(id), `order ${id} is lost`);
 		const more = ids.size - records.purchases.size;
-		assert.ok(more <= records.unanswered, `${more} orders too many, ${records.unanswered} unsure`);
+		assert.ok(more <= records.unresolved, `${more} orders too many, ${records.unresolved} unsure`);
 	});
 	const statuses = ['confirmed', 'cancelled', 'rejected'];
 	for (const status of statuses) world.sometimes(`an order ends ${status}`, false);
@@ -130,7 +130,7 @@ export function rightInTheEnd(world: World, records: Records): void {
  *
  * @param orders The status of each order by its id.
  */
-export function refusedForAReason(
+export function rejectedForAReason(
 	world: World,
 	records: Records,
 	orders: ReadonlyMap<unknown, Since>,

@@ -58,10 +58,10 @@ export const userScenarios: Readonly<Record<string, (shop: TestShop) => Promise<
 	'neither the answer nor its time tells whether an address is known': async ({ fleet }) => {
 		const users = fleet.client(Users);
 		await users.register(ada);
-		const refusedAfterMs = async (email: string): Promise<number> => {
+		const rejectedAfterMs = async (email: string): Promise<number> => {
 			const startMs = performance.now();
-			const answer = await users.try.signIn({ email, password: 'a wrong password' });
-			assert.equal(answer.ok ? 'signed in' : answer.error.code, 'wrongCredentials');
+			const result = await users.try.signIn({ email, password: 'a wrong password' });
+			assert.equal(result.ok ? 'signed in' : result.error.code, 'wrongCredentials');
 			return performance.now() - startMs;
 		};
 		// Compares the minimum of many attempts, because other load can only slow them down. A hash
@@ -70,8 +70,8 @@ export const userScenarios: Readonly<Record<string, (shop: TestShop) => Promise<
 		let [knownMs, unknownMs] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
 		const areAlike = (): boolean => knownMs < 2 * unknownMs && unknownMs < 2 * knownMs;
 		for (let round = 0; round < 5 || (round < 50 && !areAlike()); round++) {
-			knownMs = Math.min(knownMs, await refusedAfterMs(ada.email));
-			unknownMs = Math.min(unknownMs, await refusedAfterMs('nobody@example.com'));
+			knownMs = Math.min(knownMs, await rejectedAfterMs(ada.email));
+			unknownMs = Math.min(unknownMs, await rejectedAfterMs('nobody@example.com'));
 		}
 		assert.ok(areAlike(), `known: ${knownMs} ms; unknown: ${unknownMs} ms`);
 	},

@@ -24,10 +24,10 @@ export const walletScenarios: Readonly<Record<string, (shop: TestShop) => Promis
 		await wallet.redeem(await issue());
 		const card = await issue();
 		await assert.rejects(wallet.redeem(card), { code: 'walletFull' });
-		const answers = await Promise.all(
+		const results = await Promise.all(
 			['bob', 'eve'].map((name) => shop.customer(name).wallet.try.redeem(card)),
 		);
-		const ends = answers.map((one) => (one.ok ? one.value.balance.amountMinor : one.error.code));
+		const ends = results.map((one) => (one.ok ? one.value.balance.amountMinor : one.error.code));
 		assert.deepEqual(ends.toSorted(), [50_000, 'invalidCard']);
 	},
 };

@@ -72,9 +72,9 @@ async function redeemAndOrder(world: World, customer: string, code: string): Pro
 		world.client(Orders, { principal }),
 	];
 	const options = { idempotencyKey: code };
-	const answer = await world.retry(() => wallets.try.redeem({ code }, options));
-	world.sometimes('a wallet is full', !answer.ok && answer.error.code === 'walletFull');
-	if (!answer.ok) return false;
+	const result = await world.retry(() => wallets.try.redeem({ code }, options));
+	world.sometimes('a wallet is full', !result.ok && result.error.code === 'walletFull');
+	if (!result.ok) return false;
 	const lines = [{ sku: 'COF-001', quantity: 1 }];
 	const { id } = await world.retry(() => orders.place({ lines }, options));
 	await world.sleep(world.random.next() * 500);

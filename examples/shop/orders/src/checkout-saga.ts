@@ -26,9 +26,9 @@ export function checkOut({ call, saga }: OrdersEnvironment): Handlers['commands'
 				await s.step('charge', () => call.payments.charge({ orderId, userId, total }), {
 					compensate: () => call.payments.refund({ orderId }),
 				});
-			} catch (refusal) {
+			} catch (rejection) {
 				// Only a declared error rejects a step. After any other one it runs again.
-				result = isDeclaredError(refusal, 'outOfStock') ? 'outOfStock' : 'declined';
+				result = isDeclaredError(rejection, 'outOfStock') ? 'outOfStock' : 'declined';
 			}
 			// The customer may have cancelled the order meanwhile.
 			const status = await s.tx('settle', (t) => settle(t, orderId, result));

@@ -16,8 +16,8 @@ test('a basket expires 30 days after its last change, and the changes of others 
 	const products = double(Products, {
 		get: ({ sku }) => ({ sku, name: sku, price, available: 1 }),
 	});
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'visits-'));
-	const options = { dataDir: folder.path, logLevel: 'error' } as const;
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'visits-'));
+	const options = { dataDir: directory.path, logLevel: 'error' } as const;
 	await using fleet = await run(app('shop', [visits, products]), options);
 	const of = (subject: string) =>
 		fleet.client(Visits, { principal: { subject, issuer: 'test', scopes: ['user'] } });

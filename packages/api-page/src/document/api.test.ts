@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { readApi, searched } from './api.ts';
 import type { JsonObject } from './json.ts';
 
-const answers = { 204: { description: 'Done.', headers: {} } };
+const responses = { 204: { description: 'Done.', headers: {} } };
 
 const document: JsonObject = {
 	openapi: '3.1.0',
@@ -37,7 +37,7 @@ const document: JsonObject = {
 					required: true,
 					content: { 'application/json': { schema: { type: 'object' } } },
 				},
-				responses: answers,
+				responses,
 			},
 		},
 	},
@@ -58,7 +58,7 @@ test('operations are found by tag, with what a caller has to know', () => {
 	assert.deepEqual([find?.id, find?.method, find?.scopes], ['books.find', 'GET', ['reader']]);
 	assert.deepEqual([open?.id, open?.method, open?.scopes], ['doors.open', 'POST', undefined]);
 	assert.deepEqual(open?.body, { isRequired: true, schema: { type: 'object' } });
-	assert.deepEqual(find?.answers, [
+	assert.deepEqual(find?.responses, [
 		{
 			status: '200',
 			description: 'The answer.',

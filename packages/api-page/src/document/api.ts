@@ -65,7 +65,7 @@ export interface Operation {
 	readonly scopes: readonly string[] | undefined;
 	readonly parameters: readonly Parameter[];
 	readonly body: Body | undefined;
-	readonly answers: readonly PossibleAnswer[];
+	readonly responses: readonly PossibleResponse[];
 }
 
 export interface Parameter {
@@ -85,7 +85,7 @@ export interface Body {
 	readonly schema: Json;
 }
 
-export interface PossibleAnswer {
+export interface PossibleResponse {
 	readonly status: string;
 	readonly description: string;
 	readonly headers: readonly { readonly name: string; readonly description: string }[];
@@ -150,7 +150,7 @@ function readOperation(
 			isRequired: requestBody.required,
 			schema: Object.values(requestBody.content)[0]?.schema ?? {},
 		},
-		answers: Object.entries(responses).map(([status, { description, headers, content = {} }]) => {
+		responses: Object.entries(responses).map(([status, { description, headers, content = {} }]) => {
 			const [[mediaType, described] = []] = Object.entries(content);
 			return {
 				status,

@@ -54,7 +54,7 @@ test('types are told in words', () => {
 });
 
 test('what must hold is told in words, but for what holds for every number', () => {
-	for (const [schema, told] of [
+	for (const [schema, description] of [
 		[{ type: 'integer', minimum: 1, maximum: 9_007_199_254_740_991 }, ['at least 1']],
 		[{ type: 'integer', minimum: 0, maximum: 10 }, ['0 to 10']],
 		[{ minLength: 2, maxLength: 2 }, ['2 characters']],
@@ -65,7 +65,7 @@ test('what must hold is told in words, but for what holds for every number', () 
 		[{ type: 'string', format: 'date', pattern: '^a' }, ['date']],
 		[{ default: 3 }, ['3 when absent']],
 	] as const) {
-		assert.deepEqual(rules(schema), told, JSON.stringify(schema));
+		assert.deepEqual(rules(schema), description, JSON.stringify(schema));
 	}
 });
 

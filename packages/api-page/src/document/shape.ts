@@ -147,7 +147,7 @@ function formOf(schema: Json, index: number, document: JsonObject): Part {
 	const constant = Object.entries(objectOf(flat.properties)).find(
 		([, field]) => flatten(field, document).const !== undefined,
 	);
-	const told = constant && `${constant[0]}: ${show(flatten(constant[1], document).const ?? null)}`;
-	const name = told ?? nameOf(schema) ?? (textOf(flat.title) || `form ${index + 1}`);
+	const description = constant && `${constant[0]}: ${show(flatten(constant[1], document).const ?? null)}`;
+	const name = description ?? nameOf(schema) ?? (textOf(flat.title) || `form ${index + 1}`);
 	return { kind: 'form', name, isRequired: false, schema };
 }

@@ -94,11 +94,11 @@ function refuted(
 	consistency: CausalConsistency,
 	{ anomaly, summary, reasons }: Contradiction,
 ): Verdict {
-	const tell = (index: number): string => {
+	const describe = (index: number): string => {
 		const node = nodes[index];
 		return node ? describeNode(node) : '';
 	};
-	const lines = reasons.map(({ from, to, label }) => `${tell(from)} before ${tell(to)}: ${label}`);
+	const lines = reasons.map(({ from, to, label }) => `${describe(from)} before ${describe(to)}: ${label}`);
 	const [first] = reasons;
 	const isCycle = first !== undefined && reasons.at(-1)?.to === first.from;
 	const passed = reasons.flatMap(({ from }) => nodes[from]?.operation ?? []);

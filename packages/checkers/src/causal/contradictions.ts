@@ -79,8 +79,8 @@ function newestOfEach(
 	for (const write of writes) {
 		if (!past.has(reader.index, write.index)) continue;
 		// A write of unknown outcome does not precede the later operations of its process.
-		const isAnswered = write.operation.outcome === 'ok';
-		newest.set(isAnswered ? write.process : write, write);
+		const isCompleted = write.operation.outcome === 'ok';
+		newest.set(isCompleted ? write.process : write, write);
 	}
 	return newest.values();
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { Operation } from '../history/operation.ts';
 import { isLinearizable } from '../linearizability/testing-brute-force.ts';
-import { refused } from '../models/model.ts';
+import { rejected } from '../models/model.ts';
 import type { Verdict } from '../verdict.ts';
 import { checkBank } from './bank.ts';
 import { checkConvergence } from './convergence.ts';
@@ -36,24 +36,24 @@ test('a set loses nothing, shows nothing twice gone, invents nothing', () => {
 	const read = (elements: readonly number[], calledAt: number) =>
 		ok<SetInput, SetOutput>({ kind: 'read' }, elements, calledAt, calledAt + 1);
 	const maybe = unknown<SetInput, SetOutput>({ kind: 'add', element: 9 }, 0);
-	const judge = (history: readonly Operation<SetInput, SetOutput>[], isEventual = false): string =>
+	const check = (history: readonly Operation<SetInput, SetOutput>[], isEventual = false): string =>
 		verdictOf(checkSet(history, { isEventual }));
-	assert.equal(judge([add(1, 0, 1), add(2, 2, 3), read([1, 2], 4)]), 'ok');
-	assert.equal(judge([add(1, 0, 1), add(2, 2, 3), read([1], 4)]), 'lost');
-	assert.equal(judge([add(1, 0, 5), read([], 4)]), 'ok', 'it was under way');
-	assert.equal(judge([maybe, read([], 4)]), 'ok');
-	assert.equal(judge([maybe, read([9], 4)]), 'ok');
-	assert.equal(judge([maybe, read([9], 4), read([], 6)]), 'lost', 'it was there before');
-	assert.equal(judge([read([3], 4)]), 'invented');
-	assert.equal(judge([{ ...add(1, 0, 1), outcome: 'failed' }, read([1], 4)]), 'invented');
+	assert.equal(check([add(1, 0, 1), add(2, 2, 3), read([1, 2], 4)]), 'ok');
+	assert.equal(check([add(1, 0, 1), add(2, 2, 3), read([1], 4)]), 'lost');
+	assert.equal(check([add(1, 0, 5), read([], 4)]), 'ok', 'it was under way');
+	assert.equal(check([maybe, read([], 4)]), 'ok');
+	assert.equal(check([maybe, read([9], 4)]), 'ok');
+	assert.equal(check([maybe, read([9], 4), read([], 6)]), 'lost', 'it was there before');
+	assert.equal(check([read([3], 4)]), 'invented');
+	assert.equal(check([{ ...add(1, 0, 1), outcome: 'failed' }, read([1], 4)]), 'invented');
 	const late = [add(1, 0, 1), read([], 2), read([1], 8)];
-	assert.equal(judge(late), 'lost');
-	assert.equal(judge(late, true), 'ok', 'only the last read has to be complete');
-	assert.equal(judge([add(1, 0, 1), read([1], 2), read([], 8)], true), 'lost');
-	assert.equal(judge([add(1, 0, 1), read([1, 1], 2)]), 'duplicate');
-	assert.equal(judge([read([1], 2), add(1, 5, 6)]), 'invented', 'it was tried only later');
-	assert.equal(judge([read([1], 2), add(1, 3, 6)]), 'ok', 'they overlap');
-	assert.equal(judge([add(1, 0, 1)]), 'unknown', 'nobody has looked');
+	assert.equal(check(late), 'lost');
+	assert.equal(check(late, true), 'ok', 'only the last read has to be complete');
+	assert.equal(check([add(1, 0, 1), read([1], 2), read([], 8)], true), 'lost');
+	assert.equal(check([add(1, 0, 1), read([1, 1], 2)]), 'duplicate');
+	assert.equal(check([read([1], 2), add(1, 5, 6)]), 'invented', 'it was tried only later');
+	assert.equal(check([read([1], 2), add(1, 3, 6)]), 'ok', 'they overlap');
+	assert.equal(check([add(1, 0, 1)]), 'unknown', 'nobody has looked');
 });
 
 /** Models the presence of one element in a set: each is an object that is added at least once. */
@@ -62,7 +62,7 @@ const presence = {
 	step: (isIn: boolean, input: SetInput, output: SetOutput | undefined) =>
 		input.kind === 'add' || Boolean(output?.length) === isIn
 			? isIn || input.kind === 'add'
-			: refused,
+			: rejected,
 };
 
 for (const isEventual of [false, true]) {
@@ -165,10 +165,10 @@ test('a counter shows a sum that some choice of what is open gives, and no other
 					);
 					return isRight && all === sum;
 				});
-			const answers = reads.map(({ sum, readAt, lasts }) =>
+			const results = reads.map(({ sum, readAt, lasts }) =>
 				ok<CounterInput, CounterOutput>({ kind: 'read' }, sum, readAt, readAt + lasts),
 			);
-			const { verdict } = checkCounter([...history, ...answers]);
+			const { verdict } = checkCounter([...history, ...results]);
 			seen[verdict]++;
 			assert.equal(verdict, reads.every(isPossible) ? 'ok' : 'violation');
 		},
@@ -208,12 +208,12 @@ test('a counter with too many possible sums is unknown, never a pass', () => {
 
 test('a bank keeps its total in every snapshot, and nobody owes', () => {
 	const snapshot = (ada: number, bob: number) => ok('read', { ada, bob }, 1, 2);
-	const judge = (ada: number, bob: number, mayOwe = false): string =>
+	const check = (ada: number, bob: number, mayOwe = false): string =>
 		verdictOf(checkBank([snapshot(ada, bob)], { total: 10, mayOwe }));
-	assert.equal(judge(4, 6), 'ok');
-	assert.equal(judge(4, 5), 'wrong-total');
-	assert.equal(judge(-1, 11), 'overdrawn');
-	assert.equal(judge(-1, 11, true), 'ok');
+	assert.equal(check(4, 6), 'ok');
+	assert.equal(check(4, 5), 'wrong-total');
+	assert.equal(check(-1, 11), 'overdrawn');
+	assert.equal(check(-1, 11, true), 'ok');
 	const unread = [unknown<string, Record<string, number>>('transfer', 1)];
 	assert.equal(verdictOf(checkBank(unread, { total: 10 })), 'unknown');
 });
@@ -224,33 +224,33 @@ test('a queue loses, repeats, invents and reorders nothing, unless it may', () =
 		key: id.charAt(0),
 		isAcknowledged: id !== 'a3',
 	}));
-	const judge = (ids: string, guarantees = {}): string => {
+	const check = (ids: string, guarantees = {}): string => {
 		const received = ids.split(' ').map((id) => ({ id }));
 		return verdictOf(checkDelivery(sent, received, guarantees));
 	};
-	assert.equal(judge('a1 b1 a2'), 'ok');
-	assert.equal(judge('a1 a2 a3 b1'), 'ok', 'keys are apart');
-	assert.equal(judge('a1 a2'), 'lost');
-	assert.equal(judge('a1 a2', { isComplete: false }), 'ok');
-	assert.equal(judge('a1 b1 a2 a1'), 'repeated');
-	assert.equal(judge('a1 b1 a2 a1', { mayRepeat: true }), 'ok');
-	assert.equal(judge('a2 b1 a1'), 'reordered');
-	assert.equal(judge('a2 b1 a1', { mayReorder: true }), 'ok');
-	assert.equal(judge('a1 b1 a2 c1'), 'invented');
+	assert.equal(check('a1 b1 a2'), 'ok');
+	assert.equal(check('a1 a2 a3 b1'), 'ok', 'keys are apart');
+	assert.equal(check('a1 a2'), 'lost');
+	assert.equal(check('a1 a2', { isComplete: false }), 'ok');
+	assert.equal(check('a1 b1 a2 a1'), 'repeated');
+	assert.equal(check('a1 b1 a2 a1', { mayRepeat: true }), 'ok');
+	assert.equal(check('a2 b1 a1'), 'reordered');
+	assert.equal(check('a2 b1 a1', { mayReorder: true }), 'ok');
+	assert.equal(check('a1 b1 a2 c1'), 'invented');
 });
 
 test('receivers that share the messages have an order each', () => {
 	const sent = ['a1', 'a2', 'a3'].map((id) => ({ id, key: 'a', isAcknowledged: true }));
-	const judge = (...received: readonly [string, string][]): string =>
+	const check = (...received: readonly [string, string][]): string =>
 		verdictOf(
 			checkDelivery(
 				sent,
 				received.map(([receiver, id]) => ({ receiver, id })),
 			),
 		);
-	assert.equal(judge(['r', 'a2'], ['s', 'a1'], ['s', 'a3']), 'ok');
-	assert.equal(judge(['r', 'a2'], ['r', 'a1'], ['s', 'a3']), 'reordered');
-	assert.equal(judge(['r', 'a1'], ['s', 'a1'], ['r', 'a2'], ['r', 'a3']), 'repeated');
+	assert.equal(check(['r', 'a2'], ['s', 'a1'], ['s', 'a3']), 'ok');
+	assert.equal(check(['r', 'a2'], ['r', 'a1'], ['s', 'a3']), 'reordered');
+	assert.equal(check(['r', 'a1'], ['s', 'a1'], ['r', 'a2'], ['r', 'a3']), 'repeated');
 });
 
 test('a queue agrees with looking at all pairs of what was received', () => {
@@ -304,10 +304,10 @@ test('replicas converge to one state that has every acknowledged update', () => 
 		state,
 		updates: new Set(updates),
 	});
-	const judge = (...replicas: readonly ReturnType<typeof replica>[]): string =>
+	const check = (...replicas: readonly ReturnType<typeof replica>[]): string =>
 		verdictOf(checkConvergence(replicas, [1, 2]));
-	assert.equal(judge(replica('a', 's', 1, 2), replica('b', 's', 1, 2, 3)), 'ok');
-	assert.equal(judge(replica('a', 's', 1, 2), replica('b', 't', 1, 2)), 'diverged');
-	assert.equal(judge(replica('a', 's', 1), replica('b', 's', 1)), 'lost');
-	assert.equal(judge(), 'ok');
+	assert.equal(check(replica('a', 's', 1, 2), replica('b', 's', 1, 2, 3)), 'ok');
+	assert.equal(check(replica('a', 's', 1, 2), replica('b', 't', 1, 2)), 'diverged');
+	assert.equal(check(replica('a', 's', 1), replica('b', 's', 1)), 'lost');
+	assert.equal(check(), 'ok');
 });

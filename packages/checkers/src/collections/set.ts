@@ -61,7 +61,7 @@ export function checkSet(
 		const { output, calledAt, returnedAt } = read;
 		const shown = new Set(output);
 		const refuted = (anomaly: string, summary: string, of: readonly SetElement[], line: string) =>
-			violation(anomaly, summary, [line, ...toldOf(history, of)], pictureOf(history, read, of));
+			violation(anomaly, summary, [line, ...linesOf(history, of)], pictureOf(history, read, of));
 		const invented = [...shown].filter((one) => (triedAt.get(one) ?? Infinity) > returnedAt);
 		if (invented.length > 0) {
 			const line = `process ${read.process} read at ${calledAt} what nobody had tried to add: ${invented.join(' ')}`;
@@ -109,20 +109,20 @@ const isAbout = ({ input, output }: SetOperation, elements: readonly SetElement[
 		: elements.some((element) => output?.includes(element));
 
 /** How many operations on an element an explanation lists. */
-const ELEMENTS_TOLD = 3;
-const OPERATIONS_TOLD = 4;
+const ELEMENTS_SHOWN = 3;
+const OPERATIONS_SHOWN = 4;
 
-function toldOf(history: readonly SetOperation[], elements: readonly SetElement[]): string[] {
-	const lines = elements.slice(0, ELEMENTS_TOLD).flatMap((element) => {
+function linesOf(history: readonly SetOperation[], elements: readonly SetElement[]): string[] {
+	const lines = elements.slice(0, ELEMENTS_SHOWN).flatMap((element) => {
 		const about = history.filter((one) => isAbout(one, [element]));
-		return about.slice(0, OPERATIONS_TOLD).map((one) => {
+		return about.slice(0, OPERATIONS_SHOWN).map((one) => {
 			const { process, input, outcome, calledAt, returnedAt } = one;
 			const did = input.kind === 'add' ? 'added' : 'read';
 			const end = outcome === 'ok' ? `acknowledged at ${returnedAt}` : outcome;
 			return `  ${element}: process ${process} ${did} it, called at ${calledAt}, ${end}`;
 		});
 	});
-	const more = elements.length - ELEMENTS_TOLD;
+	const more = elements.length - ELEMENTS_SHOWN;
 	return more > 0 ? [...lines, `  and ${more} more elements`] : lines;
 }
 
@@ -132,7 +132,7 @@ function pictureOf(
 	elements: readonly SetElement[],
 ) {
 	const concerned = history.filter(
-		(one) => one === read || isAbout(one, elements.slice(0, ELEMENTS_TOLD)),
+		(one) => one === read || isAbout(one, elements.slice(0, ELEMENTS_SHOWN)),
 	);
 	return timelineOf(concerned, describe, new Set([read]));
 }

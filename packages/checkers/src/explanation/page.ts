@@ -55,7 +55,7 @@ function captionOf({ bars, order = [], shape = 'serial', caption }: Timeline): s
  */
 export function explanationPage({ anomaly, summary, lines, timeline }: Explanation): string {
 	const title = escapeMarkup(anomaly);
-	const figure =
+	const diagram =
 		timeline === undefined || timeline.bars.length === 0
 			? ''
 			: `<figure>
@@ -78,7 +78,7 @@ ${timelinePicture(timeline)}
 <main>
 <h1>${title}</h1>
 <p>${escapeMarkup(summary)}</p>
-${figure}<pre>${escapeMarkup(lines.join('\n'))}</pre>
+${diagram}<pre>${escapeMarkup(lines.join('\n'))}</pre>
 </main>
 </body>
 </html>

@@ -28,7 +28,7 @@ export interface JepsenOperation {
 	/** `:value` of the call. */
 	readonly called: JsonValue;
 	/** `:value` of the completion; `undefined` if there is none. */
-	readonly answered: JsonValue | undefined;
+	readonly returned: JsonValue | undefined;
 	/** Also `info` if there is no completion. */
 	readonly type: 'ok' | 'fail' | 'info';
 	/** The index of the call among the events. */
@@ -58,7 +58,7 @@ export function pairEvents(events: readonly JepsenEvent[]): JepsenOperation[] {
 			open.set(process, operations.length);
 			const own = process ?? `call ${operations.length}`;
 			const call = { line, process: own, f, key, called: value, calledAt: at };
-			operations.push({ ...call, answered: undefined, type: 'info', returnedAt: Infinity });
+			operations.push({ ...call, returned: undefined, type: 'info', returnedAt: Infinity });
 			continue;
 		}
 		const call = place === undefined ? undefined : operations[place];
@@ -71,7 +71,7 @@ export function pairEvents(events: readonly JepsenEvent[]): JepsenOperation[] {
 		if (call.f !== f) throw new HistoryError(`${who} called ${call.f} and is answered ${f}`, line);
 		open.delete(process);
 		const returnedAt = type === 'info' ? Infinity : at;
-		operations[place] = { ...call, answered: value, type, returnedAt };
+		operations[place] = { ...call, returned: value, type, returnedAt };
 	}
 	return operations;
 }

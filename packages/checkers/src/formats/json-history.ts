@@ -190,12 +190,12 @@ function readEvents(items: readonly JsonItem[], shapes: JsonShapes): Operations 
 			throw itemError(`process ${process} has no call that this could answer`, item);
 		}
 		open.delete(process);
-		operations[place] = answered(called, item, at, shapes);
+		operations[place] = onResponse(called, item, at, shapes);
 	}
 	return { operations, sources };
 }
 
-function answered(call: Operation, item: JsonItem, at: number, shapes: JsonShapes): Operation {
+function onResponse(call: Operation, item: JsonItem, at: number, shapes: JsonShapes): Operation {
 	const { value } = item;
 	if ('failed' in value) {
 		need(FAILED(value), 'the line', item);

@@ -28,12 +28,12 @@ function checkTimes({ calledAt, returnedAt, outcome }: Operation, index: number)
 }
 
 function checkOneAtATime(history: readonly Operation[], indexes: readonly number[]): void {
-	const answered = indexes
+	const responded = indexes
 		.map((index) => ({ index, operation: history[index] as Operation }))
 		.filter(({ operation }) => operation.outcome !== 'unknown')
 		.sort((a, b) => compareSpans(a.operation, b.operation));
-	for (const [at, { index, operation }] of answered.entries()) {
-		const before = answered[at - 1];
+	for (const [at, { index, operation }] of responded.entries()) {
+		const before = responded[at - 1];
 		if (before !== undefined && before.operation.returnedAt > operation.calledAt) {
 			const { process } = operation;
 			const problem = `process ${process} called operation ${index} while its operation ${before.index} was under way`;

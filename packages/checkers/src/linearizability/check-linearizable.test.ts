@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import type { Operation } from '../history/operation.ts';
 import { casRegister } from '../models/cas-register.ts';
 import { keyValue } from '../models/key-value.ts';
-import { refused } from '../models/model.ts';
+import { rejected } from '../models/model.ts';
 import { type RegisterInput, type RegisterOutput, register } from '../models/register.ts';
 import { checkLinearizable } from './check-linearizable.ts';
 import { Search } from './search.ts';
@@ -95,15 +95,15 @@ describe('against brute force', () => {
 				let state = model.init;
 				for (const { input: next, outcome, output } of history) {
 					for (const input of inputs as never[]) {
-						for (const answer of outputsOf(input) as never[]) {
-							const after = model.step(state, input, answer);
-							if (after === refused || !model.changesNothing?.(input, answer)) continue;
+						for (const result of outputsOf(input) as never[]) {
+							const after = model.step(state, input, result);
+							if (after === rejected || !model.changesNothing?.(input, result)) continue;
 							assert.ok(model.equals(after, state));
 							checked++;
 						}
 					}
-					const after = outcome === 'ok' ? model.step(state, next, output as never) : refused;
-					if (after !== refused) state = after;
+					const after = outcome === 'ok' ? model.step(state, next, output as never) : rejected;
+					if (after !== rejected) state = after;
 				}
 			}
 			assert.ok(checked > 100, String(checked));
@@ -120,15 +120,15 @@ describe('against brute force', () => {
 					assert.equal(isShortest, true);
 					assert.equal(subject.isLinearizable(prefix), false);
 					const { output, ...call } = culprit;
-					const unanswered = prefix.map((operation): Operation<never, never> => {
+					const unresolved = prefix.map((operation): Operation<never, never> => {
 						if (operation !== culprit) return operation;
 						return { ...call, returnedAt: Infinity, outcome: 'unknown' };
 					});
-					assert.equal(subject.isLinearizable(unanswered), true);
+					assert.equal(subject.isLinearizable(unresolved), true);
 					assert.ok(stuck.length > 0);
 					// Without earlier responses, there is no order to show.
-					const answers = unanswered.some(({ outcome }) => outcome === 'ok');
-					assert.equal(before !== undefined, answers);
+					const results = unresolved.some(({ outcome }) => outcome === 'ok');
+					assert.equal(before !== undefined, results);
 				}),
 				{ seed: 3, numRuns: 1_000 },
 			);
@@ -175,7 +175,7 @@ function assertIsOrder(
 		assert.ok(returnedAt >= latestCall, `operation ${index} comes after one called later`);
 		latestCall = Math.max(latestCall, calledAt);
 		const after = model.step(state, input, outcome === 'unknown' ? (undefined as never) : output);
-		assert.notEqual(after, refused);
+		assert.notEqual(after, rejected);
 		state = after;
 	}
 }

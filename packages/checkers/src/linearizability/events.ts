@@ -64,10 +64,10 @@ export function cutAfter(
 		(isCall ? called : returned).add(operation);
 	}
 	return operations
-		.map((operation, index) => (returned.has(index) ? operation : withoutAnswer(operation)))
+		.map((operation, index) => (returned.has(index) ? operation : withoutResult(operation)))
 		.filter((_, index) => called.has(index));
 }
 
-function withoutAnswer({ process, input, calledAt }: Operation): Operation {
+function withoutResult({ process, input, calledAt }: Operation): Operation {
 	return { process, input, calledAt, returnedAt: Infinity, outcome: 'unknown' };
 }

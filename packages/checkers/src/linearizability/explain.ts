@@ -1,7 +1,7 @@
 import { type Timeline, timelineOf } from '../explanation/timeline.ts';
 import type { Operation } from '../history/operation.ts';
 import { limits } from '../limits.ts';
-import { type AnyModel, refused } from '../models/model.ts';
+import { type AnyModel, rejected } from '../models/model.ts';
 import type { Explanation } from '../verdict.ts';
 import type { DeadEnd, Search } from './search.ts';
 import { type Allowance, findShortestPrefix, type RefutedPrefix } from './shortest-prefix.ts';
@@ -17,7 +17,7 @@ export interface StuckOrder<Input = unknown, Output = unknown> {
 	readonly steps: readonly Step<Input, Output>[];
 	readonly state: string;
 	/** The operations that had to come next. None of them could return its response in that state. */
-	readonly refused: readonly Operation<Input, Output>[];
+	readonly rejected: readonly Operation<Input, Output>[];
 }
 
 /** The result for one object. */
@@ -101,7 +101,7 @@ function statesOf(
 	for (const [at, index] of order.entries()) {
 		const { input, output } = operations[index] as Operation;
 		const after = model.step(states[at], input, output);
-		if (after !== refused) states.push(after);
+		if (after !== rejected) states.push(after);
 	}
 	return states;
 }
@@ -115,12 +115,12 @@ function stuckOrder(model: AnyModel, search: Search, { order, state }: DeadEnd):
 			!done.has(index) &&
 			outcome === 'ok' &&
 			calledAt <= limit &&
-			model.step(state, input, output) === refused,
+			model.step(state, input, output) === rejected,
 	);
 	return {
 		steps: stepsOf(model, search.operations, order),
 		state: model.describeState(state),
-		refused: next,
+		rejected: next,
 	};
 }
 
@@ -144,7 +144,7 @@ function linesOf(
 			? 'With its answer every order gets stuck. What gets furthest:'
 			: 'Every order gets stuck (the budget ended before the first wrong answer was found). What gets furthest:',
 	);
-	for (const [index, { steps, state, refused: next }] of stuck.entries()) {
+	for (const [index, { steps, state, rejected: next }] of stuck.entries()) {
 		const shared = sharedBeginning(before ?? [], steps);
 		const same = shared === 0 ? '' : `the same first ${shared}, then `;
 		const rest = steps.length === shared ? 'nothing more' : `${steps.length - shared} more`;
@@ -192,7 +192,7 @@ function tooLate(
 	if (order.some((index) => operations[index] === culprit)) return [];
 	const states = statesOf(model, operations, order);
 	const { input, output, calledAt } = culprit;
-	const fits = states.findLastIndex((state) => model.step(state, input, output) !== refused);
+	const fits = states.findLastIndex((state) => model.step(state, input, output) !== rejected);
 	if (fits === -1) return ['In 1) it fits none of the states on the way.'];
 	const passed = order
 		.slice(fits)

@@ -1,5 +1,5 @@
 import type { Operation } from '../history/operation.ts';
-import { type AnyModel, refused } from '../models/model.ts';
+import { type AnyModel, rejected } from '../models/model.ts';
 import { Configurations } from './configurations.ts';
 import { type Event, eventsOf } from './events.ts';
 import { type Plan, planOf } from './plan.ts';
@@ -218,7 +218,7 @@ export class Search {
 		const isUnknown = outcome === 'unknown';
 		const before = this.#states.at(this.#state);
 		const after = this.#model.step(before, input, isUnknown ? undefined : output);
-		if (after === refused) return false;
+		if (after === rejected) return false;
 		const state = this.#states.numberOf(after);
 		// Skip an effect that changes nothing and that no client observes.
 		if (isUnknown && state === this.#state) return false;

@@ -1,5 +1,5 @@
 import type { Operation } from '../history/operation.ts';
-import { type Model, refused } from '../models/model.ts';
+import { type Model, rejected } from '../models/model.ts';
 
 /**
  * Checks linearizability by definition: does the model allow any permutation of all completed
@@ -40,7 +40,7 @@ function hasOrder<State, Input, Output>(
 		if (rest.some((other) => isBefore(other, operation, operations))) return false;
 		const { input, output, outcome } = operation;
 		const after = model.step(initial, input, outcome === 'unknown' ? undefined : output);
-		return after !== refused && hasOrder(model, rest, isBefore, after);
+		return after !== rejected && hasOrder(model, rest, isBefore, after);
 	});
 }
 
@@ -59,7 +59,7 @@ export function byKey<State, Input extends { readonly key: string }, Output>(
 		init: {},
 		step: (states, input, output) => {
 			const after = model.step(states[input.key] ?? model.init, input, output);
-			return after === refused ? refused : { ...states, [input.key]: after };
+			return after === rejected ? rejected : { ...states, [input.key]: after };
 		},
 	};
 }

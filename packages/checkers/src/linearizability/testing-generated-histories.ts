@@ -5,7 +5,7 @@ import { type EtcdInput, type EtcdOutput, etcd } from '../models/etcd.ts';
 import { type FencedLockInput, fencedLock } from '../models/fenced-lock.ts';
 import { fifoQueue } from '../models/fifo-queue.ts';
 import { type KeyValueInput, type KeyValueOutput, keyValue } from '../models/key-value.ts';
-import { type Model, refused } from '../models/model.ts';
+import { type Model, rejected } from '../models/model.ts';
 import { mutex } from '../models/mutex.ts';
 import { register } from '../models/register.ts';
 import { byKey, isLinearizable, isSequential } from './testing-brute-force.ts';
@@ -190,7 +190,7 @@ export function correctHistories(
 			const reach = one.fate === 'late' ? 4 * one.duration : one.duration;
 			return { ...one, calledAt, returnedAt, at: calledAt + (reach * one.effect) / 100 };
 		});
-		const answers = new Map<Move, Operation<never, never>>();
+		const results = new Map<Move, Operation<never, never>>();
 		const states = new Map<string, unknown>();
 		for (const one of timed.toSorted((a, b) => a.at - b.at)) {
 			const { process, calledAt, returnedAt, fate } = one;
@@ -199,27 +199,27 @@ export function correctHistories(
 			const object = model.partitionOf?.(input) ?? '';
 			const state = states.has(object) ? states.get(object) : model.init;
 			const advance = (after: unknown) => {
-				if (after !== refused) states.set(object, after);
+				if (after !== rejected) states.set(object, after);
 			};
-			if (fate === 'failed') answers.set(one, { ...call, returnedAt, outcome: 'failed' });
+			if (fate === 'failed') results.set(one, { ...call, returnedAt, outcome: 'failed' });
 			else if (fate === 'lost') {
-				answers.set(one, { ...call, returnedAt: Infinity, outcome: 'unknown' });
+				results.set(one, { ...call, returnedAt: Infinity, outcome: 'unknown' });
 			} else if (fate === 'late') {
-				answers.set(one, { ...call, returnedAt: Infinity, outcome: 'unknown' });
+				results.set(one, { ...call, returnedAt: Infinity, outcome: 'unknown' });
 				advance(model.step(state, input, undefined));
 			} else {
 				const possible = outputsOf(input).filter(
-					(output) => model.step(state, input, output as never) !== refused,
+					(output) => model.step(state, input, output as never) !== rejected,
 				);
 				// Skip calls that are impossible now: an acquire that would wait, or a revision beyond the
 				// domain.
 				if (possible.length === 0) continue;
 				const output = possible[one.output % possible.length] as never;
 				advance(model.step(state, input, output));
-				answers.set(one, { ...call, returnedAt, output, outcome: 'ok' });
+				results.set(one, { ...call, returnedAt, output, outcome: 'ok' });
 			}
 		}
-		return timed.flatMap((one) => answers.get(one) ?? []);
+		return timed.flatMap((one) => results.get(one) ?? []);
 	});
 }
 
@@ -234,14 +234,14 @@ export function doubtfulHistories(
 	return fc
 		.tuple(correctHistories(subject, size), fc.array(lie, { minLength: 1, maxLength: 3 }))
 		.map(([history, lies]) => {
-			const told = [...history];
+			const reported = [...history];
 			for (const { at, output } of lies) {
-				const index = at % Math.max(1, told.length);
-				const operation = told[index];
+				const index = at % Math.max(1, reported.length);
+				const operation = reported[index];
 				if (operation?.outcome !== 'ok') continue;
 				const outputs = subject.outputsOf(operation.input);
-				told[index] = { ...operation, output: outputs[output % outputs.length] as never };
+				reported[index] = { ...operation, output: outputs[output % outputs.length] as never };
 			}
-			return told;
+			return reported;
 		});
 }

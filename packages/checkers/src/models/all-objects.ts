@@ -1,5 +1,5 @@
 import { hashText, mix } from './hashing.ts';
-import { type Model, refused } from './model.ts';
+import { type Model, rejected } from './model.ts';
 
 /**
  * Combines all independent objects of a model into one. With real-time order, each object can be
@@ -19,7 +19,7 @@ export function allObjects<State, Input, Output>(
 			const name = partitionOf(input);
 			const before = of(states, name);
 			const after = model.step(before, input, output);
-			if (after === refused) return refused;
+			if (after === rejected) return rejected;
 			return model.equals(before, after) ? states : new Map(states).set(name, after);
 		},
 		// An object in its initial state equals one without operations.

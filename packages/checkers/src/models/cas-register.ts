@@ -1,6 +1,6 @@
 import type { Operation } from '../history/operation.ts';
 import { hashValue } from './hashing.ts';
-import { type Model, refused, type Value } from './model.ts';
+import { type Model, rejected, type Value } from './model.ts';
 import { showCall, showValue } from './showing.ts';
 
 /** An operation on a register with compare-and-set. */
@@ -35,11 +35,11 @@ function step(
 	state: Value,
 	input: CasRegisterInput,
 	output: CasRegisterOutput | undefined,
-): Value | typeof refused {
+): Value | typeof rejected {
 	if (input.kind === 'write') return input.value;
-	if (input.kind === 'read') return output === undefined || output === state ? state : refused;
+	if (input.kind === 'read') return output === undefined || output === state ? state : rejected;
 	const isHit = state === input.expected;
-	if (output !== undefined && output !== isHit) return refused;
+	if (output !== undefined && output !== isHit) return rejected;
 	return isHit ? input.value : state;
 }
 

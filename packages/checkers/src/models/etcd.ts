@@ -1,6 +1,6 @@
 import type { Operation } from '../history/operation.ts';
 import { hashText, hashValue, mix } from './hashing.ts';
-import { type Model, refused, type Value } from './model.ts';
+import { type Model, rejected, type Value } from './model.ts';
 import { showCall, showValue } from './showing.ts';
 
 /** A single step, alone or in a transaction. */
@@ -101,7 +101,7 @@ function step(
 	state: EtcdState,
 	input: EtcdInput,
 	output: EtcdOutput | undefined,
-): EtcdState | typeof refused {
+): EtcdState | typeof rejected {
 	const holds =
 		input.kind !== 'txn' ||
 		input.compare.every(
@@ -109,12 +109,12 @@ function step(
 		);
 	const branch =
 		input.kind === 'txn' ? (holds ? input.success : (input.failure ?? [])) : ([input] as const);
-	const { after, answers } = run(state, branch);
+	const { after, responses } = run(state, branch);
 	if (output === undefined) return after;
-	if (!agrees(output.revision, after.revision)) return refused;
-	if (input.kind !== 'txn') return answersAgree([output], answers) ? after : refused;
-	if (!agrees(output.succeeded, holds)) return refused;
-	if (output.responses && !answersAgree(output.responses, answers)) return refused;
+	if (!agrees(output.revision, after.revision)) return rejected;
+	if (input.kind !== 'txn') return responsesAgree([output], responses) ? after : rejected;
+	if (!agrees(output.succeeded, holds)) return rejected;
+	if (output.responses && !responsesAgree(output.responses, responses)) return rejected;
 	return after;
 }
 
@@ -124,10 +124,10 @@ const isWrite = ({ kind }: EtcdStep): boolean => kind !== 'get';
 function run(
 	state: EtcdState,
 	steps: readonly EtcdStep[],
-): { after: EtcdState; answers: EtcdResponse[] } {
+): { after: EtcdState; responses: EtcdResponse[] } {
 	const next = state.revision + 1;
 	let after = state;
-	const answers = steps.map((one): EtcdResponse => {
+	const results = steps.map((one): EtcdResponse => {
 		const stored = after.keys.get(one.key);
 		if (one.kind === 'get') return { found: stored ?? null };
 		if (one.kind === 'delete') {
@@ -139,7 +139,7 @@ function run(
 		after = changed(after, one.key, written, next);
 		return {};
 	});
-	return { after, answers };
+	return { after, responses: results };
 }
 
 function changed(
@@ -167,12 +167,12 @@ function digestOf(key: string, stored: StoredKey | undefined): number {
 
 const agrees = <T>(said: T | undefined, real: T): boolean => said === undefined || said === real;
 
-function answersAgree(said: readonly EtcdResponse[], real: readonly EtcdResponse[]): boolean {
+function responsesAgree(said: readonly EtcdResponse[], real: readonly EtcdResponse[]): boolean {
 	return (
 		said.length === real.length &&
 		said.every(({ found, deleted }, index) => {
-			const answer = real[index] as EtcdResponse;
-			return agrees(deleted, answer.deleted) && foundAgrees(found, answer.found);
+			const result = real[index] as EtcdResponse;
+			return agrees(deleted, result.deleted) && foundAgrees(found, result.found);
 		})
 	);
 }
@@ -191,23 +191,23 @@ function describe(operation: Operation<EtcdInput, EtcdOutput>): string {
 	const { input, output = {} } = operation;
 	const at = output.revision === undefined ? '' : `revision ${output.revision}`;
 	if (input.kind !== 'txn') {
-		const answer = [showAnswer(output), at].filter((part) => part !== '').join(' at ');
-		return showCall(showStep(input), operation, answer === '' ? undefined : answer);
+		const result = [showResult(output), at].filter((part) => part !== '').join(' at ');
+		return showCall(showStep(input), operation, result === '' ? undefined : result);
 	}
 	const { compare, success, failure = [] } = input;
 	const condition = compare.map(({ key, modRevision }) => `${key}@${modRevision}`).join(' and ');
 	const otherwise = failure.length === 0 ? '' : ` else ${failure.map(showStep).join(', ')}`;
 	const call = `if ${condition || 'true'} then ${success.map(showStep).join(', ')}${otherwise}`;
 	const branch = output.succeeded === undefined ? '' : output.succeeded ? 'then' : 'else';
-	const answers = (output.responses ?? []).map(showAnswer).filter((part) => part !== '');
-	return showCall(call, operation, [branch, ...answers, at].filter((part) => part).join(' '));
+	const results = (output.responses ?? []).map(showResult).filter((part) => part !== '');
+	return showCall(call, operation, [branch, ...results, at].filter((part) => part).join(' '));
 }
 
 function showStep(one: EtcdStep): string {
 	return one.kind === 'put' ? `put ${one.key} ${showValue(one.value)}` : `${one.kind} ${one.key}`;
 }
 
-function showAnswer({ found, deleted }: EtcdResponse): string {
+function showResult({ found, deleted }: EtcdResponse): string {
 	if (deleted !== undefined) return `${deleted} deleted`;
 	if (found === undefined) return '';
 	if (found === null) return 'nil';

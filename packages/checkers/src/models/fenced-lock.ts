@@ -1,6 +1,6 @@
 import type { Operation } from '../history/operation.ts';
 import { mix } from './hashing.ts';
-import { type Model, refused } from './model.ts';
+import { type Model, rejected } from './model.ts';
 import { showCall } from './showing.ts';
 
 /** An operation on a lock that gives each holder a higher fencing token. */
@@ -49,7 +49,7 @@ export function fencedLock({
 			if (input.kind === 'acquire') return acquire(state, output, expires);
 			if (input.kind === 'release') return release(state, input.token, output, expires);
 			const isThrough = input.token >= state.seen;
-			if (output !== undefined && output !== isThrough) return refused;
+			if (output !== undefined && output !== isThrough) return rejected;
 			return isThrough ? { ...state, seen: input.token } : state;
 		},
 		changesNothing: ({ kind }, output) =>
@@ -68,12 +68,12 @@ function acquire(
 	state: FencedLockState,
 	output: FencedLockOutput | undefined,
 	expires: boolean,
-): FencedLockState | typeof refused {
+): FencedLockState | typeof rejected {
 	const { holder, granted } = state;
-	if (output === null) return holder === null ? refused : state;
-	if (holder !== null && !expires) return refused;
+	if (output === null) return holder === null ? rejected : state;
+	if (holder !== null && !expires) return rejected;
 	if (output === undefined) return { ...state, holder: UNSEEN, granted: granted + 1 };
-	if (typeof output !== 'number' || output <= granted) return refused;
+	if (typeof output !== 'number' || output <= granted) return rejected;
 	return { ...state, holder: output, granted: output };
 }
 
@@ -82,13 +82,13 @@ function release(
 	token: number,
 	output: FencedLockOutput | undefined,
 	expires: boolean,
-): FencedLockState | typeof refused {
+): FencedLockState | typeof rejected {
 	const { holder, granted } = state;
 	const isHeld = holder === token || (holder === UNSEEN && token >= granted);
 	const free = { ...state, holder: null, granted: Math.max(granted, token) };
-	if (output === true || output === undefined) return isHeld ? free : refused;
+	if (output === true || output === undefined) return isHeld ? free : rejected;
 	// A token may lose an expiring lock without a release.
-	if (isHeld) return expires ? free : refused;
+	if (isHeld) return expires ? free : rejected;
 	return state;
 }
 
@@ -97,6 +97,6 @@ function describe(operation: Operation<FencedLockInput, FencedLockOutput>): stri
 	if (input.kind === 'acquire') {
 		return showCall('acquire', operation, output === null ? 'held' : `token ${output}`);
 	}
-	const answer = output === false ? 'refused' : 'done';
-	return showCall(`${input.kind} under token ${input.token}`, operation, answer);
+	const result = output === false ? 'refused' : 'done';
+	return showCall(`${input.kind} under token ${input.token}`, operation, result);
 }

@@ -1,6 +1,6 @@
 import type { Operation } from '../history/operation.ts';
 import { hashValue, mix } from './hashing.ts';
-import { type Model, refused, type Value } from './model.ts';
+import { type Model, rejected, type Value } from './model.ts';
 import { showCall, showValue } from './showing.ts';
 
 /** An operation on a queue. */
@@ -29,16 +29,16 @@ function step(
 	state: readonly Value[],
 	input: QueueInput,
 	output: QueueOutput | undefined,
-): readonly Value[] | typeof refused {
+): readonly Value[] | typeof rejected {
 	if (input.kind === 'enqueue') return [...state, input.value];
 	const head = state[0] ?? null;
-	if (output !== undefined && output !== head) return refused;
+	if (output !== undefined && output !== head) return rejected;
 	return state.length === 0 ? state : state.slice(1);
 }
 
 function describe(operation: Operation<QueueInput, QueueOutput>): string {
 	const { input, output } = operation;
 	if (input.kind === 'enqueue') return showCall(`enqueue ${showValue(input.value)}`, operation);
-	const answer = output === null ? 'empty' : showValue(output);
-	return showCall('dequeue', operation, answer);
+	const result = output === null ? 'empty' : showValue(output);
+	return showCall('dequeue', operation, result);
 }

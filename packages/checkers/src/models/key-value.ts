@@ -1,6 +1,6 @@
 import type { Operation } from '../history/operation.ts';
 import { hashValue } from './hashing.ts';
-import { type Model, refused, type Value } from './model.ts';
+import { type Model, rejected, type Value } from './model.ts';
 import { showCall, showValue } from './showing.ts';
 
 /** An operation on a key-value store. */
@@ -46,21 +46,21 @@ function step(
 	state: Value,
 	input: KeyValueInput,
 	output: KeyValueOutput | undefined,
-): Value | typeof refused {
+): Value | typeof rejected {
 	switch (input.kind) {
 		case 'get':
-			return output === undefined || output === state ? state : refused;
+			return output === undefined || output === state ? state : rejected;
 		case 'put':
 			return input.value;
 		case 'append':
 			return `${state ?? ''}${input.value}`;
 		case 'delete': {
 			const isPresent = state !== null;
-			return typeof output === 'boolean' && output !== isPresent ? refused : null;
+			return typeof output === 'boolean' && output !== isPresent ? rejected : null;
 		}
 		case 'cas': {
 			const isHit = state === input.expected;
-			if (output !== undefined && output !== isHit) return refused;
+			if (output !== undefined && output !== isHit) return rejected;
 			return isHit ? input.value : state;
 		}
 	}
@@ -75,8 +75,8 @@ function describe(operation: Operation<KeyValueInput, KeyValueOutput>): string {
 		case 'append':
 			return showCall(`${input.kind} ${input.key} ${showValue(input.value)}`, operation);
 		case 'delete': {
-			const answer = typeof output === 'boolean' ? (output ? 'done' : 'absent') : undefined;
-			return showCall(`delete ${input.key}`, operation, answer);
+			const result = typeof output === 'boolean' ? (output ? 'done' : 'absent') : undefined;
+			return showCall(`delete ${input.key}`, operation, result);
 		}
 		case 'cas': {
 			const change = `${showValue(input.expected)} to ${showValue(input.value)}`;

@@ -1,7 +1,7 @@
 import type { Operation } from '../history/operation.ts';
 
 /** Returned by `step` if no correct object could have returned this output in this state. */
-export const refused: unique symbol = Symbol('refused');
+export const rejected: unique symbol = Symbol('rejected');
 
 /**
  * A sequential specification: the behaviour of a correct object with one client at a time. Inputs
@@ -15,7 +15,7 @@ export interface Model<State, Input, Output> {
 	 * unknown, `output` is `undefined`: returns the state after the effect, or `refused` if it was
 	 * impossible.
 	 */
-	step(state: State, input: Input, output: Output | undefined): State | typeof refused;
+	step(state: State, input: Input, output: Output | undefined): State | typeof rejected;
 	equals(a: State, b: State): boolean;
 	/** A 32-bit hash; equal states have equal hashes. */
 	hash(state: State): number;

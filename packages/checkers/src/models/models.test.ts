@@ -6,7 +6,7 @@ import { etcd } from './etcd.ts';
 import { fencedLock } from './fenced-lock.ts';
 import { fifoQueue } from './fifo-queue.ts';
 import { keyValue } from './key-value.ts';
-import { type Model, refused } from './model.ts';
+import { type Model, rejected } from './model.ts';
 import { mutex } from './mutex.ts';
 import { register } from './register.ts';
 
@@ -21,7 +21,7 @@ function transcript<State, Input, Output>(
 		const call = { process: 0, input, calledAt: 0, returnedAt: 1, outcome };
 		const shown = model.describe(output === undefined ? call : { ...call, output });
 		const after = model.step(state, input, output);
-		if (after === refused) return `${shown}: refused`;
+		if (after === rejected) return `${shown}: refused`;
 		state = after;
 		return `${shown}: ${model.describeState(state)}`;
 	});
@@ -177,7 +177,7 @@ test('equal states have equal hashes, however they came about', () => {
 	const run = (steps: readonly ('x' | 'y')[]) =>
 		steps.reduce((state, key) => {
 			const after = model.step(state, { kind: 'put', key, value: 1 }, {});
-			assert.notEqual(after, refused);
+			assert.notEqual(after, rejected);
 			return after as typeof state;
 		}, model.init);
 	const [one, other, different] = [

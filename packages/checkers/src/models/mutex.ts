@@ -1,6 +1,6 @@
 import type { Operation } from '../history/operation.ts';
 import { hashValue } from './hashing.ts';
-import { type Model, refused } from './model.ts';
+import { type Model, rejected } from './model.ts';
 import { showCall } from './showing.ts';
 
 /**
@@ -25,7 +25,7 @@ export function mutex(): Model<Holder, MutexInput, MutexOutput> {
 		init: null,
 		step: (holder, { kind, client }, output) => {
 			const isDone = kind === 'acquire' ? holder === null : holder === client;
-			if (output !== undefined && output !== isDone) return refused;
+			if (output !== undefined && output !== isDone) return rejected;
 			if (!isDone) return holder;
 			return kind === 'acquire' ? client : null;
 		},
@@ -39,6 +39,6 @@ export function mutex(): Model<Holder, MutexInput, MutexOutput> {
 
 function describe(operation: Operation<MutexInput, MutexOutput>): string {
 	const { input, output } = operation;
-	const answer = output === false ? 'refused' : undefined;
-	return showCall(`${input.kind} by ${input.client}`, operation, answer);
+	const result = output === false ? 'refused' : undefined;
+	return showCall(`${input.kind} by ${input.client}`, operation, result);
 }

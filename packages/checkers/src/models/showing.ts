@@ -17,9 +17,9 @@ export function showValue(value: Value | undefined): string {
 export function showCall(
 	call: string,
 	{ outcome }: Pick<Operation, 'outcome'>,
-	answer?: string,
+	result?: string,
 ): string {
 	if (outcome === 'unknown') return `${call} → ?`;
 	if (outcome === 'failed') return `${call} (failed)`;
-	return answer === undefined ? call : `${call} → ${answer}`;
+	return result === undefined ? call : `${call} → ${result}`;
 }

@@ -4,7 +4,7 @@ import { checkWellFormed, compareSpans } from '../history/well-formed.ts';
 import { limits } from '../limits.ts';
 import { States } from '../linearizability/states.ts';
 import { allObjects } from '../models/all-objects.ts';
-import { type AnyModel, type Model, refused } from '../models/model.ts';
+import { type AnyModel, type Model, rejected } from '../models/model.ts';
 import type { Explanation, Verdict } from '../verdict.ts';
 import { type Lane, lanesOf } from './lanes.ts';
 
@@ -96,7 +96,7 @@ function successors(model: AnyModel, lanes: readonly Lane[], place: Place): Plac
 		const operation = nextOf(lanes, lane, place.progress);
 		if (!operation) continue;
 		const state = model.step(place.state, operation.input, operation.output);
-		if (state === refused) continue;
+		if (state === rejected) continue;
 		const progress = place.progress.with(lane, (place.progress[lane] as number) + 1);
 		const next = { progress, state, previous: place, depth: place.depth + 1 };
 		// An operation that never changes the state goes first as soon as its output is right. Delaying
@@ -116,18 +116,18 @@ function explain(model: AnyModel, lanes: readonly Lane[], deepest: Place): Seque
 		const operation = lanes[lane]?.operations[progress[lane] as number];
 		if (operation) longest.unshift(operation);
 	}
-	const tell = (operation: Operation): string =>
+	const describe = (operation: Operation): string =>
 		`process ${operation.process}: ${model.describe(operation)}`;
 	const hidden = Math.max(0, longest.length - limits.operationsListed);
 	const lines = ['the furthest that any order gets:'];
 	if (hidden > 0) lines.push(`  (${hidden} operations)`);
-	lines.push(...longest.slice(hidden).map((one) => `  ${tell(one)}`));
+	lines.push(...longest.slice(hidden).map((one) => `  ${describe(one)}`));
 	lines.push(`which makes ${model.describeState(deepest.state)}, where these cannot come next:`);
 	const blocked = [...lanes.keys()].flatMap((lane) => nextOf(lanes, lane, deepest.progress) ?? []);
-	lines.push(...blocked.map((one) => `  ${tell(one)}`));
+	lines.push(...blocked.map((one) => `  ${describe(one)}`));
 	const drawn = [...longest, ...blocked].sort(compareSpans);
-	const answered = blocked.filter(({ outcome }) => outcome === 'ok');
-	const timeline = timelineOf(drawn, model.describe, new Set(answered), {
+	const responded = blocked.filter(({ outcome }) => outcome === 'ok');
+	const timeline = timelineOf(drawn, model.describe, new Set(responded), {
 		order: longest,
 	});
 	const summary = 'no order of all operations that keeps that of each process explains the answers';

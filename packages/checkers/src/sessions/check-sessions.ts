@@ -45,8 +45,8 @@ export function checkSessions(
 			const least = before && before.version + (later === 'write' ? 1 : 0);
 			if (operation.kind === later && least !== undefined && operation.version < least) {
 				return violation(guarantee, `session ${number} breaks it: ${text}`, [
-					`first ${tell(before as VersionedOperation)}`,
-					`then ${tell(operation)}`,
+					`first ${describe(before as VersionedOperation)}`,
+					`then ${describe(operation)}`,
 				]);
 			}
 			if (operation.kind !== earlier) continue;
@@ -81,6 +81,6 @@ const rules = {
 	},
 } as const;
 
-function tell({ kind, key, version }: VersionedOperation): string {
+function describe({ kind, key, version }: VersionedOperation): string {
 	return `${kind} of ${key} in version ${version}`;
 }

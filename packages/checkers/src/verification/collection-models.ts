@@ -91,10 +91,10 @@ export const deliveryHistories: Verifiable = verifiableFrom({
 			complete: optional(isBoolean),
 		},
 	},
-	check: judgeDelivery,
+	check: verifyDelivery,
 });
 
-function judgeDelivery(
+function verifyDelivery(
 	history: readonly Operation<DeliveryInput, DeliveryOutput>[],
 	{ mayRepeat, mayReorder, complete = true }: Readonly<Record<string, unknown>>,
 ): Verdict {
@@ -164,7 +164,7 @@ export const convergenceHistories: Verifiable = verifiableFrom({
 			state: fields({ state: isText, updates: listOf(isName) }),
 		}),
 	},
-	check: judgeConvergence,
+	check: verifyConvergence,
 });
 
 type ConvergenceOperation = Operation<
@@ -173,7 +173,7 @@ type ConvergenceOperation = Operation<
 >;
 
 /** Checks the last state of each replica, if no operation was in progress then. */
-function judgeConvergence(history: readonly ConvergenceOperation[]): Verdict {
+function verifyConvergence(history: readonly ConvergenceOperation[]): Verdict {
 	checkWellFormed(history);
 	const last = new Map<string, ConvergenceOperation>();
 	for (const operation of history.toSorted((a, b) => a.calledAt - b.calledAt)) {
@@ -183,13 +183,13 @@ function judgeConvergence(history: readonly ConvergenceOperation[]): Verdict {
 	if (last.size === 0) {
 		return { verdict: 'unknown', reason: 'the history has no answered read of a replica' };
 	}
-	const firstLook = Math.min(...[...last.values()].map(({ calledAt }) => calledAt));
+	const firstRead = Math.min(...[...last.values()].map(({ calledAt }) => calledAt));
 	const updates = history.filter(
 		({ input, outcome }) => input.kind === 'update' && outcome === 'ok',
 	);
-	const late = updates.find(({ returnedAt }) => returnedAt > firstLook);
+	const late = updates.find(({ returnedAt }) => returnedAt > firstRead);
 	if (late) {
-		const reason = `process ${late.process} had an update under way (until ${late.returnedAt}) when the last states were looked at (at ${firstLook})`;
+		const reason = `process ${late.process} had an update under way (until ${late.returnedAt}) when the last states were looked at (at ${firstRead})`;
 		return { verdict: 'unknown', reason };
 	}
 	const replicas = [...last].map(([replica, { output }]): ReplicaState => {

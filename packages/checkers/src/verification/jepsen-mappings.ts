@@ -36,7 +36,7 @@ export const casRegisterOfEdn: Mapping<CasRegisterInput, CasRegisterOutput> = (r
 	readsNil(raw) ? undefined : casRegisterOperation(raw);
 
 export const registerOfLog: Mapping<RegisterInput, RegisterOutput> = (raw) => {
-	if (raw.f === 'read') return withType(raw, { kind: 'read' }, scalarOf(raw.answered ?? null));
+	if (raw.f === 'read') return withType(raw, { kind: 'read' }, scalarOf(raw.returned ?? null));
 	if (raw.f === 'write') return withType(raw, writeInput(raw), null);
 	throw unknownName(raw, 'read, write');
 };
@@ -49,7 +49,7 @@ export const keyValueOfEdn: Mapping<KeyValueInput, KeyValueOutput> = (raw) => {
 	const key = keyOf(raw.key ?? null, raw);
 	switch (raw.f) {
 		case 'get':
-			return withType(raw, { kind: 'get', key }, scalarOf(raw.answered ?? null));
+			return withType(raw, { kind: 'get', key }, scalarOf(raw.returned ?? null));
 		case 'put':
 			return withType(raw, { kind: 'put', key, value: scalarOf(raw.called) }, null);
 		case 'append': {
@@ -78,7 +78,7 @@ export const queueOfEdn: Mapping<QueueInput, QueueOutput> = (raw) => {
 	if (raw.f !== 'dequeue') throw unknownName(raw, 'enqueue, dequeue');
 	const input: QueueInput = { kind: 'dequeue' };
 	if (raw.type === 'fail') return withOutcome(raw, input, 'ok', null);
-	return withType(raw, input, scalarOf(raw.answered ?? null));
+	return withType(raw, input, scalarOf(raw.returned ?? null));
 };
 
 /** `:value` of an add is the element, of a read the set: `#{1 2}`, `[1 2]`. */
@@ -89,7 +89,7 @@ export const setOfEdn: Mapping<SetInput, SetOutput> = (raw) => {
 	if (raw.f !== 'read') throw unknownName(raw, 'add, read');
 	if (raw.type !== 'ok') return withType(raw, { kind: 'read' }, null);
 	// Many stores return nil before the first add.
-	const elements = listOf(raw.answered ?? [], raw, 'a read that returned a set');
+	const elements = listOf(raw.returned ?? [], raw, 'a read that returned a set');
 	return withType(
 		raw,
 		{ kind: 'read' },
@@ -101,7 +101,7 @@ export const counterOfEdn: Mapping<CounterInput, CounterOutput> = (raw) => {
 	if (raw.f === 'add')
 		return withType(raw, { kind: 'add', delta: numberOf(raw.called, raw) }, null);
 	if (raw.f !== 'read') throw unknownName(raw, 'add, read');
-	const sum = raw.type === 'ok' ? numberOf(raw.answered ?? null, raw) : null;
+	const sum = raw.type === 'ok' ? numberOf(raw.returned ?? null, raw) : null;
 	return withType(raw, { kind: 'read' }, sum);
 };
 
@@ -118,7 +118,7 @@ export const bankOfEdn: Mapping<BankInput, Balances | null> = (raw) => {
 
 export const uniqueIdsOfEdn: Mapping<unknown, string | number> = (raw) => {
 	if (raw.f !== 'generate') throw unknownName(raw, 'generate');
-	const id = raw.type === 'ok' ? elementOf(raw.answered ?? null, raw) : '';
+	const id = raw.type === 'ok' ? elementOf(raw.returned ?? null, raw) : '';
 	return withType(raw, { kind: 'generate' }, id);
 };
 
@@ -134,7 +134,7 @@ export const readWriteOfEdn: Mapping<readonly ReadWriteStep[], readonly ReadWrit
 			return ['r', keyOf(key, raw), element === null ? null : elementOf(element, raw)];
 		});
 	const input = steps(raw.called);
-	return withType(raw, input, raw.type === 'ok' ? steps(raw.answered ?? null) : input);
+	return withType(raw, input, raw.type === 'ok' ? steps(raw.returned ?? null) : input);
 };
 
 function numberOf(value: JsonValue, raw: JepsenOperation): number {
@@ -144,9 +144,9 @@ function numberOf(value: JsonValue, raw: JepsenOperation): number {
 
 /** Returns the response as a map. */
 function recordOf(raw: JepsenOperation): Readonly<Record<string, JsonValue>> {
-	const { answered = null } = raw;
-	if (!isObject(answered)) throw misshapen(raw, 'a read that returned the balance of each account');
-	return answered as Readonly<Record<string, JsonValue>>;
+	const { returned = null } = raw;
+	if (!isObject(returned)) throw misshapen(raw, 'a read that returned the balance of each account');
+	return returned as Readonly<Record<string, JsonValue>>;
 }
 
 function listOf(value: JsonValue, raw: JepsenOperation, expected: string): readonly JsonValue[] {
@@ -165,7 +165,7 @@ export const listAppendOfEdn: Mapping<readonly ListAppendStep[], readonly ListAp
 	raw,
 ) => {
 	const input = stepsOf(raw.called, raw);
-	return withType(raw, input, raw.type === 'ok' ? stepsOf(raw.answered ?? null, raw) : input);
+	return withType(raw, input, raw.type === 'ok' ? stepsOf(raw.returned ?? null, raw) : input);
 };
 
 const casRegisterOperation: Mapping<CasRegisterInput, CasRegisterOutput> = (raw) => {
@@ -174,8 +174,8 @@ const casRegisterOperation: Mapping<CasRegisterInput, CasRegisterOutput> = (raw)
 	throw unknownName(raw, 'read, write, cas');
 };
 
-function readsNil({ f, type, answered }: JepsenOperation): boolean {
-	return f === 'read' && type === 'ok' && answered === null;
+function readsNil({ f, type, returned }: JepsenOperation): boolean {
+	return f === 'read' && type === 'ok' && returned === null;
 }
 
 function withType<Input, Output>(

@@ -175,7 +175,7 @@ const etcdFound: Shape = (found) =>
 				version: optional(isNumber),
 			})(found);
 
-const etcdAnswers: Readonly<Record<EtcdInput['kind'], Readonly<Record<string, Shape>>>> = {
+const etcdResponses: Readonly<Record<EtcdInput['kind'], Readonly<Record<string, Shape>>>> = {
 	get: { found: etcdFound },
 	put: {},
 	delete: { deleted: optional(isNumber) },
@@ -197,7 +197,7 @@ export const etcdHistories: Verifiable = verifiableFrom({
 				failure: optional(listOf(kinds(etcdSteps))),
 			},
 		}),
-		output: ({ kind }: EtcdInput) => fields({ revision: optional(isNumber), ...etcdAnswers[kind] }),
+		output: ({ kind }: EtcdInput) => fields({ revision: optional(isNumber), ...etcdResponses[kind] }),
 		options: withConsistency({ initialRevision: optional(isNumber) }),
 	},
 	check: ordered(({ initialRevision = 1 }) => etcd({ initialRevision: initialRevision as number })),

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { explanationText } from '../explanation/text.ts';
 import { verifiable, verifyHistory } from './verify-history.ts';
 
-const folder = fileURLToPath(new URL('../../histories', import.meta.url));
+const directory = fileURLToPath(new URL('../../histories', import.meta.url));
 
 interface Expected {
 	readonly verdict: 'ok' | 'violation' | 'unknown';
@@ -18,14 +18,14 @@ interface Expected {
 
 const counts = { ok: 0, violation: 0, unknown: 0 };
 
-const groups = readdirSync(folder).sort();
+const groups = readdirSync(directory).sort();
 for (const group of groups) {
 	describe(`histories: ${group}`, () => {
-		const read = (name: string) => readFileSync(`${folder}/${group}/${name}`, 'utf8');
+		const read = (name: string) => readFileSync(`${directory}/${group}/${name}`, 'utf8');
 		const expected: Record<string, Expected> = JSON.parse(read('verdicts.json'));
 
 		test('each has a verdict, and each verdict a history', () => {
-			const names = readdirSync(`${folder}/${group}`).filter((name) => name !== 'verdicts.json');
+			const names = readdirSync(`${directory}/${group}`).filter((name) => name !== 'verdicts.json');
 			const known = Object.entries(expected).map(([name, { file = `${name}.jsonl` }]) => file);
 			assert.deepEqual(names.sort(), known.sort());
 		});
@@ -54,9 +54,9 @@ for (const group of groups) {
 test('every model has histories that keep it and histories that break it', () => {
 	const verdicts = new Map<string, Set<string>>();
 	for (const group of groups) {
-		const book = JSON.parse(readFileSync(`${folder}/${group}/verdicts.json`, 'utf8'));
+		const book = JSON.parse(readFileSync(`${directory}/${group}/verdicts.json`, 'utf8'));
 		for (const [name, { verdict, file, model }] of Object.entries<Expected>(book)) {
-			const text = readFileSync(`${folder}/${group}/${file ?? `${name}.jsonl`}`, 'utf8');
+			const text = readFileSync(`${directory}/${group}/${file ?? `${name}.jsonl`}`, 'utf8');
 			const of = model ?? JSON.parse(text.split('\n', 1)[0] ?? '').model;
 			verdicts.set(of, (verdicts.get(of) ?? new Set()).add(verdict));
 		}

@@ -5,9 +5,9 @@ import { checkIsolation, type IsolationLevel } from '../transactions/isolation/c
 import type { ListAppendExplanation } from '../transactions/list-append/check-list-append.ts';
 import { verifyHistory } from './verify-history.ts';
 
-const folder = process.env.FLOTILLA_HISTORIES;
+const directory = process.env.FLOTILLA_HISTORIES;
 const skip =
-	folder === undefined || folder === ''
+	directory === undefined || directory === ''
 		? 'FLOTILLA_HISTORIES names no folder with real histories'
 		: false;
 
@@ -27,14 +27,14 @@ const LEVELS: Readonly<Record<string, IsolationLevel>> = {
 
 // Skip each test separately: a skipped group reports no tests, as if the file were broken.
 describe('real histories with known verdicts', () => {
-	const read = (path: string) => readFileSync(`${folder}/${path}`, 'utf8');
-	const judge = (
+	const read = (path: string) => readFileSync(`${directory}/${path}`, 'utf8');
+	const check = (
 		subfolder: string,
 		model: string,
 		expectedOf: (name: string) => Expected,
 		count: number,
 	) => {
-		const names = readdirSync(`${folder}/${subfolder}`);
+		const names = readdirSync(`${directory}/${subfolder}`);
 		assert.equal(names.length, count);
 		for (const name of names) {
 			const { verdict } = verifyHistory(read(`${subfolder}/${name}`), { model });
@@ -45,16 +45,16 @@ describe('real histories with known verdicts', () => {
 	test('40 logs of Jepsen about etcd', { skip }, () => {
 		const expectedOf = (name: string): Expected =>
 			LINEARIZABLE.has(name.slice(5, 8)) ? 'ok' : 'violation';
-		judge('etcd-jepsen', 'cas-register', expectedOf, 40);
+		check('etcd-jepsen', 'cas-register', expectedOf, 40);
 	});
 
 	test('four key-value histories, of one client and of ten', { skip }, () => {
-		judge('kv', 'kv', (name) => (name.includes('ok') ? 'ok' : 'violation'), 4);
+		check('kv', 'kv', (name) => (name.includes('ok') ? 'ok' : 'violation'), 4);
 	});
 
 	test('the compare-and-set registers of Knossos', { skip }, () => {
-		judge('cas-register/good', 'cas-register', () => 'ok', 20);
-		judge('cas-register/bad', 'cas-register', () => 'violation', 2);
+		check('cas-register/good', 'cas-register', () => 'ok', 20);
+		check('cas-register/bad', 'cas-register', () => 'violation', 2);
 	});
 
 	test('the example of the paper on Elle: one cycle with one anti-dependency', { skip }, () => {

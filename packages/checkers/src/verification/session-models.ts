@@ -24,22 +24,22 @@ export const sessionHistories: Verifiable = verifiableFrom({
 		output: () => either(isNumber),
 		options: { guarantees: optional(listOf(oneOf(...SESSION_GUARANTEES))) },
 	},
-	check: judgeSessions,
+	check: verifySessions,
 });
 
 /**
  * Makes a session for each process. Ignores operations without a response, which have no version.
  */
-function judgeSessions(
+function verifySessions(
 	history: readonly Operation<SessionInput, number>[],
 	{ guarantees = SESSION_GUARANTEES }: Readonly<Record<string, unknown>>,
 ): Verdict {
 	checkWellFormed(history);
-	const answered = history.filter(({ outcome }) => outcome === 'ok').sort(compareSpans);
-	if (answered.length === 0) {
+	const responded = history.filter(({ outcome }) => outcome === 'ok').sort(compareSpans);
+	if (responded.length === 0) {
 		return { verdict: 'unknown', reason: 'the history has no answered operation' };
 	}
-	const sessions = Map.groupBy(answered, ({ process }) => process);
+	const sessions = Map.groupBy(responded, ({ process }) => process);
 	for (const guarantee of guarantees as readonly SessionGuarantee[]) {
 		for (const [process, operations] of sessions) {
 			const versioned = operations.map(
@@ -47,10 +47,10 @@ function judgeSessions(
 			);
 			const result = checkSessions([versioned], guarantee);
 			if (result.verdict !== 'violation') continue;
-			const describe = ({ input, output }: (typeof answered)[number]): string =>
+			const describe = ({ input, output }: (typeof responded)[number]): string =>
 				`${input.kind} ${input.key} v${output}`;
 			const summary = result.explanation.summary.replace('session 0', `process ${process}`);
-			const isBlamed = ({ input, output }: (typeof answered)[number]): boolean =>
+			const isBlamed = ({ input, output }: (typeof responded)[number]): boolean =>
 				result.explanation.lines.some((line) =>
 					line.endsWith(`${input.kind} of ${input.key} in version ${output}`),
 				);

@@ -55,17 +55,17 @@ const stepsOfCall =
 		if (problem !== undefined) return problem;
 		const output = value as ListAppendTransaction | ReadWriteTransaction;
 		const differs = input.findIndex(([f, key, element], index) => {
-			const [answeredF, answeredKey, answer] = output[index] ?? [];
-			if (answeredF !== f || answeredKey !== key) return true;
+			const [returnedF, returnedKey, result] = output[index] ?? [];
+			if (returnedF !== f || returnedKey !== key) return true;
 			// The response repeats the value of a write, and the known result of a read.
-			return f !== 'r' && answer !== element;
+			return f !== 'r' && result !== element;
 		});
 		if (output.length !== input.length)
 			return `has ${output.length} steps, the call ${input.length}`;
 		return differs === -1 ? undefined : `[${differs}] is not the step that was called`;
 	};
 
-const isAnswerTo = (input: ListAppendTransaction): Shape => stepsOfCall(input, isListAppendStep);
+const isResultOf = (input: ListAppendTransaction): Shape => stepsOfCall(input, isListAppendStep);
 
 export const listAppendHistories: Verifiable = verifiableFrom({
 	name: 'list-append',
@@ -73,7 +73,7 @@ export const listAppendHistories: Verifiable = verifiableFrom({
 		'transactions that append to lists and read them: strict serializable, or as weak as said',
 	json: {
 		input: listOf(isListAppendStep),
-		output: isAnswerTo,
+		output: isResultOf,
 		options: { consistency: optional(oneOf(...CONSISTENCY_MODELS)) },
 	},
 	edn: { map: listAppendOfEdn },

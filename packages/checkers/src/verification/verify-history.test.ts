@@ -48,21 +48,21 @@ describe('what a text is', () => {
 			'{"process":1,"call":{"kind":"read"}}',
 			'{"process":1,"return":null}',
 		].join('\n');
-		const judge = (options: Record<string, unknown>) =>
+		const check = (options: Record<string, unknown>) =>
 			verifyHistory(stale, { model: 'register', options }).verdict;
-		assert.equal(judge({}), 'violation');
-		assert.equal(judge({ consistency: 'sequential' }), 'ok');
-		assert.equal(judge({ consistency: 'sequential', initial: 5 }), 'violation');
+		assert.equal(check({}), 'violation');
+		assert.equal(check({ consistency: 'sequential' }), 'ok');
+		assert.equal(check({ consistency: 'sequential', initial: 5 }), 'violation');
 		const said = header('register', ',"options":{"consistency":"sequential","initial":null}');
 		const withHeader = (options: Record<string, unknown>) =>
 			verifyHistory(`${said}\n${stale}`, { options }).verdict;
 		assert.equal(withHeader({}), 'ok');
 		assert.equal(withHeader({ consistency: 'linearizable' }), 'violation');
 		assert.throws(
-			() => judge({ consistency: 'eventual' }),
+			() => check({ consistency: 'eventual' }),
 			/options\.consistency is "eventual": one of linearizable/,
 		);
-		assert.throws(() => judge({ initially: 5 }), /options has a field initially/);
+		assert.throws(() => check({ initially: 5 }), /options has a field initially/);
 	});
 
 	test('a budget bounds every search, and what it leaves open is unknown', () => {
@@ -78,16 +78,16 @@ describe('what a text is', () => {
 			(_, index) =>
 				`{"process":${index},"input":[["w","x",${index}],["r","y",null]],"output":[["w","x",${index}],["r","y",null]],"calledAt":0,"returnedAt":9}`,
 		);
-		const judge = (model: string, lines: readonly string[], consistency: string, steps: number) =>
+		const check = (model: string, lines: readonly string[], consistency: string, steps: number) =>
 			verifyHistory(lines.join('\n'), { model, options: { consistency }, budget: { steps } })
 				.verdict;
 		for (const consistency of ['linearizable', 'sequential']) {
-			assert.equal(judge('register', [...writes, read], consistency, 5), 'unknown');
-			assert.equal(judge('register', [...writes, read], consistency, 100_000), 'violation');
+			assert.equal(check('register', [...writes, read], consistency, 5), 'unknown');
+			assert.equal(check('register', [...writes, read], consistency, 100_000), 'violation');
 		}
 		for (const consistency of ['prefix', 'snapshot-isolation', 'serializable']) {
-			assert.equal(judge('rw-register', transactions, consistency, 2), 'unknown');
-			assert.equal(judge('rw-register', transactions, consistency, 100_000), 'ok');
+			assert.equal(check('rw-register', transactions, consistency, 2), 'unknown');
+			assert.equal(check('rw-register', transactions, consistency, 100_000), 'ok');
 		}
 	});
 
@@ -248,8 +248,8 @@ describe('Jepsen as JSON', () => {
 	});
 
 	test('sets, counters, identifiers and registers in transactions', () => {
-		const both = (f: string, called: string, answered: string) =>
-			`{"process":0,"type":"invoke","f":"${f}","value":${called}}\n{"process":0,"type":"ok","f":"${f}","value":${answered}}\n`;
+		const both = (f: string, called: string, responded: string) =>
+			`{"process":0,"type":"invoke","f":"${f}","value":${called}}\n{"process":0,"type":"ok","f":"${f}","value":${responded}}\n`;
 		assert.equal(verdictOf(both('add', '1', '1') + both('read', 'null', '[1]'), 'set'), 'ok');
 		assert.equal(verdictOf(both('add', '1', '1') + both('read', 'null', '[]'), 'set'), 'violation');
 		assert.equal(verdictOf(both('read', 'null', 'null'), 'set'), 'ok');
@@ -261,7 +261,7 @@ describe('Jepsen as JSON', () => {
 			'violation',
 		);
 		assert.equal(verdictOf(both('generate', 'null', '7').repeat(2), 'unique-ids'), 'violation');
-		const txn = (called: string, answered: string) => both('txn', called, answered);
+		const txn = (called: string, responded: string) => both('txn', called, responded);
 		const write = txn('[["w","x",1]]', '[["w","x",1]]');
 		const nothing = txn('[["r","x",null]]', '[["r","x",null]]');
 		assert.equal(verdictOf(nothing + write, 'rw-register'), 'ok');

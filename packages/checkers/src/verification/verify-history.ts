@@ -76,9 +76,9 @@ export function verifyHistory(text: string, options: VerifyOptions = {}): Verdic
 	const model = options.model ?? (format === 'json' ? modelOf(text) : undefined);
 	const known = Object.keys(verifiable).join(', ');
 	if (model === undefined) throw new HistoryError(`no model was given: choose one of ${known}`);
-	const judge = Object.hasOwn(verifiable, model) ? verifiable[model] : undefined;
-	if (!judge) throw new HistoryError(`there is no model ${model}: choose one of ${known}`);
-	return judge.verify(text, format, {
+	const checker = Object.hasOwn(verifiable, model) ? verifiable[model] : undefined;
+	if (!checker) throw new HistoryError(`there is no model ${model}: choose one of ${known}`);
+	return checker.verify(text, format, {
 		budget: options.budget ?? {},
 		options: options.options ?? {},
 	});

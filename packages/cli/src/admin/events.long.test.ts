@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
-import { type Ended, ended, flotilla, inFolder, start } from '../sim/testing-command.ts';
+import { type Ended, ended, flotilla, inDirectory, start } from '../sim/testing-command.ts';
 
 const Placed = z.object({ id: z.string(), total: z.number() });
 const ordering = {
@@ -40,13 +40,13 @@ const rowsOf = ({ stdout }: Ended): readonly Readonly<Record<string, unknown>>[]
 		.map((line) => JSON.parse(line));
 
 test('an operator sees which events wait, retries a failed one, and discards one', async () => {
-	await inFolder({}, async (folder) => {
-		const events = (...args: readonly string[]) => flotilla(folder, 'events', ...args);
-		const work = (...args: readonly string[]) => flotilla(folder, 'work', ...args);
+	await inDirectory({}, async (directory) => {
+		const events = (...args: readonly string[]) => flotilla(directory, 'events', ...args);
+		const work = (...args: readonly string[]) => flotilla(directory, 'work', ...args);
 		const sent: string[] = [];
-		let isMended = false;
-		const mail = mailTo(sent, (id) => id !== 'bad' && (isMended || id !== 'late'));
-		const dataDir = join(folder, '.flotilla/shop');
+		let isFixed = false;
+		const mail = mailTo(sent, (id) => id !== 'bad' && (isFixed || id !== 'late'));
+		const dataDir = join(directory, '.flotilla/shop');
 		await using fleet = await run(app('shop', [orders, mail]), { dataDir, logLevel: 'error' });
 		const place = (id: string, total: number) => fleet.client(Orders).place({ id, total });
 		for (const id of ['good', 'late', 'bad']) await place(id, 1);
@@ -75,7 +75,7 @@ test('an operator sees which events wait, retries a failed one, and discards one
 			(await work('retry', 'mail/late')).stdout,
 			/^Retried the event mail\/late of orders/,
 		);
-		isMended = true;
+		isFixed = true;
 		while (!sent.includes('late 1')) await work('retry', 'mail/late');
 		assert.match((await work('discard', 'mail/bad')).stdout, /^payload .*"total":1/m);
 		while ((await work('show', 'mail/bad')).code !== 0);
@@ -96,8 +96,8 @@ test('an operator sees which events wait, retries a failed one, and discards one
 });
 
 test('`work discard` discards one event, although several processes and logs have the key', async () => {
-	await inFolder({}, async (folder) => {
-		const work = (...args: readonly string[]) => flotilla(folder, 'work', ...args);
+	await inDirectory({}, async (directory) => {
+		const work = (...args: readonly string[]) => flotilla(directory, 'work', ...args);
 		const Quotes = contract('quotes', ordering);
 		const quotes = service(Quotes, { migrations: [] }, ({ tx }) => ({
 			commands: { place: (quote) => tx((t) => t.emit.placed(quote)) },
@@ -107,7 +107,7 @@ test('`work discard` discards one event, although several processes and logs hav
 		const mail = service(contract('mail', { version: 1 }), { needs, migrations: [] }, () => ({
 			on: { orders: failing, quotes: failing },
 		}));
-		const dataDir = join(folder, '.flotilla/shop');
+		const dataDir = join(directory, '.flotilla/shop');
 		await using fleet = await run(app('shop', [orders, quotes, mail]), {
 			dataDir,
 			logLevel: 'error',
@@ -132,11 +132,11 @@ test('`work discard` discards one event, although several processes and logs hav
 });
 
 test('`events tail --follow` goes on with new events until Ctrl-C', async () => {
-	await inFolder({}, async (folder) => {
-		const dataDir = join(folder, '.flotilla/shop');
+	await inDirectory({}, async (directory) => {
+		const dataDir = join(directory, '.flotilla/shop');
 		await using fleet = await run(app('shop', [orders]), { dataDir, logLevel: 'error' });
 		await fleet.client(Orders).place({ id: 'first', total: 1 });
-		const child = start(folder, 'events', 'tail', '--follow', '--json');
+		const child = start(directory, 'events', 'tail', '--follow', '--json');
 		const followed = ended(child);
 		const lines: string[] = [];
 		for await (const text of child.stdout ?? []) {
@@ -154,11 +154,11 @@ test('`events tail --follow` goes on with new events until Ctrl-C', async () => 
 });
 
 test('without a running app the commands say where they looked', async () => {
-	await inFolder({}, async (folder) => {
-		const { code, stderr } = await flotilla(folder, 'events', 'list');
+	await inDirectory({}, async (directory) => {
+		const { code, stderr } = await flotilla(directory, 'events', 'list');
 		assert.equal(code, 2);
 		assert.match(stderr, /No app is running in /);
-		const named = await flotilla(folder, 'events', 'list', '--data', 'nowhere');
+		const named = await flotilla(directory, 'events', 'list', '--data', 'nowhere');
 		assert.match(named.stderr, /No process of yours is running on nowhere/);
 	});
 });

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
-import { type Ended, flotilla, inFolder } from '../sim/testing-command.ts';
+import { type Ended, flotilla, inDirectory } from '../sim/testing-command.ts';
 
 const Letter = z.object({ to: z.string() });
 const Mail = contract('mail', {
@@ -46,11 +46,11 @@ const rowsOf = ({ stdout }: Ended): readonly Readonly<Record<string, unknown>>[]
 		.map((line) => JSON.parse(line));
 
 test('an operator sees which jobs wait or have failed, retries one, and discards one', async () => {
-	await inFolder({}, async (folder) => {
-		const jobs = (...args: readonly string[]) => flotilla(folder, 'jobs', ...args);
+	await inDirectory({}, async (directory) => {
+		const jobs = (...args: readonly string[]) => flotilla(directory, 'jobs', ...args);
 		const sent: string[] = [];
 		const known = new Set<string>();
-		const dataDir = join(folder, '.flotilla/shop');
+		const dataDir = join(directory, '.flotilla/shop');
 		const shop = app('shop', [orders, mailTo(sent, known)]);
 		await using fleet = await run(shop, { dataDir, logLevel: 'error' });
 		const principal = { subject: 'ada', issuer: 'test', scopes: [] };

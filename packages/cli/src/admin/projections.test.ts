@@ -5,7 +5,7 @@ import { app, contract, service } from 'flotilla';
 import { projection } from 'flotilla/projections';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 
 const Door = contract('door', {
 	version: 1,
@@ -25,21 +25,21 @@ test('an operator rebuilds a projection, and sees why a rebuild has failed', asy
 	const door = service(Door, { migrations: [], projections: [visits] }, ({ tx }) => ({
 		commands: { ring: () => tx((t) => t.emit.rung({ by: 'ada' })) },
 	}));
-	await inFolder({}, async (folder) => {
-		const dataDir = join(folder, '.flotilla/house');
+	await inDirectory({}, async (directory) => {
+		const dataDir = join(directory, '.flotilla/house');
 		await using fleet = await run(app('house', [door]), { dataDir, logLevel: 'error' });
 		await fleet.client(Door).ring();
-		const done = await flotilla(folder, 'events', 'rebuild', 'visits');
+		const done = await flotilla(directory, 'events', 'rebuild', 'visits');
 		assert.equal(done.code, 0);
 		assert.match(done.stdout, /door\/visits: rebuilt\n$/);
 
 		isBroken = true;
-		assert.equal((await flotilla(folder, 'events', 'rebuild', 'door/visits')).code, 1);
-		const { stdout } = await flotilla(folder, 'events', 'projections');
+		assert.equal((await flotilla(directory, 'events', 'rebuild', 'door/visits')).code, 1);
+		const { stdout } = await flotilla(directory, 'events', 'projections');
 		assert.match(stdout, /^door\/visits +3 +live +up to date$/m);
 		assert.match(stdout, /^door\/visits +3 +building +failed: door@1\/rung at position 1: /m);
 
-		const unknown = await flotilla(folder, 'events', 'rebuild', 'guests');
+		const unknown = await flotilla(directory, 'events', 'rebuild', 'guests');
 		assert.equal(unknown.code, 2);
 		assert.match(unknown.stderr, /No service here has a projection 'guests'/);
 	});

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
-import { type Ended, flotilla, inFolder } from '../sim/testing-command.ts';
+import { type Ended, flotilla, inDirectory } from '../sim/testing-command.ts';
 
 const Trip = z.object({ id: z.string() });
 const Trips = contract('trips', {
@@ -19,7 +19,7 @@ const rowsOf = ({ stdout }: Ended): readonly Readonly<Record<string, unknown>>[]
 		.map((line) => JSON.parse(line));
 
 test('an operator sees how far a saga is, retries a failed one, and compensates another', async () => {
-	await inFolder({}, async (folder) => {
+	await inDirectory({}, async (directory) => {
 		const done: string[] = [];
 		const isRepaired = new Set<string>();
 		const trips = service(Trips, { migrations: [] }, ({ saga }) => ({
@@ -36,8 +36,8 @@ test('an operator sees how far a saga is, retries a failed one, and compensates 
 					}),
 			},
 		}));
-		const sagas = (...args: readonly string[]) => flotilla(folder, 'sagas', ...args);
-		const dataDir = join(folder, '.flotilla/agency');
+		const sagas = (...args: readonly string[]) => flotilla(directory, 'sagas', ...args);
+		const dataDir = join(directory, '.flotilla/agency');
 		await using fleet = await run(app('agency', [trips]), { dataDir, logLevel: 'error' });
 		const { book } = fleet.client(Trips);
 		const ada = book({ id: 'ada' });

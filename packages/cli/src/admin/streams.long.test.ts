@@ -7,7 +7,7 @@ import { app, contract, service } from 'flotilla';
 import { aggregate } from 'flotilla/event-sourcing';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 
 const Id = z.object({ id: z.string() });
 const Named = Id.extend({ name: z.string().optional() });
@@ -43,7 +43,7 @@ async function start(opened: AsyncDisposableStack, directory: string, name: stri
 }
 
 test('an operator shows a stream, and verifies the log after an erasure and after a forgery', async () => {
-	await inFolder({}, async (directory) => {
+	await inDirectory({}, async (directory) => {
 		await using opened = new AsyncDisposableStack();
 		const { client, events } = await start(opened, directory, 'data');
 		for (const name of ['Ada', 'Bea']) await client.name({ id: 'a', name });
@@ -77,7 +77,7 @@ test('an operator shows a stream, and verifies the log after an erasure and afte
 });
 
 test('an import checks each line, may be repeated, and brings no erased person back', async () => {
-	await inFolder({}, async (directory) => {
+	await inDirectory({}, async (directory) => {
 		await using opened = new AsyncDisposableStack();
 		const [source, target] = [
 			await start(opened, directory, 'source'),
@@ -116,7 +116,7 @@ test('an import checks each line, may be repeated, and brings no erased person b
 });
 
 test('a caller cannot add or hide a line of the shown history', async () => {
-	await inFolder({}, async (directory) => {
+	await inDirectory({}, async (directory) => {
 		await using opened = new AsyncDisposableStack();
 		const { clientOf, events } = await start(opened, directory, 'data');
 		await clientOf('eve\u001b[2K\n2').name({ id: 'a' });

@@ -5,7 +5,7 @@ import { app, contract, service, sql } from 'flotilla';
 import { type Database, nodeHost } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 
 const Amount = z.object({ amount: z.int() });
 const Euros = contract('euros', { version: 1, queries: { balance: { output: Amount } } });
@@ -18,8 +18,8 @@ const euros = service(Euros, { migrations }, ({ read }) => ({
 }));
 
 test('an operator sees a transaction whose coordinator is lost, and ends it', async () => {
-	await inFolder({}, async (folder) => {
-		const dataDir = join(folder, '.flotilla/bank');
+	await inDirectory({}, async (directory) => {
+		const dataDir = join(directory, '.flotilla/bank');
 		const host = nodeHost();
 		const opened: Database[] = [];
 		const open: typeof host.databases.open = async (name, options) => {
@@ -29,7 +29,7 @@ test('an operator sees a transaction whose coordinator is lost, and ends it', as
 		};
 		const databases = { open };
 		await using fleet = await run(app('bank', [euros]), { dataDir, databases, logLevel: 'error' });
-		const transactions = (...args: readonly string[]) => flotilla(folder, 'transactions', ...args);
+		const transactions = (...args: readonly string[]) => flotilla(directory, 'transactions', ...args);
 		assert.match((await transactions('list')).stdout, /^No transaction is in doubt here\.$/m);
 
 		const id = 'exchange/0197f3a2-6f1c-7d09-a1b2-3c4d5e6f7081';

@@ -6,7 +6,7 @@ import { inboundConnector } from 'flotilla/connectors';
 import type { BrokerClient, BrokerMessage } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 
 const Carrier = contract('carrier', {
 	version: 1,
@@ -36,15 +36,15 @@ test('an inbound connector waits at its limit of failed messages, until an opera
 		const parcel = new TextDecoder().decode(body);
 		return { type: 'scan', data: isValid(parcel) ? { parcel } : {} };
 	};
-	await inFolder({}, async (folder) => {
-		const work = (...args: readonly string[]) => flotilla(folder, 'work', ...args);
+	await inDirectory({}, async (directory) => {
+		const work = (...args: readonly string[]) => flotilla(directory, 'work', ...args);
 		const carrier = inboundConnector(Carrier, {
 			topic: 'scans',
 			types: { scan: 'scanned' },
 			decode,
 		});
 		await using _ = await run(app('parcels', [carrier]), {
-			dataDir: join(folder, '.flotilla/parcels'),
+			dataDir: join(directory, '.flotilla/parcels'),
 			broker: { open: () => client as BrokerClient },
 			logLevel: 'error',
 		});

@@ -7,7 +7,7 @@ import { openApiDocument } from 'flotilla/gateway';
 import { z } from 'zod';
 import { GREETER } from '../run/testing-greeter.ts';
 import { RunningCommand } from '../run/testing-running-command.ts';
-import { type Ended, ended, flotilla, inFolder, start, startWith } from '../sim/testing-command.ts';
+import { type Ended, ended, flotilla, inDirectory, start, startWith } from '../sim/testing-command.ts';
 
 /** A running greeter, and how a test calls it. */
 interface Place {
@@ -17,7 +17,7 @@ interface Place {
 }
 
 test('calls of an app that runs', async (t) => {
-	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
 		const url = await dev.url();
 		const place: Place = {
@@ -25,18 +25,18 @@ test('calls of an app that runs', async (t) => {
 			url,
 			call: (...args) => flotilla(directory, 'call', ...args),
 		};
-		await answers(t, place);
-		await refusals(t, place);
+		await results(t, place);
+		await rejections(t, place);
 		await unknowns(t, place);
 		await streams(t, place);
 		assert.equal(await dev.stop('SIGTERM'), 0);
 	});
 });
 
-async function answers(t: TestContext, { call, directory, url }: Place): Promise<void> {
+async function results(t: TestContext, { call, directory, url }: Place): Promise<void> {
 	await t.test('a call finds the app, and prints its answer', async () => {
-		const answer = await call('greeter.greet', '{"name":"Ada & Co/1"}');
-		assert.deepEqual(answer, {
+		const result = await call('greeter.greet', '{"name":"Ada & Co/1"}');
+		assert.deepEqual(result, {
 			code: 0,
 			stdout: '{\n  "text": "Hello, Ada & Co/1!"\n}\n',
 			stderr: '',
@@ -65,7 +65,7 @@ async function answers(t: TestContext, { call, directory, url }: Place): Promise
 			),
 		);
 		assert.equal(elsewhere.stdout, '{"count":1}\n');
-		const byFolder = await flotilla(
+		const byDirectory = await flotilla(
 			'/',
 			'call',
 			'greeter.greet',
@@ -73,11 +73,11 @@ async function answers(t: TestContext, { call, directory, url }: Place): Promise
 			'--data',
 			`${directory}/.flotilla/hello`,
 		);
-		assert.equal(byFolder.code, 0, byFolder.stderr);
+		assert.equal(byDirectory.code, 0, byDirectory.stderr);
 	});
 }
 
-async function refusals(t: TestContext, { call }: Place): Promise<void> {
+async function rejections(t: TestContext, { call }: Place): Promise<void> {
 	await t.test('a refusal is exit code 1, for a person with what is wrong and where', async () => {
 		const declared = await call('greeter.greet', '{"name":"Bob"}');
 		assert.equal(declared.code, 1);
@@ -100,26 +100,26 @@ async function refusals(t: TestContext, { call }: Place): Promise<void> {
 
 async function unknowns(t: TestContext, { call }: Place): Promise<void> {
 	await t.test('what the gateway does not have is exit code 2, with what it has', async () => {
-		const refused = async (pattern: RegExp, ...args: readonly string[]): Promise<void> => {
+		const rejected = async (pattern: RegExp, ...args: readonly string[]): Promise<void> => {
 			const { code, stdout, stderr } = await call(...args);
 			assert.equal(code, 2, stderr);
 			assert.equal(stdout, '');
 			assert.match(stderr, pattern);
 		};
-		await refused(
+		await rejected(
 			/no operation 'greeter\.gret' .* Did you mean greeter\.greet\?\ngreeter has: count, greet, hold, keep, tick\. An operation needs `http`/,
 			'greeter.gret',
 		);
-		await refused(/Did you mean greeter\.keep\?\nThe services are: greeter\./, 'greter.keep');
-		await refused(/does not take 'nam'\. It takes: name/, 'greeter.greet', '{"nam":"Ada"}');
-		await refused(/input of greeter\.greet lacks 'name'/, 'greeter.greet');
-		await refused(/cannot be '\.\.'/, 'greeter.greet', '{"name":".."}');
-		await refused(/is not valid JSON: /, 'greeter.greet', '{');
-		await refused(/must be a JSON object/, 'greeter.greet', '[1]');
-		await refused(/takes no idempotency key/, 'greeter.hold', '--idempotency-key', 'k');
-		await refused(/both name the app/, 'greeter.hold', '--url', 'http://a', '--data', 'b');
-		await refused(/No app of yours is running on nothing/, 'greeter.hold', '--data', 'nothing');
-		await refused(/'nowhere' is not a URL/, 'greeter.hold', '--url', 'nowhere');
+		await rejected(/Did you mean greeter\.keep\?\nThe services are: greeter\./, 'greter.keep');
+		await rejected(/does not take 'nam'\. It takes: name/, 'greeter.greet', '{"nam":"Ada"}');
+		await rejected(/input of greeter\.greet lacks 'name'/, 'greeter.greet');
+		await rejected(/cannot be '\.\.'/, 'greeter.greet', '{"name":".."}');
+		await rejected(/is not valid JSON: /, 'greeter.greet', '{');
+		await rejected(/must be a JSON object/, 'greeter.greet', '[1]');
+		await rejected(/takes no idempotency key/, 'greeter.hold', '--idempotency-key', 'k');
+		await rejected(/both name the app/, 'greeter.hold', '--url', 'http://a', '--data', 'b');
+		await rejected(/No app of yours is running on nothing/, 'greeter.hold', '--data', 'nothing');
+		await rejected(/'nowhere' is not a URL/, 'greeter.hold', '--url', 'nowhere');
 	});
 }
 
@@ -141,10 +141,10 @@ async function streams(t: TestContext, { call, directory }: Place): Promise<void
 
 /** Serves HTTP without a gateway. */
 async function withServer(
-	answer: RequestListener,
+	result: RequestListener,
 	use: (url: string) => Promise<void>,
 ): Promise<void> {
-	const server = createServer(answer).listen(0, '127.0.0.1');
+	const server = createServer(result).listen(0, '127.0.0.1');
 	await once(server, 'listening');
 	try {
 		await use(`http://127.0.0.1:${(server.address() as { readonly port: number }).port}`);

@@ -1,6 +1,6 @@
 import { duration, exitCodes, Interruption, printRows, UsageError } from '@flotilla/server/cli';
 import { serverEvents } from 'flotilla/client';
-import { jsonText, type Problem, problemText } from './answer-view.ts';
+import { jsonText, type Problem, problemText } from './result-view.ts';
 import { boundedText } from './bounded-text.ts';
 import { type DescribedOperation, findOperation, operationsOf } from './openapi-operations.ts';
 import { type CallRequest, requestOf } from './request.ts';

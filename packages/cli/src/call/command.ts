@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import type { CallArguments } from './call.ts';
 
 /** `flotilla call`: calls an operation of a running app. */
-export function addCall(program: Command): void {
-	program
+export function addCall(cli: Command): void {
+	cli
 		.command('call')
 		.description('Call an operation of a running app')
 		.argument('<OPERATION>', 'SERVICE.OPERATION, such as orders.place')

@@ -50,17 +50,17 @@ test('fields go into the query, lists as often as they have values', () => {
 });
 
 test('what has no place, or would change the path, is refused', () => {
-	const refused = (operation: DescribedOperation, input: object, pattern: RegExp): void => {
+	const rejected = (operation: DescribedOperation, input: object, pattern: RegExp): void => {
 		assert.throws(() => requestOf(operation, { ...input }, options), pattern);
 	};
-	refused(list, { limits: 5, x: 1 }, /does not take 'limits', 'x'\. It takes: tag, limit, open/);
-	refused({ ...list, queryFields: [] }, { a: 1 }, /It takes nothing/);
-	refused(rename, { id: 'a' }, /lacks 'kind'/);
-	for (const id of ['', '.', '..']) refused(rename, { id, kind: 'a' }, /cannot be/);
-	refused(rename, { id: {}, kind: 'a' }, /must be a text, a number or a boolean/);
-	refused(list, { tag: [[]] }, /must be a text, a number or a boolean/);
+	rejected(list, { limits: 5, x: 1 }, /does not take 'limits', 'x'\. It takes: tag, limit, open/);
+	rejected({ ...list, queryFields: [] }, { a: 1 }, /It takes nothing/);
+	rejected(rename, { id: 'a' }, /lacks 'kind'/);
+	for (const id of ['', '.', '..']) rejected(rename, { id, kind: 'a' }, /cannot be/);
+	rejected(rename, { id: {}, kind: 'a' }, /must be a text, a number or a boolean/);
+	rejected(list, { tag: [[]] }, /must be a text, a number or a boolean/);
 	// Inherited members are not fields of the input.
-	refused({ ...rename, path: '/{toString}', pathFields: ['toString'] }, {}, /lacks 'toString'/);
+	rejected({ ...rename, path: '/{toString}', pathFields: ['toString'] }, {}, /lacks 'toString'/);
 });
 
 test('the document of a gateway tells where each field goes', () => {

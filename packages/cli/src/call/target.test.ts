@@ -120,14 +120,14 @@ test('what another user may have written is not believed', () => {
 
 test('the description of a process that belongs to another user is not believed', () => {
 	const isRoot = process.getuid?.() === 0;
-	const foreign = isRoot ? spawn('sleep', ['60'], { uid: 65_534 }) : undefined;
+	const notOwned = isRoot ? spawn('sleep', ['60'], { uid: 65_534 }) : undefined;
 	try {
-		const processId = foreign?.pid ?? 1;
+		const processId = notOwned?.pid ?? 1;
 		withApps({ shop: { ...shop, processId } }, (directory) => {
 			assert.throws(() => findTarget({}, { directory, environment: {} }), /is gone/);
 		});
 	} finally {
-		foreign?.kill();
+		notOwned?.kill();
 	}
 });
 

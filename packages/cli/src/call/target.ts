@@ -3,7 +3,7 @@ import {
 	developerTokenOf,
 	findGone,
 	findRunning,
-	foldersIn,
+	directoriesIn,
 	type RunningProcess,
 	readRunning,
 	shownPath,
@@ -51,8 +51,8 @@ export function findTarget(
 	const running =
 		url === undefined ? onlyOne(candidates) : candidates.find((one) => one.url === url);
 	if (url === undefined && running === undefined) {
-		refuseGone(directory);
-		if (typed.token === undefined && FLOTILLA_TOKEN !== undefined) refuseToken();
+		rejectGone(directory);
+		if (typed.token === undefined && FLOTILLA_TOKEN !== undefined) rejectToken();
 	}
 	return {
 		url: url ?? running?.url ?? STANDARD_URL,
@@ -67,7 +67,7 @@ export function findTarget(
 function runningOn(data: string): RunningProcess {
 	const root = resolve(data);
 	// `flotilla up` gives the gateway a folder in its own.
-	const found = [root, ...foldersIn(root)].flatMap((directory) => readRunning(directory) ?? []);
+	const found = [root, ...directoriesIn(root)].flatMap((directory) => readRunning(directory) ?? []);
 	if (found.length > 0) return onlyOne(found) as RunningProcess;
 	throw new UsageError(
 		`No app of yours is running on ${data}. Start it with \`flotilla dev\` or \`flotilla run\`.`,
@@ -82,7 +82,7 @@ function onlyOne(candidates: readonly RunningProcess[]): RunningProcess | undefi
 }
 
 /** Refuses the default address after an app stopped: another user's app may use it now. */
-function refuseGone(directory: string): void {
+function rejectGone(directory: string): void {
 	const gone = findGone(directory);
 	if (gone === undefined) return;
 	throw new UsageError(
@@ -91,7 +91,7 @@ function refuseGone(directory: string): void {
 }
 
 /** The default address belongs to the first process that binds it, which may be another user's. */
-function refuseToken(): never {
+function rejectToken(): never {
 	throw new UsageError(
 		`No app of yours is running here, so FLOTILLA_TOKEN was not sent to ${STANDARD_URL}. ` +
 			`If your app answers there, add --url ${STANDARD_URL}.`,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RunningCommand } from '../run/testing-running-command.ts';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 import type { CapacityPlan } from './plan.ts';
 
 /** Each call takes 20 ms of CPU time, however busy the machine is. */
@@ -14,7 +14,7 @@ const once = () => { for (const end = usedUs() + 20_000; usedUs() < end; ); retu
 export default app('working', [service(Work, { migrations: [] }, () => ({ queries: { once } }))]);`;
 
 test('a load test and the telemetry both tell the cost of a call, and that one SQLite writer is too few', () =>
-	inFolder({ 'app.ts': APP }, async (directory) => {
+	inDirectory({ 'app.ts': APP }, async (directory) => {
 		const capacity = (...args: readonly string[]) =>
 			flotilla(directory, 'capacity', '--rate', '500', '--json', ...args);
 		assert.match((await capacity()).stderr, /has no telemetry/);

@@ -4,8 +4,8 @@ import type { CapacityOptions } from './capacity.ts';
 import { RATE_MAX } from './plan.ts';
 
 /** `flotilla capacity`: plans a fleet from measured cost. */
-export function addCapacity(program: Command): void {
-	program
+export function addCapacity(cli: Command): void {
+	cli
 		.command('capacity')
 		.description('Estimate instances, CPU and cost for a request rate, and name the bottleneck')
 		.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts')

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { openStore, type Store } from '@flotilla/opentelemetry/collector';
 import { shownPath, UsageError } from '@flotilla/server/cli';
-import { type OpenProject, telemetryFolder } from '@flotilla/server/project';
+import { type OpenProject, telemetryDirectory } from '@flotilla/server/project';
 import type { Usage } from '../load/usage.ts';
 import { keyOf, type Measurement, sum } from './plan.ts';
 
@@ -27,9 +27,9 @@ export async function measurementOfTelemetry(
 		join(project.directory, '.flotilla', name),
 	);
 	const directory = (settings.dataDir ? [settings.dataDir] : usual)
-		.map(telemetryFolder)
+		.map(telemetryDirectory)
 		.find(existsSync);
-	if (directory === undefined) refuse(`'${app.name}' has no telemetry here`);
+	if (directory === undefined) reject(`'${app.name}' has no telemetry here`);
 	await using store = await openStore({ directory, readOnly: true });
 	const runs = (await allRows((page) => store.runs(page))).filter((run) => run.app === app.name);
 	const toMs = Math.max(0, ...runs.map((run) => run.lastMs));
@@ -43,7 +43,7 @@ export async function measurementOfTelemetry(
 	const routes = await allRows((page) => store.operations({ ...range, ...page, service: GATEWAY }));
 	const rate = sum(routes, ({ calls }) => calls * 1_000) / (toMs - range.fromMs);
 	if (!(rate > 0 && toMs > range.fromMs))
-		refuse(`The last telemetry in ${shownPath(directory)} has no requests`);
+		reject(`The last telemetry in ${shownPath(directory)} has no requests`);
 	return { rate, processes: await usagesOf(store, app.name, range) };
 }
 
@@ -99,7 +99,7 @@ async function allRows<Row>(
 	return next === undefined ? rows : [...rows, ...(await allRows(ask, { cursor: next }))];
 }
 
-function refuse(problem: string): never {
+function reject(problem: string): never {
 	throw new UsageError(
 		`${problem}. Name another folder with --data, or a file of \`flotilla load --out\` with --from.`,
 	);

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { openCollector } from '@flotilla/opentelemetry/collector';
 import { warn } from '@flotilla/server/cli';
-import { telemetryFolder } from '@flotilla/server/project';
+import { telemetryDirectory } from '@flotilla/server/project';
 import { main } from 'flotilla/run';
 import { serveConsole } from '../console/serve.ts';
 import { isLoopback } from '../dev/developer.ts';
@@ -21,7 +21,7 @@ export async function collect(request: CollectRequest): Promise<void> {
 	const data = resolve(request.data);
 	await main(async ({ environment, id: processId, print }) => {
 		const token = environment.FLOTILLA_TELEMETRY_TOKEN || undefined;
-		const directory = telemetryFolder(data);
+		const directory = telemetryDirectory(data);
 		const collector = await openCollector({ directory, host, port, token, webhook, warn });
 		const { url, listener } = collector;
 		if (token === undefined && !isLoopback(listener.address.host)) {

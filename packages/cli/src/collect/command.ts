@@ -3,8 +3,8 @@ import { type Command, Option } from 'commander';
 import type { CollectRequest } from './collect.ts';
 
 /** `flotilla collect`: one collector for a fleet. */
-export function addCollect(program: Command): void {
-	program
+export function addCollect(cli: Command): void {
+	cli
 		.command('collect')
 		.description('Collect traces, logs and metrics, and serve the web console')
 		.option('--data <DIR>', 'the directory in which to store telemetry', '.flotilla/collector')

@@ -11,12 +11,12 @@ export interface Candidate {
  * allowed.
  */
 export async function candidates(
-	program: Command,
+	cli: Command,
 	words: readonly string[],
 ): Promise<readonly Candidate[]> {
 	// bash splits `--name=value` into three words.
 	const typed = words.at(-1) === '=' ? '' : (words.at(-1) ?? '');
-	let command = program;
+	let command = cli;
 	let operands = 0;
 	let option: Option | undefined;
 	for (const word of words.slice(0, -1).filter((one) => one !== '=')) {

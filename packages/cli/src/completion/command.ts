@@ -4,19 +4,19 @@ import { completionScripts, SHELLS, type Shell } from './scripts.ts';
 /**
  * `flotilla completion`, and the hidden `flotilla complete`, which the scripts call at each Tab.
  */
-export function addCompletion(program: Command): void {
-	program
+export function addCompletion(cli: Command): void {
+	cli
 		.command('completion')
 		.description('Print a shell completion script')
 		.addArgument(new Argument('<SHELL>', 'the shell').choices(SHELLS))
 		.addHelpText('after', EXAMPLES)
 		.action((shell: Shell) => console.log(completionScripts[shell]));
-	program
+	cli
 		.command('complete', { hidden: true })
 		.argument('[WORDS...]')
 		.action(async (words: readonly string[]) => {
 			const { candidates } = await import('./candidates.ts');
-			for (const { word, description } of await candidates(program, words)) {
+			for (const { word, description } of await candidates(cli, words)) {
 				console.log(`${word}\t${description}`);
 			}
 		});

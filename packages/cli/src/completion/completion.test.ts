@@ -15,8 +15,8 @@ async function offered(line: string): Promise<readonly string[]> {
 }
 
 test('commands are completed, and those below a command', async () => {
-	const program = commands();
-	const names = program.createHelp().visibleCommands(program);
+	const cli = commands();
+	const names = cli.createHelp().visibleCommands(cli);
 	assert.deepEqual(
 		await offered('flotilla '),
 		names.map((command) => command.name()),
@@ -59,12 +59,12 @@ for (const shell of SHELLS) {
 			zsh: 'echo --port',
 			fish: "complete -C 'flotilla run --po'",
 		}[shell];
-		const program = `${completionScripts[shell]}\n${ask}`;
+		const cli = `${completionScripts[shell]}\n${ask}`;
 		const options = shell === 'zsh' ? ['-n', '-c'] : ['-c'];
 		const bin = join(import.meta.dirname, '../../../../node_modules/.bin');
 		const env = { ...process.env, PATH: `${bin}:${process.env.PATH}` };
 		try {
-			const { stdout } = await promisify(execFile)(shell, [...options, program], { env });
+			const { stdout } = await promisify(execFile)(shell, [...options, cli], { env });
 			if (shell !== 'zsh') assert.match(stdout, /^--port\b/);
 			if (shell === 'bash') assert.match(stdout, /-o default .*flotilla/);
 		} catch (error) {

@@ -2,7 +2,7 @@ import { basename, join, resolve } from 'node:path';
 import { tokenFileOf } from '@flotilla/console';
 import { Console } from '@flotilla/console/contract';
 import {
-	foldersIn,
+	directoriesIn,
 	isOwnProcess,
 	printable,
 	readOwn,
@@ -51,11 +51,11 @@ export async function withConsole(
 function findConsole(data: string | undefined): Access {
 	const roots =
 		data === undefined
-			? [...upwards(process.cwd())].map((folder) => join(folder, '.flotilla'))
+			? [...upwards(process.cwd())].map((directory) => join(directory, '.flotilla'))
 			: [resolve(data)];
 	for (const root of roots) {
-		const [found, another] = [root, ...foldersIn(root)].flatMap((folder) =>
-			consoleOn(join(folder, 'telemetry')),
+		const [found, another] = [root, ...directoriesIn(root)].flatMap((directory) =>
+			consoleOn(join(directory, 'telemetry')),
 		);
 		if (another !== undefined)
 			throw new UsageError(
@@ -68,12 +68,12 @@ function findConsole(data: string | undefined): Access {
 	);
 }
 
-function consoleOn(folder: string): readonly Access[] {
+function consoleOn(directory: string): readonly Access[] {
 	try {
-		const { url, processId } = JSON.parse(readOwn(folder, 'collector.json'));
+		const { url, processId } = JSON.parse(readOwn(directory, 'collector.json'));
 		// After a crash, another user may have the port, and must not get the token.
 		if (!isOwnProcess(processId)) return [];
-		return [{ url, token: readOwn(folder, basename(tokenFileOf(folder))).trim() }];
+		return [{ url, token: readOwn(directory, basename(tokenFileOf(directory))).trim() }];
 	} catch {
 		return [];
 	}

@@ -11,13 +11,13 @@ function parseTraceId(text: string): string {
 }
 
 /** `flotilla traces`, `logs` and `top`: ask the API of the console. */
-export function addConsoleCommands(program: Command): void {
+export function addConsoleCommands(cli: Command): void {
 	const add = (
 		name: 'traces' | 'logs' | 'top',
 		description: string,
 		...examples: string[]
 	): Command =>
-		program
+		cli
 			.command(name)
 			.description(description)
 			.option('--service <NAME>', 'only this service')

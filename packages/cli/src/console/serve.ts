@@ -4,7 +4,7 @@ import type { Collector } from '@flotilla/opentelemetry/collector';
 import type { Server } from '@flotilla/server';
 import { findOperationsPorts, remoteEndpoint } from '@flotilla/server/admin';
 import { warn } from '@flotilla/server/cli';
-import { telemetryFolder } from '@flotilla/server/project';
+import { telemetryDirectory } from '@flotilla/server/project';
 
 interface ServedConsole extends Pick<ConsoleOptions, 'isDevelopment' | 'injectFault'> {
 	/** The data folder with the telemetry. */
@@ -27,7 +27,7 @@ export function serveConsole(
 		...options,
 		remote,
 		collector,
-		directory: telemetryFolder(data),
+		directory: telemetryDirectory(data),
 		dataDirectories,
 		warn,
 	});
@@ -43,9 +43,9 @@ export function openConsoleOf(
 
 function runningOn(directory: string | undefined): readonly string[] {
 	try {
-		const folders = findOperationsPorts(directory).map(({ data }) => data);
+		const directories = findOperationsPorts(directory).map(({ data }) => data);
 		// The folders within that of a process belong to its threads.
-		return folders.filter((data) => !folders.includes(dirname(data)));
+		return directories.filter((data) => !directories.includes(dirname(data)));
 	} catch {
 		// No process of this user runs there now.
 		return [];

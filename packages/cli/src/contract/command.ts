@@ -5,8 +5,8 @@ import type { DiffArguments, LockArguments } from './lock.ts';
 const FORMATS: readonly Format[] = ['openapi', 'json-schema', 'asyncapi'];
 
 /** `flotilla contract`: exports, locks and compares contracts. */
-export function addContract(program: Command): void {
-	const contract = program
+export function addContract(cli: Command): void {
+	const contract = cli
 		.command('contract')
 		.description('Export contracts as OpenAPI or AsyncAPI, and detect breaking changes')
 		.helpCommand(false);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 import { firstDifference } from './first-difference.ts';
 
 const CONTRACTS = `
@@ -28,33 +28,33 @@ export default app('shop', [users, orders]);
 const FILES = { 'contracts.ts': CONTRACTS, 'app.ts': APP };
 
 test('the contracts of an app and those of a module give the same text, whatever their order', async () => {
-	await inFolder(FILES, async (folder) => {
+	await inDirectory(FILES, async (directory) => {
 		for (const format of ['openapi', 'json-schema', 'asyncapi']) {
 			const run = (...args: readonly string[]) =>
-				flotilla(folder, 'contract', 'export', format, ...args);
+				flotilla(directory, 'contract', 'export', format, ...args);
 			const ofApp = await run();
 			assert.equal(ofApp.code, 0, ofApp.stderr);
 			const ofModule = await run('contracts.ts', '--title', 'shop', '--version', '1.0.0');
 			assert.equal(ofModule.stdout, ofApp.stdout);
 			assert.ok(ofApp.stdout.endsWith('}\n'));
 		}
-		const openapi = await flotilla(folder, 'contract', 'export', 'openapi', '--version', '2.0.0');
+		const openapi = await flotilla(directory, 'contract', 'export', 'openapi', '--version', '2.0.0');
 		assert.deepEqual(JSON.parse(openapi.stdout).info, { title: 'shop', version: '2.0.0' });
 	});
 });
 
 test('a file is kept, found to be as it should be however it is formatted, and found stale', async () => {
-	await inFolder(FILES, async (folder) => {
+	await inDirectory(FILES, async (directory) => {
 		const run = (...args: readonly string[]) =>
-			flotilla(folder, 'contract', 'export', 'asyncapi', ...args);
+			flotilla(directory, 'contract', 'export', 'asyncapi', ...args);
 		const missing = await run('--check', 'api/async.json');
 		assert.equal(missing.code, 1);
 		const kept = await run('--out', 'api/async.json');
 		assert.deepEqual(kept, { code: 0, stdout: '', stderr: '' });
-		const path = join(folder, 'api/async.json');
+		const path = join(directory, 'api/async.json');
 		writeFileSync(path, JSON.stringify(JSON.parse(readFileSync(path, 'utf8'))));
 		assert.deepEqual(await run('--check', 'api/async.json'), { code: 0, stdout: '', stderr: '' });
-		writeFileSync(join(folder, 'contracts.ts'), CONTRACTS.replace('placed:', 'ordered:'));
+		writeFileSync(join(directory, 'contracts.ts'), CONTRACTS.replace('placed:', 'ordered:'));
 		const before = readFileSync(path, 'utf8');
 		const stale = await run('--check', 'api/async.json');
 		assert.equal(stale.code, 1);
@@ -75,21 +75,21 @@ test('a module without contracts, with two of one name, or a program, is exit co
 			import { main } from 'flotilla/run';
 			await main(async () => { console.log('it runs'); return undefined; });`,
 	};
-	await inFolder(files, async (folder) => {
-		const refused = async (pattern: RegExp, ...args: readonly string[]): Promise<void> => {
-			const { code, stdout, stderr } = await flotilla(folder, 'contract', 'export', ...args);
+	await inDirectory(files, async (directory) => {
+		const rejected = async (pattern: RegExp, ...args: readonly string[]): Promise<void> => {
+			const { code, stdout, stderr } = await flotilla(directory, 'contract', 'export', ...args);
 			assert.equal(code, 2, stderr);
 			assert.equal(stdout, '');
 			assert.match(stderr, pattern);
 		};
-		await refused(/exports no contract, service or app/, 'openapi', 'empty.ts');
-		await refused(/exports two different contracts named orders@1/, 'json-schema', 'twice.ts');
-		await refused(/starts a program/, 'openapi', 'main.ts');
-		await refused(/openapi, json-schema, asyncapi/, 'openapy', 'two.ts');
-		const busy = await flotilla(folder, 'contract', 'export', 'openapi', 'busy.ts');
+		await rejected(/exports no contract, service or app/, 'openapi', 'empty.ts');
+		await rejected(/exports two different contracts named orders@1/, 'json-schema', 'twice.ts');
+		await rejected(/starts a program/, 'openapi', 'main.ts');
+		await rejected(/openapi, json-schema, asyncapi/, 'openapy', 'two.ts');
+		const busy = await flotilla(directory, 'contract', 'export', 'openapi', 'busy.ts');
 		assert.equal(busy.code, 0, 'what the module has begun is not waited for');
 		for (const format of ['openapi', 'json-schema']) {
-			const both = await flotilla(folder, 'contract', 'export', format, 'two.ts');
+			const both = await flotilla(directory, 'contract', 'export', format, 'two.ts');
 			assert.equal(both.code, 0, 'two versions of a contract have room in one document');
 		}
 	});

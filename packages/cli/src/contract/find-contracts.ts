@@ -59,15 +59,15 @@ export async function findContracts(path: string | undefined): Promise<FoundCont
 }
 
 async function importModule(module: string): Promise<Readonly<Record<string, unknown>>> {
-	const refuse = (): void => refuseProgram(module);
-	subscribe(processChannel, refuse);
+	const reject = (): void => rejectScript(module);
+	subscribe(processChannel, reject);
 	const exported = await import(pathToFileURL(module).href);
-	unsubscribe(processChannel, refuse);
+	unsubscribe(processChannel, reject);
 	return exported;
 }
 
 /** Refuses a module that is a program, before the program starts. */
-function refuseProgram(module: string): void {
+function rejectScript(module: string): void {
 	console.error(
 		`error: ${shownPath(module)} starts a program. Name the module of its app or of its contracts.`,
 	);

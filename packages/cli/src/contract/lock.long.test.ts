@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseLock } from '@flotilla/server/project';
 import { RunningCommand } from '../run/testing-running-command.ts';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 
 const appWith = (fields: string): string => `
 import { app, contract, service } from 'flotilla';
@@ -21,7 +21,7 @@ export default app('shop', [items]);
 const FILES = { 'app.ts': appWith('note: z.string()') };
 
 test('a changed contract is judged against the lock, and locked anew', async () => {
-	await inFolder(FILES, async (directory) => {
+	await inDirectory(FILES, async (directory) => {
 		const run = (...args: readonly string[]) => flotilla(directory, 'contract', ...args);
 		const missing = await run('diff');
 		assert.equal(missing.code, 2);
@@ -74,7 +74,7 @@ export default app('bank', [accounts]);
 
 test('a private event of an aggregate changes only with an upcaster', async () => {
 	const files = { 'app.ts': bankWith('z.object({ note: z.string().optional() })') };
-	await inFolder(files, async (directory) => {
+	await inDirectory(files, async (directory) => {
 		await flotilla(directory, 'contract', 'lock');
 		const data = 'z.object({ memo: z.string().optional() })';
 		writeFileSync(join(directory, 'app.ts'), bankWith(data));
@@ -91,14 +91,14 @@ test('a private event of an aggregate changes only with an upcaster', async () =
 });
 
 test('run refuses an app with a field that its lock lacks, and dev adds the field', async () => {
-	await inFolder(FILES, async (directory) => {
+	await inDirectory(FILES, async (directory) => {
 		const path = join(directory, 'contracts.lock.json');
 		await flotilla(directory, 'contract', 'lock');
 		const locked = readFileSync(path, 'utf8');
 		writeFileSync(join(directory, 'app.ts'), appWith('note: z.string(), total: z.int()'));
-		const refused = await flotilla(directory, 'run', '--port', '0');
-		assert.equal(refused.code, 1);
-		assert.match(refused.stderr, /lacks items\.v1 Item\.total\. Run `flotilla contract lock`/);
+		const rejected = await flotilla(directory, 'run', '--port', '0');
+		assert.equal(rejected.code, 1);
+		assert.match(rejected.stderr, /lacks items\.v1 Item\.total\. Run `flotilla contract lock`/);
 		assert.equal(readFileSync(path, 'utf8'), locked);
 
 		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');

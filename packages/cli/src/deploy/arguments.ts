@@ -1,5 +1,5 @@
 import { relative, sep } from 'node:path';
-import { type Project, packageFolderOf, UsageError } from '@flotilla/server/cli';
+import { type Project, packageDirectoryOf, UsageError } from '@flotilla/server/cli';
 
 /** Shells, systemd, Compose, Kubernetes and GitHub each expand other characters, also between quotes. */
 const PLAIN_PATH = /^(?!-|\.\.\/)[\w@+./-]+$/;
@@ -14,7 +14,7 @@ export function argumentsOf(
 	config: string | undefined,
 ): readonly string[] {
 	// The folder of a named configuration may be `src`.
-	const root = config === undefined ? directory : (packageFolderOf(directory) ?? directory);
+	const root = config === undefined ? directory : (packageDirectoryOf(directory) ?? directory);
 	const inside = (file: string): string => {
 		const path = relative(root, file).replaceAll(sep, '/');
 		if (PLAIN_PATH.test(path)) return path;

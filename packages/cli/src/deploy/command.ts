@@ -5,8 +5,8 @@ import type { DeployOptions, Target } from './deploy.ts';
 const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
 
 /** `flotilla deploy`: writes the files that run an app elsewhere. */
-export function addDeploy(program: Command): void {
-	program
+export function addDeploy(cli: Command): void {
+	cli
 		.command('deploy')
 		.description('Generate deployment files for Kubernetes, Compose or systemd')
 		.addArgument(

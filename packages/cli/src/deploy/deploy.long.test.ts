@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { app, contract, service } from 'flotilla';
 import { counter, crdts } from 'flotilla/crdt';
 import { parse } from 'yaml';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 import { argumentsOf } from './arguments.ts';
 import { composeFiles } from './compose.ts';
 import { type Files, syncFiles } from './files.ts';
@@ -54,7 +54,7 @@ test('processes that cannot run are refused', () => {
 });
 
 test('up and deploy refuse two instances on SQLite with the line of the file, and write nothing', () =>
-	inFolder({ 'flotilla.config.ts': CONFIG }, async (directory) => {
+	inDirectory({ 'flotilla.config.ts': CONFIG }, async (directory) => {
 		for (const args of [['up'], KUBERNETES]) {
 			const { code, stderr } = await flotilla(directory, ...args);
 			assert.equal(code, 2);
@@ -69,7 +69,7 @@ test('up and deploy refuse two instances on SQLite with the line of the file, an
 test('two runs make the same files, without secrets, and --check finds a change', () => {
 	const secrets =
 		"databases: 'postgres://a:hunter2@db/a', transport: { token: 'hunter2-hunter2-hunter2' },";
-	return inFolder(
+	return inDirectory(
 		{ 'flotilla.config.ts': CONFIG.replace('default {', `$& ${secrets}`) },
 		async (directory) => {
 			assert.equal((await flotilla(directory, ...KUBERNETES)).code, 0);
@@ -86,7 +86,7 @@ test('two runs make the same files, without secrets, and --check finds a change'
 });
 
 test('manifests with a route require valid trusted proxies, and pass them to the gateway', () =>
-	inFolder({}, async (directory) => {
+	inDirectory({}, async (directory) => {
 		for (const [more, expected] of [
 			[[], /trustedProxies is not set.* FLOTILLA_TRUSTED_PROXIES/],
 			[['--trusted-proxies', '10.0.0.0/'], /--trusted-proxies: expected an address or a subnet/],
@@ -107,7 +107,7 @@ test('manifests with a route require valid trusted proxies, and pass them to the
 	}));
 
 test('the file of a former process is removed, and files of the user and of other apps stay', () =>
-	inFolder({ 'own.yaml': 'own' }, async (out) => {
+	inDirectory({ 'own.yaml': 'own' }, async (out) => {
 		const sync = (files: Files, check = false, app = 'shop') =>
 			syncFiles(files, { out, target: 'kubernetes', app, check }).map(({ state }) => state);
 		sync({ 'a.yaml': 'a', 'processes/b.yaml': 'b' });
@@ -162,7 +162,7 @@ test('each instance with CRDTs gets a lasting volume, also on PostgreSQL', () =>
 });
 
 test('a configuration is named from the root of its package, by a path that no reader expands', () =>
-	inFolder({ 'package.json': '{}', 'src/live.ts': '' }, async (root) => {
+	inDirectory({ 'package.json': '{}', 'src/live.ts': '' }, async (root) => {
 		const directory = join(root, 'src');
 		const naming = (name: string) =>
 			argumentsOf({ directory, module: undefined }, join(directory, name));

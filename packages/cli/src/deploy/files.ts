@@ -42,12 +42,12 @@ export function syncFiles(
 	const read = (path: string): string | undefined =>
 		existsSync(path) ? readFileSync(path, 'utf8').replaceAll('\r\n', '\n') : undefined;
 	const wanted = new Map(Object.entries(files).map(([name, text]) => [join(out, name), text]));
-	const foreign = wanted
+	const unmanaged = wanted
 		.keys()
 		.find((path) => read(path)?.startsWith(MADE_BY) && !read(path)?.startsWith(header));
-	if (foreign !== undefined) {
+	if (unmanaged !== undefined) {
 		throw new UsageError(
-			`${foreign} was made for another app, so nothing was written. Delete it, or choose another --out.`,
+			`${unmanaged} was made for another app, so nothing was written. Delete it, or choose another --out.`,
 		);
 	}
 	const earlier = globSync('{,processes/}*.{yaml,service}', { cwd: out })

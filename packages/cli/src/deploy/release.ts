@@ -5,7 +5,7 @@ import {
 	isReplicated,
 	type OpenProject,
 	type ProcessGroup,
-	type Refuse,
+	type Reject,
 	type Storage,
 	serveOf,
 	stopTimeoutOf,
@@ -41,12 +41,12 @@ export const REGISTRY_FILE = '/etc/flotilla/registry.json';
  * @throws {UsageError}
  */
 export function releaseOf(
-	{ app, settings, groups: configured, refuse }: Omit<OpenProject, 'project'>,
+	{ app, settings, groups: configured, reject }: Omit<OpenProject, 'project'>,
 	given: Pick<Release, 'image' | 'arguments'> & { readonly storage: Storage | undefined },
 ): Release {
 	const { databases, members, transport, mesh, cpus, trustedProxies = [] } = settings;
 	if (typeof databases === 'object' && isReplicated(settings)) {
-		refuse(
+		reject(
 			[],
 			'Each pod needs its own member name. Remove `databases`, and add --storage replicated.',
 		);
@@ -54,17 +54,17 @@ export function releaseOf(
 	const embedded = members === undefined ? 'sqlite' : 'replicated';
 	const storage = given.storage ?? (databases === undefined ? embedded : 'postgres');
 	if (storage !== 'postgres' && databases !== undefined) {
-		refuse([], `The setting \`databases\` contradicts --storage ${storage}. Remove one of them.`);
+		reject([], `The setting \`databases\` contradicts --storage ${storage}. Remove one of them.`);
 	}
 	if (app.name.endsWith('-'))
-		refuse([], `Kubernetes does not take the name '${app.name}'. Remove the last -.`);
+		reject([], `Kubernetes does not take the name '${app.name}'. Remove the last -.`);
 	const groups = configured ?? [
 		groupOf(app, 'app', { cpus, instances: storage === 'replicated' ? 3 : 1 }),
 	];
 	for (const group of groups) {
-		if (storage === 'sqlite') checkAlone(group, refuse);
-		if (storage === 'replicated') checkMembers(group, refuse);
-		else if ((transport?.registry ?? mesh?.url) === undefined) checkSharing(group, refuse);
+		if (storage === 'sqlite') checkAlone(group, reject);
+		if (storage === 'replicated') checkMembers(group, reject);
+		else if ((transport?.registry ?? mesh?.url) === undefined) checkSharing(group, reject);
 	}
 	const known = configuredRegistry(settings);
 	const elsewhere = app.external.map(({ name, version }) => [
@@ -82,33 +82,33 @@ export function releaseOf(
 	};
 }
 
-function checkAlone(group: ProcessGroup, refuse: Refuse): void {
-	checkSqlite(group, refuse);
+function checkAlone(group: ProcessGroup, reject: Reject): void {
+	checkSqlite(group, reject);
 	if (group.hasGateway || group.max === 1) return;
-	refuse(
+	reject(
 		[group.name, 'instances'],
 		`On SQLite, no server lists ${group.max} instances for their callers. ${WAYS_OUT}`,
 	);
 }
 
-function checkSharing({ name, hasGateway, crdts, max, cpus }: ProcessGroup, refuse: Refuse): void {
+function checkSharing({ name, hasGateway, crdts, max, cpus }: ProcessGroup, reject: Reject): void {
 	if (!hasGateway || !crdts || max * cpus === 1) return;
-	refuse(
+	reject(
 		[name, max > 1 ? 'instances' : 'cpus'],
 		'Instances of the whole app do not connect to each other, so their CRDTs would differ. In `processes`, name the services in `serve`, and add `gateway: { serve: [] }`.',
 	);
 }
 
-function checkMembers({ name, hasGateway, min, max, cpus }: ProcessGroup, refuse: Refuse): void {
+function checkMembers({ name, hasGateway, min, max, cpus }: ProcessGroup, reject: Reject): void {
 	if (!hasGateway)
-		refuse(
+		reject(
 			[name, 'serve'],
 			'A member of replicated databases runs the whole app. Keep one process, without `serve`.',
 		);
 	if (min !== max || ![3, 5, 7].includes(min))
-		refuse([name, 'instances'], 'Replicated databases need 3, 5 or 7 members.');
+		reject([name, 'instances'], 'Replicated databases need 3, 5 or 7 members.');
 	if (cpus > 1)
-		refuse([name, 'cpus'], 'A member of replicated databases is one instance. Remove `cpus`.');
+		reject([name, 'cpus'], 'A member of replicated databases is one instance. Remove `cpus`.');
 }
 
 /** Whether the data folder of a process must outlive it. */

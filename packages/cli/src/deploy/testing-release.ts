@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Settings } from '@flotilla/server';
-import { groupsOf, type Refuse, type Storage } from '@flotilla/server/project';
+import { groupsOf, type Reject, type Storage } from '@flotilla/server/project';
 import { type App, app, contract, service } from 'flotilla';
 import { type Release, releaseOf } from './release.ts';
 
@@ -11,7 +11,7 @@ const shop = app('shop', [
 	stateful('users'),
 	service(contract('prices', { version: 1 }), () => ({})),
 ]);
-const refuse: Refuse = (path, problem) => assert.fail(`${path.join('.')}: ${problem}`);
+const reject: Reject = (path, problem) => assert.fail(`${path.join('.')}: ${problem}`);
 
 /** A process for each service. */
 export const APART: Readonly<Record<string, object>> = {
@@ -23,7 +23,7 @@ export const APART: Readonly<Record<string, object>> = {
 
 /** Returns a release of an app; by default, of one with two databases and one service without. */
 export function releaseOn(storage: Storage, processes?: typeof APART, of: App = shop): Release {
-	const groups = processes && groupsOf(of, processes, refuse);
-	const opened = { app: of, settings: { cpus: 1 } as Settings, groups, refuse };
+	const groups = processes && groupsOf(of, processes, reject);
+	const opened = { app: of, settings: { cpus: 1 } as Settings, groups, reject };
 	return releaseOf(opened, { storage, image: 'registry.example/shop:1.4.0', arguments: [] });
 }

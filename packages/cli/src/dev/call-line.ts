@@ -52,6 +52,6 @@ async function allowedInput({ input }: Operation): Promise<object | undefined> {
 }
 
 /** Whether `flotilla call` finds the app without arguments. */
-function isFoundFrom(folder: string, data: string): boolean {
-	return upwards(folder).some((one) => dirname(data) === `${one}/.flotilla`);
+function isFoundFrom(directory: string, data: string): boolean {
+	return upwards(directory).some((one) => dirname(data) === `${one}/.flotilla`);
 }

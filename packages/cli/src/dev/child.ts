@@ -7,12 +7,12 @@ import type { DevMessage, DevRequest } from './messages.ts';
 
 const request = JSON.parse(process.argv[2] ?? '') as DevRequest;
 
-const tell = (message: DevMessage): void => {
+const send = (message: DevMessage): void => {
 	if (process.connected) process.send?.(message);
 };
 
 endAfterParent();
-reportLoadedFiles((path, version) => tell({ kind: 'file', path, version }));
+reportLoadedFiles((path, version) => send({ kind: 'file', path, version }));
 
 const { runInDevelopment } = await import('./run-in-development.ts');
-await runInDevelopment(request, tell);
+await runInDevelopment(request, send);

@@ -2,9 +2,9 @@ import { addFlags, flagsOf, partFlags } from '@flotilla/server/cli';
 import type { Command } from 'commander';
 
 /** `flotilla dev`: runs an app and restarts it after each change. */
-export function addDev(program: Command, programArguments: readonly string[]): void {
+export function addDev(cli: Command, appArguments: readonly string[]): void {
 	addFlags(
-		program
+		cli
 			.command('dev')
 			.description('Run an app for development, and restart it on every change')
 			.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts'),
@@ -14,7 +14,7 @@ export function addDev(program: Command, programArguments: readonly string[]): v
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string | undefined, options: { readonly json?: boolean }) => {
 			const { develop } = await import('./develop.ts');
-			const request = { path, flags: flagsOf(options), arguments: programArguments };
+			const request = { path, flags: flagsOf(options), arguments: appArguments };
 			process.exitCode = await develop(request, options.json ?? false);
 		});
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { GREETER } from '../run/testing-greeter.ts';
 import { gone, RunningCommand } from '../run/testing-running-command.ts';
-import { ended, flotilla, inFolder, start } from '../sim/testing-command.ts';
+import { ended, flotilla, inDirectory, start } from '../sim/testing-command.ts';
 
 const WAITING = /Waiting for a change/;
 
@@ -17,7 +17,7 @@ function runningIn(directory: string): { readonly processId: number; readonly ur
 }
 
 test('a change starts the app anew, at the same port, and a broken file waits for the next change', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
 		const url = await dev.url();
 		const greet = async (): Promise<unknown> => {
@@ -42,10 +42,10 @@ test('a change starts the app anew, at the same port, and a broken file waits fo
 		await gone(first);
 
 		writeFileSync(join(directory, 'app.ts'), `${GREETER}\nconst broken = ;\n`);
-		const told = await dev.says('stderr', /app\.ts changed[\s\S]*Waiting for a change/);
-		assert.match(told, /app\.ts:\d+\n\s*const broken = ;/);
-		assert.match(told, /SyntaxError/);
-		assert.ok(!told.includes('node:internal'), told);
+		const reported = await dev.says('stderr', /app\.ts changed[\s\S]*Waiting for a change/);
+		assert.match(reported, /app\.ts:\d+\n\s*const broken = ;/);
+		assert.match(reported, /SyntaxError/);
+		assert.ok(!reported.includes('node:internal'), reported);
 
 		writeFileSync(join(directory, 'app.ts'), `import './more.ts';\n${GREETER}`);
 		assert.match(await dev.says('stderr', /Cannot find module[\s\S]*?Waiting/), /more\.ts/);
@@ -73,7 +73,7 @@ test('a change starts the app anew, at the same port, and a broken file waits fo
 
 test('its configuration is watched too, and a setting that is wrong is told', async () => {
 	const config = (port: string): string => `export default { port: ${port} };`;
-	await inFolder({ 'app.ts': GREETER, 'flotilla.config.ts': config('0') }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER, 'flotilla.config.ts': config('0') }, async (directory) => {
 		await using dev = new RunningCommand({ directory }, 'dev');
 		await dev.url();
 		writeFileSync(join(directory, 'flotilla.config.ts'), config('true'));
@@ -81,14 +81,14 @@ test('its configuration is watched too, and a setting that is wrong is told', as
 		// The port of the first start becomes an argument and overrides that of the file.
 		await dev.says('stdout', AGAIN);
 		writeFileSync(join(directory, 'flotilla.config.ts'), 'export default { colour: 1 };');
-		const told = await dev.says('stderr', /FLOTILLA_CONFIGURATION: [\s\S]*?Waiting/);
-		assert.match(told, /'colour' in .* is unknown/);
+		const reported = await dev.says('stderr', /FLOTILLA_CONFIGURATION: [\s\S]*?Waiting/);
+		assert.match(reported, /'colour' in .* is unknown/);
 		assert.equal(await dev.stop('SIGTERM'), 0);
 	});
 });
 
 test('Ctrl-C at a terminal reaches both processes, which end in peace', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
 		await dev.url();
 		const child = runningIn(directory).processId;
@@ -100,7 +100,7 @@ test('Ctrl-C at a terminal reaches both processes, which end in peace', async ()
 });
 
 test('the app ends when the command is killed', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		const dev = new RunningCommand({ directory }, 'dev', '--port', '0');
 		await dev.url();
 		const child = runningIn(directory).processId;
@@ -112,14 +112,14 @@ test('the app ends when the command is killed', async () => {
 });
 
 test('the line that is printed calls an operation, and the developer may call every other', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
 		const url = await dev.url();
 		const [, words = ''] = /npx flotilla (call .*)\n/.exec(dev.stdout) ?? [];
 		const [command = '', operation = '', input] = words.split(' ');
 		const json = input === undefined ? [] : [input.replaceAll("'", '')];
-		const answer = await flotilla(directory, command, operation, ...json);
-		assert.equal(answer.code, 0, `${words}\n${answer.stderr}`);
+		const result = await flotilla(directory, command, operation, ...json);
+		assert.equal(result.code, 0, `${words}\n${result.stderr}`);
 		const token = join(directory, '.flotilla/hello/developer-token');
 		assert.equal(statSync(token).mode & 0o777, 0o600);
 		const authorization = `Bearer ${readFileSync(token, 'utf8').trim()}`;
@@ -132,19 +132,19 @@ test('the line that is printed calls an operation, and the developer may call ev
 });
 
 test('an address that others reach has no developer', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0', '--host', '0.0.0.0');
 		await dev.says('stdout', /No developer's token: 0\.0\.0\.0 can be reached/);
 		assert.throws(() => statSync(join(directory, '.flotilla/hello/developer-token')));
-		const refused = await flotilla(directory, 'call', 'greeter.greet', '{"name":"Ada"}');
-		assert.equal(refused.code, 1);
-		assert.match(refused.stderr, /FLOTILLA_UNAUTHENTICATED/);
+		const rejected = await flotilla(directory, 'call', 'greeter.greet', '{"name":"Ada"}');
+		assert.equal(rejected.code, 1);
+		assert.match(rejected.stderr, /FLOTILLA_UNAUTHENTICATED/);
 		assert.equal(await dev.stop('SIGTERM'), 0);
 	});
 });
 
 test('with --json the addresses are an object a start, and log lines stay as they are', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0', '--json');
 		const { url, app, call } = JSON.parse(await dev.says('stdout', /^(.*)\n/));
 		assert.equal(app, 'hello');
@@ -157,7 +157,7 @@ test('with --json the addresses are an object a start, and log lines stay as the
 });
 
 test('a program of its own is started anew too, with its arguments', async () => {
-	const program = (word: string): string => `
+	const script = (word: string): string => `
 		import { createServer } from 'node:net';
 		import { main } from 'flotilla/run';
 		await main(async (process) => {
@@ -165,17 +165,17 @@ test('a program of its own is started anew too, with its arguments', async () =>
 			process.print('${word} ' + process.arguments.join());
 			return { [Symbol.asyncDispose]: async () => { server.close(); process.print('closed'); } };
 		});`;
-	await inFolder({ 'main.ts': program('one') }, async (directory) => {
+	await inDirectory({ 'main.ts': script('one') }, async (directory) => {
 		await using dev = new RunningCommand({ directory }, 'dev', 'main.ts', '--', '--port', '0');
 		await dev.says('stdout', /one --port,0\n/);
-		writeFileSync(join(directory, 'main.ts'), program('two'));
+		writeFileSync(join(directory, 'main.ts'), script('two'));
 		await dev.says('stdout', /closed\ntwo --port,0\n/);
 		assert.equal(await dev.stop('SIGINT'), 130);
 	});
 });
 
 test('what is not there is told at once', async () => {
-	await inFolder({}, async (directory) => {
+	await inDirectory({}, async (directory) => {
 		const { code, stderr } = await ended(start(directory, 'dev', 'nothing.ts'));
 		assert.equal(code, 2);
 		assert.match(stderr, /There is no file or folder nothing\.ts/);

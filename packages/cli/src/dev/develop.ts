@@ -32,7 +32,7 @@ export async function develop(request: DevRequest, json: boolean): Promise<numbe
 	const write = (text: string): void => void process.stderr.write(text);
 	const log = json ? undefined : new LogView(write);
 	let { flags } = request;
-	let told: RunningMessage | undefined;
+	let reported: RunningMessage | undefined;
 	for (;;) {
 		const used = new Set<string>();
 		let isRunning = false;
@@ -43,12 +43,12 @@ export async function develop(request: DevRequest, json: boolean): Promise<numbe
 				return;
 			}
 			isRunning = true;
-			if (message.kind === 'program') return;
+			if (message.kind === 'script') return;
 			const { chosenPort } = message;
 			// Keeps the port, so that browsers and terminals need no new address after each change.
 			if (chosenPort !== undefined) flags = { ...flags, port: String(chosenPort) };
-			console.log(json ? jsonOf(message) : greeting(message, told));
-			told = message;
+			console.log(json ? jsonOf(message) : greeting(message, reported));
+			reported = message;
 		};
 		const child = new AppChild<DevMessage>({
 			entry: new URL('./child', import.meta.url),
@@ -60,9 +60,9 @@ export async function develop(request: DevRequest, json: boolean): Promise<numbe
 		const ended = child.ended.then((how) => ({ how }));
 		const changes = files.changes();
 		const first = await Promise.race([ended, changes, stopped]);
-		const stopMs = (told?.drainMs ?? DRAIN_MS) + CLOSE_MS;
+		const stopMs = (reported?.drainMs ?? DRAIN_MS) + CLOSE_MS;
 		if (typeof first === 'string') await child.stop(first, stopMs);
-		else if ('how' in first) tellEnd(first.how, isRunning);
+		else if ('how' in first) reportEnd(first.how, isRunning);
 		else await child.stop('SIGTERM', stopMs);
 		log?.end();
 		if (isRunning) files.keepOnly(used);
@@ -73,10 +73,10 @@ export async function develop(request: DevRequest, json: boolean): Promise<numbe
 }
 
 /** Describes the address of the app and how to call it. After a restart, only what has changed. */
-function greeting(running: RunningMessage, told: RunningMessage | undefined): string {
+function greeting(running: RunningMessage, reported: RunningMessage | undefined): string {
 	const title = paint('bold', `${running.app} runs`);
 	const lines = linesBelow(running);
-	if (told !== undefined && linesBelow(told).join() === lines.join()) return title;
+	if (reported !== undefined && linesBelow(reported).join() === lines.join()) return title;
 	return [title, '', ...lines, ''].join('\n');
 }
 
@@ -93,7 +93,7 @@ function jsonOf({ app, url, processId, data, call }: RunningMessage): string {
 	return JSON.stringify({ app, url, processId, data, ...(call && { call }) });
 }
 
-function tellEnd({ code, signal }: Ended, hasRun: boolean): void {
+function reportEnd({ code, signal }: Ended, hasRun: boolean): void {
 	const how = signal === null ? `with exit code ${code}` : `by ${signal}`;
 	const what = hasRun ? `The app ended ${how}.` : 'The app did not start.';
 	note(`${what} Waiting for a change; Ctrl-C ends.`);

@@ -9,7 +9,7 @@ import { fileVersion } from '@flotilla/server/cli';
  * @param report Gets the version from before the file was read, so that no later change is missed.
  */
 export function reportLoadedFiles(report: (path: string, version: string) => void): void {
-	const tell = (url: string | undefined): void => {
+	const notify = (url: string | undefined): void => {
 		if (url === undefined || !url.startsWith('file:') || url.includes('/node_modules/')) return;
 		const path = fileURLToPath(url);
 		report(path, fileVersion(path));
@@ -19,12 +19,12 @@ export function reportLoadedFiles(report: (path: string, version: string) => voi
 			try {
 				return next(specifier, context);
 			} catch (error) {
-				if (/^\.{0,2}\//.test(specifier)) tell(URL.parse(specifier, context.parentURL)?.href);
+				if (/^\.{0,2}\//.test(specifier)) notify(URL.parse(specifier, context.parentURL)?.href);
 				throw error;
 			}
 		},
 		load(url, context, next) {
-			tell(url);
+			notify(url);
 			return next(url, context);
 		},
 	});

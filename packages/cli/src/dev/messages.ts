@@ -15,7 +15,7 @@ export interface DevRequest {
 /** A message from the child process. */
 export type DevMessage =
 	| { readonly kind: 'file'; readonly path: string; readonly version: string }
-	| { readonly kind: 'program' }
+	| { readonly kind: 'script' }
 	| ({ readonly kind: 'running' } & RunningMessage);
 
 export interface RunningMessage extends GatewayAddresses {

@@ -26,10 +26,10 @@ import { type DevMessage, type DevRequest, DRAIN_MS } from './messages.ts';
 /** Runs a project in this process, and accepts the developer token. */
 export async function runInDevelopment(
 	request: DevRequest,
-	tell: (message: DevMessage) => void,
+	send: (message: DevMessage) => void,
 ): Promise<void> {
 	try {
-		await run(request, tell);
+		await run(request, send);
 	} catch (error) {
 		if (!(error instanceof UsageError)) throw error;
 		console.error(`error: ${error.message}`);
@@ -38,19 +38,19 @@ export async function runInDevelopment(
 	}
 }
 
-async function run(request: DevRequest, tell: (message: DevMessage) => void): Promise<void> {
+async function run(request: DevRequest, send: (message: DevMessage) => void): Promise<void> {
 	await runProject({
 		project: projectOf(request.path, request.flags),
 		flags: request.flags,
 		arguments: request.arguments,
-		onProgram: () => tell({ kind: 'program' }),
-		start: (loaded) => start(loaded, tell),
+		onScript: () => send({ kind: 'script' }),
+		start: (loaded) => start(loaded, send),
 	});
 }
 
 async function start(
 	{ app, settings }: LoadedProject,
-	tell: (message: DevMessage) => void,
+	send: (message: DevMessage) => void,
 ): Promise<AsyncDisposable> {
 	extendLock(app, settings.projectDir);
 	// The name of a host is resolved once, so that the developer token is decided for the address that is bound.
@@ -87,7 +87,7 @@ async function start(
 	opened.use(openConsoleOf(server, isLocal));
 	await writeRunning(fleet, data, { url: gateway.url, hasDeveloper: isLocal });
 	const call = await callLine(fleet.contracts, { data, isOpen: isLocal });
-	tell({
+	send({
 		kind: 'running',
 		...gatewayAddresses(gateway.url, fleet.contracts, settings),
 		consoleUrl: collector?.url,

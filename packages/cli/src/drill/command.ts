@@ -5,8 +5,8 @@ import type { DrillOptions } from './drill.ts';
 const RATE_MAX = 1_000;
 
 /** `flotilla drill`: breaks a running fleet under load, and measures what its callers notice. */
-export function addDrill(program: Command): void {
-	program
+export function addDrill(cli: Command): void {
+	cli
 		.command('drill')
 		.description('Inject a fault into a running app under load, and measure the impact')
 		.addArgument(

@@ -3,12 +3,12 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { RunningCommand } from '../run/testing-running-command.ts';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 import { PROCESSES } from '../up/testing-processes.ts';
 import type { Outcome } from './outcome.ts';
 
 test('a drill breaks one process of a real fleet, and measures what its callers notice', async () => {
-	await inFolder({ 'app.ts': PROCESSES }, async (directory) => {
+	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0', '--instances', 'who=2');
 		await up.url();
 		const drill = async (...args: readonly string[]): Promise<Outcome> => {
@@ -40,10 +40,10 @@ test('a drill breaks one process of a real fleet, and measures what its callers 
 		await up.says('stderr', /^who-1 +ended with exit code 0/m);
 		await up.says('stderr', /^who-2 +ended with exit code 0/m);
 
-		const refused = await flotilla(directory, 'drill', 'kill', 'nobody', 'asker.ask');
-		assert.equal(refused.code, 2);
+		const rejected = await flotilla(directory, 'drill', 'kill', 'nobody', 'asker.ask');
+		assert.equal(rejected.code, 2);
 		assert.match(
-			refused.stderr,
+			rejected.stderr,
 			/No process here runs 'nobody'. There are processes for: asker, gateway, who\. The log of `flotilla up`/,
 		);
 		assert.equal(await up.stop('SIGTERM'), 0);
@@ -51,7 +51,7 @@ test('a drill breaks one process of a real fleet, and measures what its callers 
 });
 
 test('a process continues when the drill that froze it is interrupted', async () => {
-	await inFolder({ 'app.ts': PROCESSES }, async (directory) => {
+	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.url();
 		await using drill = new RunningCommand({ directory }, 'drill', 'freeze', 'who', 'asker.ask');
@@ -72,10 +72,10 @@ const NOTES = `
 import { app, contract, service } from 'flotilla';
 
 const Notes = contract('notes', { version: 1, commands: { write: { http: 'POST /notes', auth: 'public' } } });
-const Time = contract('time', { version: 1, queries: { tell: { http: 'GET /time', auth: 'public' } } });
+const Time = contract('time', { version: 1, queries: { now: { http: 'GET /time', auth: 'public' } } });
 export default app('office', [
 	service(Notes, { migrations: [] }, ({ tx }) => ({ commands: { write: () => tx(() => {}) } })),
-	service(Time, () => ({ queries: { tell: () => { throw new Error('middleware answers'); } } })),
+	service(Time, () => ({ queries: { now: () => { throw new Error('middleware answers'); } } })),
 ]);
 `;
 
@@ -83,7 +83,7 @@ const MIDDLEWARE =
 	"export default { middleware: (call, next) => call.operation.kind === 'query' ? undefined : next() };";
 
 test('calls fail while a disk is full or the network is cut, and succeed afterwards', async () => {
-	await inFolder({ 'app.ts': NOTES, 'flotilla.config.ts': MIDDLEWARE }, async (directory) => {
+	await inDirectory({ 'app.ts': NOTES, 'flotilla.config.ts': MIDDLEWARE }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.url();
 		const drill = async (...args: readonly string[]): Promise<void> => {
@@ -97,7 +97,7 @@ test('calls fail while a disk is full or the network is cut, and succeed afterwa
 		};
 		await Promise.all([
 			drill('full-disk', 'notes', 'notes.write'),
-			drill('cut', 'time', 'time.tell'),
+			drill('cut', 'time', 'time.now'),
 		]);
 		assert.equal(await up.stop('SIGTERM'), 0);
 	});

@@ -21,10 +21,10 @@ function isBroken({ processId }: FleetProcess): boolean {
 for (const fault of ['freeze', 'slow', 'full-disk']) {
 	test(`${fault} ends when the process group of its drill is killed`, async (t) => {
 		const victim = victimOf(t);
-		const program = `
+		const script = `
 			import { faults } from ${JSON.stringify(import.meta.resolve('./faults.ts'))};
 			await faults['${fault}']([${JSON.stringify(victim)}], 600_000);`;
-		const args = ['--conditions=flotilla-src', '--eval', program];
+		const args = ['--conditions=flotilla-src', '--eval', script];
 		using drill = spawn(process.execPath, args, { detached: true });
 		while (!isBroken(victim)) await setTimeout(10, undefined, { signal: t.signal });
 		process.kill(-Number(drill.pid), 'SIGKILL');

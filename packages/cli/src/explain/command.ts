@@ -10,8 +10,8 @@ const effects = {
 } as const;
 
 /** `flotilla explain`: describes an error code. */
-export function addExplain(program: Command): void {
-	program
+export function addExplain(cli: Command): void {
+	cli
 		.command('explain')
 		.description('Explain an error code and how to fix it')
 		.argument('[CODE]', 'such as FLOTILLA_TX_NESTED or tx-nested (default: all codes)')

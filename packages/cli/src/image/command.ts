@@ -3,8 +3,8 @@ import type { ImageOptions } from './image.ts';
 import { parseImage } from './reference.ts';
 
 /** `flotilla image`: builds the one container image of all processes. */
-export function addImage(program: Command): void {
-	program
+export function addImage(cli: Command): void {
+	cli
 		.command('image')
 		.description('Build a container image with docker, podman or buildah')
 		.argument('[APP]', 'a directory with the app and its Dockerfile')

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ended, inFolder, startWith } from '../sim/testing-command.ts';
+import { ended, inDirectory, startWith } from '../sim/testing-command.ts';
 import { parseImage, repositoryOf } from './reference.ts';
 
 test('an image names one version', () => {
@@ -20,7 +20,7 @@ test('an image names one version', () => {
 });
 
 test('without a builder, the command names the three that would do', () =>
-	inFolder({ Dockerfile: '' }, async (cwd) => {
+	inDirectory({ Dockerfile: '' }, async (cwd) => {
 		const { code, stderr } = await ended(
 			startWith({ cwd, variables: { PATH: cwd } }, 'image', '--tag', 'a:1'),
 		);

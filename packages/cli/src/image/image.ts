@@ -10,7 +10,7 @@ export interface ImageOptions {
 }
 
 const BUILDERS = ['docker', 'podman', 'buildah'];
-const ANSWER_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 
 /**
  * Builds the Dockerfile of a project with the first builder that works.
@@ -27,7 +27,7 @@ export function buildImage(path: string | undefined, { tag, base, json }: ImageO
 	}
 	// Docker may be installed while its engine does not run.
 	const builder = BUILDERS.find(
-		(name) => spawnSync(name, ['info'], { stdio: 'ignore', timeout: ANSWER_MS }).status === 0,
+		(name) => spawnSync(name, ['info'], { stdio: 'ignore', timeout: RESPONSE_TIMEOUT_MS }).status === 0,
 	);
 	if (builder === undefined) {
 		throw new UsageError(

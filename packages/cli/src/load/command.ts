@@ -5,8 +5,8 @@ import type { LoadOptions } from './load.ts';
 const RATE_MAX = 5_000;
 
 /** `flotilla load`: a load test. */
-export function addLoad(program: Command): void {
-	program
+export function addLoad(cli: Command): void {
+	cli
 		.command('load')
 		.description('Load-test an operation, and measure latency and CPU cost')
 		.argument('<OPERATION>', 'SERVICE.OPERATION, such as products.search')

@@ -10,8 +10,8 @@ const WORKLOADS: readonly WorkloadName[] = [
 ];
 
 /** `flotilla maelstrom`: one node for Jepsen's Maelstrom. */
-export function addMaelstrom(program: Command): void {
-	program
+export function addMaelstrom(cli: Command): void {
+	cli
 		.command('maelstrom')
 		.description("Run Raft or Paxos as a node for Jepsen's Maelstrom")
 		.addArgument(new Argument('<WORKLOAD>', 'the workload of the test').choices(WORKLOADS))

@@ -1,5 +1,5 @@
 import type { LogCore, LogEffects, LogInput, LogProtocol } from '@flotilla/protocols';
-import { type Body, type Packet, refusal, replyTo } from './packet.ts';
+import { type Body, type Packet, rejection, replyTo } from './packet.ts';
 import type { Store, Workload } from './workloads.ts';
 
 export interface NodeOptions {
@@ -38,14 +38,14 @@ export class MaelstromNode {
 		const { type } = packet.body;
 		if (founders.includes(packet.src)) this.#fromPeer(packet);
 		else if (type === 'topology') this.#reply(packet, { type: 'topology_ok' });
-		else if (!Object.hasOwn(workload, type)) this.#reply(packet, refusal('not-supported'));
+		else if (!Object.hasOwn(workload, type)) this.#reply(packet, rejection('not-supported'));
 		else if (type === 'read') this.#read(packet);
 		else this.#write(packet);
 	}
 
 	#fromPeer({ src: from, body }: Packet): void {
 		if (body.type === 'forward') this.#write(body.request as Packet);
-		else if (body.type === 'refuse') this.#refuse(body.request as Packet);
+		else if (body.type === 'reject') this.#reject(body.request as Packet);
 		else {
 			const bytes = Buffer.from(String(body.bytes), 'base64');
 			this.#step({ kind: 'message', from, message: this.#options.protocol.messages.decode(bytes) });
@@ -69,12 +69,12 @@ export class MaelstromNode {
 			const id = this.#newId();
 			const base = this.#lastProposal.term === term ? this.#lastProposal.id : decided.head;
 			const data = Buffer.from(JSON.stringify(request));
-			const { refused } = this.#step({ kind: 'propose', id, base, data });
-			if (refused.length > 0) this.#refuse(request);
+			const { rejected } = this.#step({ kind: 'propose', id, base, data });
+			if (rejected.length > 0) this.#reject(request);
 			else this.#lastProposal = { term, id };
 		} else if (leader !== self && request.dest === self) {
 			this.#send(leader, { type: 'forward', request });
-		} else this.#refuse(request);
+		} else this.#reject(request);
 	}
 
 	#step(input: LogInput<unknown>): LogEffects<unknown, unknown> {
@@ -98,15 +98,15 @@ export class MaelstromNode {
 		return effects;
 	}
 
-	#endReads({ readable, refused }: LogEffects<unknown, unknown>): void {
+	#endReads({ readable, rejected }: LogEffects<unknown, unknown>): void {
 		const applied = this.#core.inspect().decided.index;
 		const all = [...this.#readable, ...readable];
 		this.#readable = all.filter(({ index }) => index > applied);
-		for (const ended of [...all.filter(({ index }) => index <= applied), ...refused]) {
+		for (const ended of [...all.filter(({ index }) => index <= applied), ...rejected]) {
 			const request = this.#reads.get(ended.id);
 			if (request === undefined) continue;
 			this.#reads.delete(ended.id);
-			if ('reason' in ended) this.#refuse(request);
+			if ('reason' in ended) this.#reject(request);
 			else this.#execute(request);
 		}
 	}
@@ -116,9 +116,9 @@ export class MaelstromNode {
 		if (reply !== undefined && request.dest === this.#options.self) this.#reply(request, reply);
 	}
 
-	#refuse(request: Packet): void {
-		if (request.dest !== this.#options.self) this.#send(request.dest, { type: 'refuse', request });
-		else this.#reply(request, refusal('temporarily-unavailable'));
+	#reject(request: Packet): void {
+		if (request.dest !== this.#options.self) this.#send(request.dest, { type: 'reject', request });
+		else this.#reply(request, rejection('temporarily-unavailable'));
 	}
 
 	#reply(request: Packet, body: Body): void {

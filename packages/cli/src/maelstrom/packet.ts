@@ -20,7 +20,7 @@ const CODES = {
 	'precondition-failed': 22,
 };
 
-export function refusal(text: keyof typeof CODES): Body {
+export function rejection(text: keyof typeof CODES): Body {
 	return { type: 'error', code: CODES[text], text };
 }
 

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import { paxos, raft } from '@flotilla/protocols';
 import { MaelstromNode } from './maelstrom-node.ts';
-import { type Packet, parsePacket, refusal, replyTo } from './packet.ts';
+import { type Packet, parsePacket, rejection, replyTo } from './packet.ts';
 import { type WorkloadName, workloads } from './workloads.ts';
 
 /** Serves the lines of standard input until it ends. */
@@ -18,9 +18,9 @@ export async function serve(workload: WorkloadName, protocol: 'raft' | 'paxos'):
 				node = new MaelstromNode({ ...options, self: packet.dest, founders });
 				send(replyTo(packet, { type: 'init_ok' }));
 			} catch (error) {
-				send(replyTo(packet, { ...refusal('malformed-request'), text: (error as Error).message }));
+				send(replyTo(packet, { ...rejection('malformed-request'), text: (error as Error).message }));
 			}
-		} else if ('msg_id' in packet.body) send(replyTo(packet, refusal('temporarily-unavailable')));
+		} else if ('msg_id' in packet.body) send(replyTo(packet, rejection('temporarily-unavailable')));
 	}
 }
 

@@ -9,7 +9,7 @@ import type { Body, Packet } from './packet.ts';
 const NODES = ['n0', 'n1', 'n2'];
 /** A client gives up after this time, and the outcome is unknown. */
 const PATIENCE_MS = 1_000;
-const ANSWERS_PER_NODE = 15;
+const RESPONSES_PER_NODE = 15;
 
 /** Plays Maelstrom's part: the network between three real processes, and their clients. */
 export class Harness implements AsyncDisposable {
@@ -40,12 +40,12 @@ export class Harness implements AsyncDisposable {
 		await all((node) => this.#ask(node, { type: 'init', node_id: node, node_ids: NODES }));
 		for (const isCut of [false, true, false]) {
 			this.#isolated = isCut ? this.#leader : '';
-			const answers = new Map(NODES.map((node) => [node, node === this.#isolated ? Infinity : 0]));
+			const results = new Map(NODES.map((node) => [node, node === this.#isolated ? Infinity : 0]));
 			await all(async (node) => {
-				while (Math.min(...answers.values()) < ANSWERS_PER_NODE) {
-					const isAnswered = await this.#call(node, requestOf(this.#lastId));
-					assert.ok(!isAnswered || node !== this.#isolated, 'A minority has answered.');
-					if (isAnswered) answers.set(node, (answers.get(node) ?? 0) + 1);
+				while (Math.min(...results.values()) < RESPONSES_PER_NODE) {
+					const hasResponse = await this.#call(node, requestOf(this.#lastId));
+					assert.ok(!hasResponse || node !== this.#isolated, 'A minority has answered.');
+					if (hasResponse) results.set(node, (results.get(node) ?? 0) + 1);
 					else await once(this.#events, 'traffic');
 				}
 			});

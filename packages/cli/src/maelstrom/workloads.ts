@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Body, refusal } from './packet.ts';
+import { type Body, rejection } from './packet.ts';
 
 /** JSON values by the JSON of their keys. */
 export type Store = Map<string, unknown>;
@@ -14,25 +14,25 @@ export const workloads: Readonly<Record<WorkloadName, Workload>> = {
 	'lin-kv': {
 		read(store, { key }) {
 			const value = store.get(JSON.stringify(key));
-			return value === undefined ? refusal('key-does-not-exist') : { type: 'read_ok', value };
+			return value === undefined ? rejection('key-does-not-exist') : { type: 'read_ok', value };
 		},
 		write(store, { key, value }) {
-			if (key === undefined || value === undefined) return refusal('malformed-request');
+			if (key === undefined || value === undefined) return rejection('malformed-request');
 			store.set(JSON.stringify(key), value);
 			return { type: 'write_ok' };
 		},
 		cas(store, { key, from, to }) {
 			const value = store.get(JSON.stringify(key));
-			if (to === undefined) return refusal('malformed-request');
-			if (value === undefined) return refusal('key-does-not-exist');
-			if (!isDeepStrictEqual(value, from)) return refusal('precondition-failed');
+			if (to === undefined) return rejection('malformed-request');
+			if (value === undefined) return rejection('key-does-not-exist');
+			if (!isDeepStrictEqual(value, from)) return rejection('precondition-failed');
 			store.set(JSON.stringify(key), to);
 			return { type: 'cas_ok' };
 		},
 	},
 	'txn-list-append': {
 		txn(store, { txn }) {
-			if (!Array.isArray(txn) || !txn.every(isStep)) return refusal('malformed-request');
+			if (!Array.isArray(txn) || !txn.every(isStep)) return rejection('malformed-request');
 			const steps = txn.map(([verb, key, element]) => {
 				if (verb === 'r') return [verb, key, store.get(JSON.stringify(key)) ?? null];
 				append(store, JSON.stringify(key), element);
@@ -44,7 +44,7 @@ export const workloads: Readonly<Record<WorkloadName, Workload>> = {
 	broadcast: {
 		read: (store) => ({ type: 'read_ok', messages: store.get('messages') ?? [] }),
 		broadcast(store, { message }) {
-			if (message === undefined) return refusal('malformed-request');
+			if (message === undefined) return rejection('malformed-request');
 			append(store, 'messages', message);
 			return { type: 'broadcast_ok' };
 		},
@@ -53,7 +53,7 @@ export const workloads: Readonly<Record<WorkloadName, Workload>> = {
 	'g-counter': {
 		read: (store) => ({ type: 'read_ok', value: store.get('sum') ?? 0 }),
 		add(store, { delta }) {
-			if (!Number.isSafeInteger(delta)) return refusal('malformed-request');
+			if (!Number.isSafeInteger(delta)) return rejection('malformed-request');
 			add(store, Number(delta));
 			return { type: 'add_ok' };
 		},

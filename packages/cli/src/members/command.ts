@@ -2,8 +2,8 @@ import { addressOption } from '@flotilla/server/cli';
 import type { Command } from 'commander';
 
 /** `flotilla members`: shows and replaces the members that replicate the databases. */
-export function addMembers(program: Command): void {
-	const parent = program
+export function addMembers(cli: Command): void {
+	const parent = cli
 		.command('members')
 		.description('List or replace the members of replicated databases')
 		.helpCommand(false);

@@ -13,8 +13,8 @@ const APP = [
 ] as const;
 
 /** `flotilla mesh`: the control plane, its operators, and programs in other languages. */
-export function addMesh(program: Command): void {
-	const parent = program
+export function addMesh(cli: Command): void {
+	const parent = cli
 		.command('mesh')
 		.description('Run a service mesh with mutual TLS and access rules')
 		.helpCommand(false);
@@ -45,7 +45,7 @@ export function addMesh(program: Command): void {
 		)
 		.action(async (file, options) => (await import('./policy-file.ts')).serve(file, options));
 	addOperators(add);
-	addPrograms(add);
+	addProcessCommands(add);
 	add(
 		'export',
 		'Export the rules for Istio, Linkerd or Consul',
@@ -92,8 +92,8 @@ function addOperators(add: Add): void {
 		.action(async (process, options) => (await load()).remove(process, options));
 }
 
-function addPrograms(add: Add): void {
-	const load = () => import('./programs.ts');
+function addProcessCommands(add: Add): void {
+	const load = () => import('./processes.ts');
 	const joining = (command: Command): Command =>
 		command
 			.argument(

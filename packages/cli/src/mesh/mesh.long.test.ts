@@ -15,8 +15,8 @@ async function urlOf({ stdout }: { readonly stdout: NodeJS.ReadableStream }): Pr
 }
 
 test('the commands run a mesh: an agent outlives its command, and a control plane a mistake in its file', async () => {
-	await using folder = await mkdtempDisposable(`${tmpdir()}/mesh-`);
-	const cwd = folder.path;
+	await using directory = await mkdtempDisposable(`${tmpdir()}/mesh-`);
+	const cwd = directory.path;
 	const shell = async (line: string) =>
 		(await promisify(execFile)('sh', ['-c', line], { cwd })).stdout;
 	const write = (to: string) =>

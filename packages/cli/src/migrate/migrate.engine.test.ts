@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 
 const url = process.env.FLOTILLA_POSTGRES_URL;
 const name = `m${randomBytes(4).toString('hex')}`;
@@ -32,14 +32,14 @@ for (const [engine, args, skip] of [
 		`a failed migration leaves all databases unchanged, and so does a check, on ${engine}`,
 		{ skip },
 		() =>
-			inFolder(FILES, async (folder) => {
+			inDirectory(FILES, async (directory) => {
 				const migrate = async (code: number, ...own: readonly string[]): Promise<string> => {
-					const ended = await flotilla(folder, 'migrate', ...own, ...args);
+					const ended = await flotilla(directory, 'migrate', ...own, ...args);
 					assert.equal(ended.code, code, ended.stderr);
 					return ended.stdout + ended.stderr;
 				};
 				await migrate(0, '--check');
-				assert.ok(!existsSync(join(folder, 'data')));
+				assert.ok(!existsSync(join(directory, 'data')));
 				assert.match(await migrate(0), /^b +step-0$/m);
 				assert.match(await migrate(1, 'broken.ts'), /'step-1' of 'b' was refused/);
 				const pending = 'a  step-1\nb  step-1  older versions do not start after it\n2 migrations';

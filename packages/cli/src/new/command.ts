@@ -3,8 +3,8 @@ import { type Command, Option } from 'commander';
 import type { NewProject, ProjectOptions } from './create-project.ts';
 
 /** `flotilla new`: creates a small project. */
-export function addNew(program: Command): void {
-	program
+export function addNew(cli: Command): void {
+	cli
 		.command('new')
 		.description('Create a project with a service, a test and a simulation')
 		.argument('<DIR>', 'the directory to create; its name becomes the name of the app')

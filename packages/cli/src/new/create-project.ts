@@ -4,7 +4,7 @@ import { shownPath, UsageError } from '@flotilla/server/cli';
 import { hasModernNode, npmInstall } from './machine.ts';
 import { manifestText, PLATFORM, POSTGRES } from './manifest.ts';
 import { type PlatformPackages, platformPackages } from './platform-packages.ts';
-import { findProjectFolder, type ProjectFolder } from './project-folder.ts';
+import { findProjectDirectory, type ProjectDirectory } from './project-directory.ts';
 import { type DatabaseKind, projectFiles } from './template.ts';
 
 export interface ProjectOptions {
@@ -13,7 +13,7 @@ export interface ProjectOptions {
 }
 
 /** The project that `flotilla new` created, as `--json` prints it. */
-export interface NewProject extends ProjectFolder {
+export interface NewProject extends ProjectDirectory {
 	/** Paths of the files written, relative to `directory`. */
 	readonly files: readonly string[];
 	/** The source of the platform's packages: tarballs in `vendor`, or npm. */
@@ -29,7 +29,7 @@ export interface NewProject extends ProjectFolder {
  *   case the project is complete except for its packages.
  */
 export async function createProject(path: string, options: ProjectOptions): Promise<NewProject> {
-	const project = findProjectFolder(path);
+	const project = findProjectDirectory(path);
 	const { database } = options;
 	const names = database === 'postgres' ? [...PLATFORM, POSTGRES] : PLATFORM;
 	const packages = platformPackages(names);
@@ -54,7 +54,7 @@ async function install(directory: string): Promise<void> {
 
 /** @returns The paths of the files written, relative to the project. */
 function writeProject(
-	{ directory, name }: ProjectFolder,
+	{ directory, name }: ProjectDirectory,
 	{ wanted: platform, tarballs }: PlatformPackages,
 	path: string,
 	database: DatabaseKind,

@@ -6,13 +6,13 @@ import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { installedTarballs } from './installed-tarballs.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'installed-'));
-after(() => rmSync(folder, { recursive: true }));
-mkdirSync(join(folder, 'node_modules'));
-const modules = pathToFileURL(join(folder, 'node_modules/'));
+const directory = mkdtempSync(join(tmpdir(), 'installed-'));
+after(() => rmSync(directory, { recursive: true }));
+mkdirSync(join(directory, 'node_modules'));
+const modules = pathToFileURL(join(directory, 'node_modules/'));
 
 function installed(packages: object): void {
-	writeFileSync(join(folder, 'node_modules/.package-lock.json'), JSON.stringify({ packages }));
+	writeFileSync(join(directory, 'node_modules/.package-lock.json'), JSON.stringify({ packages }));
 }
 
 const find = () => installedTarballs(['@flotilla/cli'], modules);
@@ -29,8 +29,8 @@ test('packages that came as tarballs are found, with those that they need', () =
 	assert.deepEqual(
 		[...(find() ?? [])],
 		[
-			['@flotilla/cli', join(folder, '../packs/cli.tgz')],
-			['flotilla', join(folder, '../packs/flotilla.tgz')],
+			['@flotilla/cli', join(directory, '../packs/cli.tgz')],
+			['flotilla', join(directory, '../packs/flotilla.tgz')],
 		],
 	);
 });
@@ -41,6 +41,6 @@ test('when one of them came from a registry, all are to be had there', () => {
 		installed({ 'node_modules/@flotilla/cli': cli, 'node_modules/flotilla': flotilla });
 		assert.equal(find(), undefined);
 	}
-	rmSync(join(folder, 'node_modules/.package-lock.json'));
+	rmSync(join(directory, 'node_modules/.package-lock.json'));
 	assert.equal(find(), undefined);
 });

@@ -15,7 +15,7 @@ function shellEnvironment(): NodeJS.ProcessEnv {
 	const own = Object.entries(process.env).filter(([name]) => !OF_A_SCRIPT.test(name));
 	const path = (process.env.PATH ?? '')
 		.split(delimiter)
-		.filter((folder) => !OF_A_PROJECT.test(folder))
+		.filter((directory) => !OF_A_PROJECT.test(directory))
 		.join(delimiter);
 	return { ...Object.fromEntries(own), PATH: path };
 }
@@ -35,9 +35,9 @@ export function hasModernNode(): boolean {
  *
  * @returns Whether it succeeded.
  */
-export async function npmInstall(folder: string): Promise<boolean> {
+export async function npmInstall(directory: string): Promise<boolean> {
 	const child = spawn('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error'], {
-		cwd: folder,
+		cwd: directory,
 		env: shellEnvironment(),
 		stdio: ['ignore', process.stderr, process.stderr],
 		shell: process.platform === 'win32',

@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { flotilla } from '../sim/testing-command.ts';
 import { manifestText, OTHERS, PLATFORM } from './manifest.ts';
-import { findProjectFolder } from './project-folder.ts';
+import { findProjectDirectory } from './project-directory.ts';
 import { projectFiles } from './template.ts';
 
 const repository = JSON.parse(
 	readFileSync(new URL('../../../../package.json', import.meta.url), 'utf8'),
 );
 
-async function inEmptyFolder(use: (directory: string) => Promise<void> | void): Promise<void> {
+async function inEmptyDirectory(use: (directory: string) => Promise<void> | void): Promise<void> {
 	const directory = mkdtempSync(join(tmpdir(), 'new-'));
 	try {
 		await use(directory);
@@ -22,18 +22,18 @@ async function inEmptyFolder(use: (directory: string) => Promise<void> | void): 
 }
 
 test('a folder that can be no app is refused before anything is packed or written', async () => {
-	await inEmptyFolder(async (directory) => {
+	await inEmptyDirectory(async (directory) => {
 		mkdirSync(join(directory, 'full'));
 		writeFileSync(join(directory, 'full/notes.txt'), 'mine');
 		writeFileSync(join(directory, 'file'), '');
-		const refusals: readonly (readonly [path: string, says: RegExp])[] = [
+		const rejections: readonly (readonly [path: string, says: RegExp])[] = [
 			['My_App', /'My_App' cannot be one.* Take my-app, for example\./],
 			['42', /'42' cannot be one: 1 to 40 of a-z, 0-9 and -, starting with a letter\.\n/],
 			['zod', /it depends on the package of that name/],
 			['full', /full is not empty: there is notes\.txt\. Nothing was written\./],
 			['file', /file is a file/],
 		];
-		for (const [path, says] of refusals) {
+		for (const [path, says] of rejections) {
 			const { code, stdout, stderr } = await flotilla(directory, 'new', path);
 			assert.equal(code, 2, path);
 			assert.match(stderr, says);
@@ -45,13 +45,13 @@ test('a folder that can be no app is refused before anything is packed or writte
 });
 
 test('a folder that is empty, or has nothing but its repository, is taken', async () => {
-	await inEmptyFolder((directory) => {
+	await inEmptyDirectory((directory) => {
 		mkdirSync(join(directory, 'mine/.git'), { recursive: true });
-		assert.deepEqual(findProjectFolder(join(directory, 'mine')), {
+		assert.deepEqual(findProjectDirectory(join(directory, 'mine')), {
 			directory: join(directory, 'mine'),
 			name: 'mine',
 		});
-		assert.equal(findProjectFolder(join(directory, 'not-there-yet')).name, 'not-there-yet');
+		assert.equal(findProjectDirectory(join(directory, 'not-there-yet')).name, 'not-there-yet');
 	});
 });
 

@@ -77,16 +77,16 @@ function packedIn(root: string, packer: string, chosen: readonly string[]): Plat
 			`The packages of this checkout cannot be packed, so nothing was written:\n\n${stdout}${stderr}`,
 		);
 	}
-	const folder = join(root, '.flotilla/packages');
+	const directory = join(root, '.flotilla/packages');
 	const index: Readonly<Record<string, Packed>> = JSON.parse(
-		readFileSync(join(folder, 'index.json'), 'utf8'),
+		readFileSync(join(directory, 'index.json'), 'utf8'),
 	);
 	const names = [...withNeeds(chosen, index)].sort();
 	const fileOf = (name: string): string => index[name]?.file ?? '';
 	return {
 		wanted: Object.fromEntries(names.map((name) => [name, `file:vendor/${fileOf(name)}`])),
 		tarballs: [...withNeeds([...chosen, POSTGRES], index)].map((name) =>
-			join(folder, fileOf(name)),
+			join(directory, fileOf(name)),
 		),
 	};
 }

@@ -9,7 +9,7 @@ const PORT_SETTING = '\tport: 8080,\n';
 const SERVER = `	// A server for development. The variable FLOTILLA_DATABASE overrides it, and may have a password.
 	databases: 'postgres://postgres@127.0.0.1:5432/postgres',
 `;
-const ABOUT_FOLDER = /^The data is in `.*\n\n/m;
+const ABOUT_DIRECTORY = /^The data is in `.*\n\n/m;
 const ABOUT_SERVER = `
 ## The database
 
@@ -29,7 +29,7 @@ const TEMPLATE_NAME = 'my-app';
 /** npm does not publish files with these names, so the template stores them without their dot. */
 const DOTLESS = new Set(['gitignore', 'dockerignore']);
 
-const folder = fileURLToPath(new URL('../../templates/app', import.meta.url));
+const directory = fileURLToPath(new URL('../../templates/app', import.meta.url));
 
 /**
  * Returns the files of a new project by path.
@@ -41,10 +41,10 @@ export function projectFiles(
 	{ hasVendor, database }: { readonly hasVendor: boolean; readonly database: DatabaseKind },
 ): ReadonlyMap<string, string> {
 	const files = new Map<string, string>();
-	for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
+	for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {
 		if (!entry.isFile()) continue;
 		const source = join(entry.parentPath, entry.name);
-		const path = join(relative(folder, entry.parentPath), dotted(entry.name));
+		const path = join(relative(directory, entry.parentPath), dotted(entry.name));
 		const lines = readFileSync(source, 'utf8').replaceAll(TEMPLATE_NAME, name).split('\n');
 		files.set(path, lines.filter((line) => hasVendor || !/\bvendor\b/.test(line)).join('\n'));
 	}
@@ -53,7 +53,7 @@ export function projectFiles(
 			void files.set(path, edit(files.get(path) ?? ''));
 		change('flotilla.config.ts', (text) => text.replace(PORT_SETTING, `${PORT_SETTING}${SERVER}`));
 		change('README.md', (text) =>
-			text.replace(ABOUT_FOLDER, '').trimEnd().concat('\n', ABOUT_SERVER),
+			text.replace(ABOUT_DIRECTORY, '').trimEnd().concat('\n', ABOUT_SERVER),
 		);
 	}
 	return files;

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 
 /** `flotilla route`: prints the way of a request through the gateway. */
-export function addRoute(program: Command): void {
-	program
+export function addRoute(cli: Command): void {
+	cli
 		.command('route')
 		.description('Show how the gateway would handle a request, without sending it')
 		.argument('<METHOD>', 'the method, such as GET')

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 
 const FILES = {
 	'app.ts': `
@@ -30,8 +30,8 @@ export default {
 };
 
 test('a command tells the route, credentials, rates and target of a request', async () => {
-	await inFolder(FILES, async (folder) => {
-		const run = (...args: readonly string[]) => flotilla(folder, 'route', ...args);
+	await inDirectory(FILES, async (directory) => {
+		const run = (...args: readonly string[]) => flotilla(directory, 'route', ...args);
 		const operation = await run('get', '/v1/orders/1?a=b');
 		assert.equal(operation.stderr, '');
 		assert.equal(
@@ -42,8 +42,8 @@ Rates        1200 requests in 60 seconds are allowed for each address
 Target       orders@1/get
 `,
 		);
-		const foreign = JSON.parse((await run('POST', '/erp/a', '--json')).stdout);
-		assert.deepEqual(foreign, {
+		const external = JSON.parse((await run('POST', '/erp/a', '--json')).stdout);
+		assert.deepEqual(external, {
 			route: '/erp/*',
 			auth: 'staff',
 			rates: [
@@ -53,7 +53,7 @@ Target       orders@1/get
 			targets: ['http://10.0.0.9:3000 (95 %)', 'http://10.0.0.10:3000 (5 %)'],
 		});
 		assert.match((await run('GET', '/erp/own')).stdout, /none, it is public[\s\S]*a function/);
-		assert.match((await run('GET', '/erp/../a')).stdout, /Refused +with 400/);
+		assert.match((await run('GET', '/erp/../a')).stdout, /Rejected +with 400/);
 		assert.match((await run('POST', '/orders.v1.Orders/Get')).stdout, /Target +orders@1\/get/);
 		const unknown = await run('GET', '/orders/1');
 		assert.equal(unknown.code, 1);

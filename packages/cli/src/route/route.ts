@@ -32,13 +32,13 @@ export async function printRoute(
 		console.error(`There is no route for ${request.method} ${request.path}.${hint}`);
 		return exitCodes.found;
 	}
-	const { route, auth, rates, targets, refusal } = found;
+	const { route, auth, rates, targets, rejection } = found;
 	const text = details({
 		Route: route,
 		Credentials: credentialsInWords(auth),
 		Rates: rates.join('\n') || 'none',
 		Target: targets.join('\n'),
-		Refused: refusal && `with 400: ${refusal}`,
+		Rejected: rejection && `with 400: ${rejection}`,
 	});
 	console.log(json ? JSON.stringify(found) : text);
 	return exitCodes.ok;

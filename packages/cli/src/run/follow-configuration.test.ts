@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { GREETER } from '../run/testing-greeter.ts';
 import { RunningCommand } from '../run/testing-running-command.ts';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 
 const saying = (word: string, more = ''): string => `
 	import { transform } from '@flotilla/gateway';
@@ -18,7 +18,7 @@ const saying = (word: string, more = ''): string => `
 	};`;
 
 test('a changed configuration takes over without a restart, and a wrong one is refused and logged', async () => {
-	await inFolder({ 'app.ts': GREETER, 'flotilla.config.ts': saying('one') }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER, 'flotilla.config.ts': saying('one') }, async (directory) => {
 		await using app = new RunningCommand({ directory }, 'run', '--port', '0');
 		const url = await app.url();
 		const word = async () => (await fetch(`${url}/v1/hold`)).json();

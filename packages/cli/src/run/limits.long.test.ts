@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 import { RunningCommand } from './testing-running-command.ts';
 
 const APP = `
@@ -22,7 +22,7 @@ const config = (limits: string): string =>
 for (const command of ['run', 'dev', 'up']) {
 	test(`${command} applies the limits of the file and of the environment`, async () => {
 		const files = { 'app.ts': APP, 'flotilla.config.ts': config('bodyBytes: 2_000_000') };
-		await inFolder(files, async (directory) => {
+		await inDirectory(files, async (directory) => {
 			const variables = { FLOTILLA_LIMITS_CALL_TIMEOUT_MS: '2000' };
 			await using app = new RunningCommand({ directory, variables }, command, '--port', '0');
 			const url = await app.url();
@@ -50,7 +50,7 @@ test('sim applies the limits of the file, and a saved finding keeps them', async
 		'src/slow.sim.ts': simulation,
 		'flotilla.config.ts': config('callTimeoutMs: 100, eventRetentionMs: Infinity, bodyBytes: 2048'),
 	};
-	await inFolder(files, async (directory) => {
+	await inDirectory(files, async (directory) => {
 		const sim = (path: string, ...args: string[]) => flotilla(directory, 'sim', path, ...args);
 		assert.match((await sim('src/slow.sim.ts', '--seed', '1')).stdout, /FLOTILLA_TIMEOUT|DEADLINE/);
 		rmSync(join(directory, 'flotilla.config.ts'));
@@ -62,7 +62,7 @@ test('sim applies the limits of the file, and a saved finding keeps them', async
 
 test('the files of a deployment wait for a stop as long as drainMs needs', async () => {
 	const files = { 'app.ts': APP, 'flotilla.config.ts': config('drainMs: 60_000') };
-	await inFolder(files, async (directory) => {
+	await inDirectory(files, async (directory) => {
 		for (const [target, file, wait] of [
 			['kubernetes', 'processes/app.yaml', /terminationGracePeriodSeconds: 250$/m],
 			['compose', 'compose.yaml', /stop_grace_period: 245s$/m],

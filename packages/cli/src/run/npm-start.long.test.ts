@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { inFolder } from '../sim/testing-command.ts';
+import { inDirectory } from '../sim/testing-command.ts';
 import { GREETER } from './testing-greeter.ts';
 import { gone } from './testing-running-command.ts';
 
@@ -25,18 +25,18 @@ for (const [signal, receiver] of [
 	test(`${signal} to ${receiver} stops the app of npm start in peace`, { skip }, async () => {
 		const scripts = { start: `node ${launcher} run --port 0 --data data` };
 		const files = { 'app.ts': GREETER, 'package.json': JSON.stringify({ scripts }) };
-		await inFolder(files, async (folder) => {
-			const npm = spawn('npm', ['start'], { cwd: folder, detached: true });
+		await inDirectory(files, async (directory) => {
+			const npm = spawn('npm', ['start'], { cwd: directory, detached: true });
 			const ended = once(npm, 'close');
-			const running = join(folder, 'data/running.json');
+			const running = join(directory, 'data/running.json');
 			let output = '';
-			const told = Promise.withResolvers<void>();
+			const reported = Promise.withResolvers<void>();
 			npm.stderr.resume();
 			npm.stdout.setEncoding('utf8').on('data', (text: string) => {
 				output += text;
-				if (output.includes('OpenAPI')) told.resolve();
+				if (output.includes('OpenAPI')) reported.resolve();
 			});
-			await told.promise;
+			await reported.promise;
 			const { processId } = JSON.parse(readFileSync(running, 'utf8'));
 			const npmId = npm.pid as number;
 			const late = setTimeout(() => process.kill(processId, 'SIGKILL'), LATE_MS);

@@ -5,12 +5,12 @@ import { createServer, type Server } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { type Ended, ended, flotilla, inFolder, startWith } from '../sim/testing-command.ts';
+import { type Ended, ended, flotilla, inDirectory, startWith } from '../sim/testing-command.ts';
 import { GREETER } from './testing-greeter.ts';
 import { RunningCommand } from './testing-running-command.ts';
 
 /** Checks that a command failed to start and printed one line that begins like this. */
-function refused({ code, stdout, stderr }: Ended, beginning: RegExp, exitCode = 1): void {
+function rejected({ code, stdout, stderr }: Ended, beginning: RegExp, exitCode = 1): void {
 	assert.equal(code, exitCode, stderr);
 	assert.equal(stdout, '');
 	assert.match(stderr, beginning);
@@ -24,9 +24,9 @@ async function listening(server: Pick<Server, 'listen' | 'address' | 'once'>): P
 }
 
 test('run serves an app, and SIGTERM lets a call under way end', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (directory) => {
-		const underWay = Promise.withResolvers<() => void>();
-		const gate = createServer((_, response) => underWay.resolve(() => response.end()));
+	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
+		const inFlight = Promise.withResolvers<() => void>();
+		const gate = createServer((_, response) => inFlight.resolve(() => response.end()));
 		const port = await listening(gate);
 		const variables = { GATE: `http://127.0.0.1:${port}` };
 		await using app = new RunningCommand({ directory, variables }, 'run', '--port', '0');
@@ -34,11 +34,11 @@ test('run serves an app, and SIGTERM lets a call under way end', async () => {
 		assert.match(app.stdout, /hello runs in process \d+, data in .*\.flotilla\/hello/);
 		const data = join(directory, '.flotilla/hello');
 		assert.equal(statSync(join(data, 'running.json')).mode & 0o777, 0o600);
-		const answer = fetch(`${url}/v1/hold`);
-		const release = await underWay.promise;
+		const result = fetch(`${url}/v1/hold`);
+		const release = await inFlight.promise;
 		const stopped = app.stop('SIGTERM');
 		release();
-		assert.deepEqual(await (await answer).json(), { count: 1 });
+		assert.deepEqual(await (await result).json(), { count: 1 });
 		assert.equal(await stopped, 0);
 		assert.ok(!existsSync(join(data, 'running.json')));
 		gate.close();
@@ -52,7 +52,7 @@ test('run serves an app, and SIGTERM lets a call under way end', async () => {
 
 test('an app goes on when the reader of its standard output has gone', async () => {
 	const printing = GREETER.replace('hold: async () => {', `$& console.log('held');`);
-	await inFolder({ 'app.ts': printing }, async (directory) => {
+	await inDirectory({ 'app.ts': printing }, async (directory) => {
 		await using app = new RunningCommand({ directory }, 'run', '--port', '0');
 		const url = await app.url();
 		app.child.stdout?.destroy();
@@ -62,7 +62,7 @@ test('an app goes on when the reader of its standard output has gone', async () 
 });
 
 test('run --json tells the addresses as one object', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		const at = ['--port', '0', '--operations', '127.0.0.2:0'];
 		await using app = new RunningCommand({ directory }, 'run', ...at, '--json');
 		const about = JSON.parse(await app.says('stdout', /^(.*)\n/));
@@ -99,7 +99,7 @@ test('the file names the app and who may call, the environment and arguments ove
 				},
 			} satisfies Config;`,
 	};
-	await inFolder(files, async (directory) => {
+	await inDirectory(files, async (directory) => {
 		const variables = { FLOTILLA_PORT: '2' };
 		const args = ['run', '--config', join(directory, 'flotilla.config.ts'), '--port', '0'];
 		await using app = new RunningCommand({ directory: '/', variables }, ...args);
@@ -115,40 +115,40 @@ test('the file names the app and who may call, the environment and arguments ove
 });
 
 test('whatever keeps an app from starting is one line and exit code 1, and nothing is touched', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		const before = readdirSync(directory);
 		const server = createTcpServer();
 		const port = await listening(server as never);
 		const run = (...args: readonly string[]): Promise<Ended> => flotilla(directory, 'run', ...args);
-		refused(
+		rejected(
 			await run('--port', String(port)),
 			/^FLOTILLA_ADDRESS_IN_USE: .* To use another one: `.*--port \d+`/,
 		);
 		server.close();
-		refused(
+		rejected(
 			await run('--port', '-1', '--operations=:1', '--log-level=loud', '--database=mysql://x'),
 			/^FLOTILLA_CONFIGURATION: .*--database: .*--port: .*--operations: .*--log-level: /,
 		);
-		refused(
+		rejected(
 			await ended(startWith({ cwd: directory, variables: { FLOTILLA_PROT: '1' } }, 'run')),
 			/^FLOTILLA_CONFIGURATION: .*FLOTILLA_PROT .*FLOTILLA_PORT/,
 		);
-		refused(
+		rejected(
 			await run('--port', '0', '--database', 'postgres://ann:secret@db:99999/x'),
 			/^FLOTILLA_CONFIGURATION: The url of a PostgreSQL server has an invalid host or port/,
 		);
-		refused(await run('--serve', 'greetr'), /^FLOTILLA_CONFIGURATION: .* Did you mean 'greeter'\?/);
-		refused(
+		rejected(await run('--serve', 'greetr'), /^FLOTILLA_CONFIGURATION: .* Did you mean 'greeter'\?/);
+		rejected(
 			await run('--serve', 'greeter'),
 			/^FLOTILLA_CONFIGURATION: This process would not find the others/,
 		);
 		const closed = `postgres://somebody:secret@127.0.0.1:${port}/x`;
 		const unreachable = await run('--port', '0', '--data', 'data', '--database', closed);
-		refused(unreachable, /^FLOTILLA_DATABASE_UNAVAILABLE: /);
+		rejected(unreachable, /^FLOTILLA_DATABASE_UNAVAILABLE: /);
 		assert.ok(!unreachable.stderr.includes('secret'));
-		refused(await run('nothing.ts'), /^error: There is no file or folder nothing\.ts/, 2);
-		refused(await run('--config', 'nothing.ts'), /^error: There is no configuration nothing/, 2);
-		refused(
+		rejected(await run('nothing.ts'), /^error: There is no file or folder nothing\.ts/, 2);
+		rejected(await run('--config', 'nothing.ts'), /^error: There is no configuration nothing/, 2);
+		rejected(
 			await run('app.ts', '--config', 'nothing.ts'),
 			/^FLOTILLA_CONFIGURATION: There is no file/,
 		);
@@ -160,9 +160,9 @@ test('the file may set every option of PostgreSQL', async () => {
 	const config = `
 		import { postgres } from '@flotilla/postgres';
 		export default { databases: postgres({ url: 'postgres://127.0.0.1:9/x', prefix: 'own_' }) };`;
-	await inFolder({ 'app.ts': GREETER, 'flotilla.config.ts': config }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER, 'flotilla.config.ts': config }, async (directory) => {
 		// No server listens there. The message contains the name with the prefix.
-		refused(
+		rejected(
 			await flotilla(directory, 'run', '--port', '0'),
 			/Database own_greeter at 127\.0\.0\.1:9 /,
 		);
@@ -175,9 +175,9 @@ test('a configuration that is wrong is told with its file, all of it at once', a
 		'flotilla.config.ts':
 			"export default { prot: 1, auth: 'me', pages: [{ at: 'x' }], dataDir: 7 };",
 	};
-	await inFolder(files, async (directory) => {
+	await inDirectory(files, async (directory) => {
 		const wrong = await flotilla(directory, 'run');
-		refused(wrong, /^FLOTILLA_CONFIGURATION: .*'prot' .* Did you mean 'port'\?/);
+		rejected(wrong, /^FLOTILLA_CONFIGURATION: .*'prot' .* Did you mean 'port'\?/);
 		for (const key of ['auth', 'pages.0.at', 'dataDir']) {
 			assert.ok(wrong.stderr.includes(`'${key}' in `), key);
 		}
@@ -186,25 +186,25 @@ test('a configuration that is wrong is told with its file, all of it at once', a
 		'app.ts': GREETER,
 		'flotilla.config.ts': `export default { port: 0, policies: ${text} };`,
 	});
-	await inFolder(policies('{ greter: { concurrency: 9 } }'), async (directory) => {
-		refused(await flotilla(directory, 'run'), /'policies' names 'greter', .* 'greeter'\?/);
+	await inDirectory(policies('{ greter: { concurrency: 9 } }'), async (directory) => {
+		rejected(await flotilla(directory, 'run'), /'policies' names 'greter', .* 'greeter'\?/);
 	});
-	await inFolder(policies('{ greeter: { concurrency: 0 } }'), async (directory) => {
-		refused(
+	await inDirectory(policies('{ greeter: { concurrency: 0 } }'), async (directory) => {
+		rejected(
 			await flotilla(directory, 'run'),
 			/'policies\.greeter\.concurrency' in .*: expected a positive/,
 		);
 	});
-	await inFolder(
+	await inDirectory(
 		{ 'flotilla.config.ts': '\nexport default {\n\tport: ,\n};' },
 		async (directory) => {
-			refused(await flotilla(directory, 'run'), /cannot be read: .* \(line 3\)\./);
+			rejected(await flotilla(directory, 'run'), /cannot be read: .* \(line 3\)\./);
 		},
 	);
-	await inFolder(
+	await inDirectory(
 		{ 'flotilla.config.ts': '\nexport default {\n\tport: ,\n};' },
 		async (directory) => {
-			refused(await flotilla(directory, 'run'), /cannot be read: .* \(line 3\)\./);
+			rejected(await flotilla(directory, 'run'), /cannot be read: .* \(line 3\)\./);
 		},
 	);
 });
@@ -214,7 +214,7 @@ test('a verifier that is none keeps an app from starting, and leaves nothing beh
 		'app.ts': GREETER,
 		'flotilla.config.ts': "export default { port: 0, auth: { verifier: async () => 'me' } };",
 	};
-	await inFolder(files, async (directory) => {
+	await inDirectory(files, async (directory) => {
 		const { code, stderr } = await flotilla(directory, 'run', '--log-level', 'error');
 		assert.equal(code, 1);
 		assert.match(stderr, /^FLOTILLA_CONFIGURATION: .*'auth\.verifier' .* gave no verifier/);
@@ -230,34 +230,34 @@ test('what is no app is told, with what to write', async () => {
 			"import { main } from 'flotilla/run';\nawait main(async () => { console.log('ran'); return undefined; });",
 		'flotilla.config.ts': 'export default {};',
 	};
-	await inFolder(files, async (directory) => {
+	await inDirectory(files, async (directory) => {
 		const run = (...args: readonly string[]): Promise<Ended> => flotilla(directory, 'run', ...args);
-		refused(
+		rejected(
 			await run('named.ts'),
 			/^error: .* exports no app by default.*`export default hello;`/,
 			2,
 		);
-		refused(await run('busy.ts'), /^error: .* exports no app by default, and starts no/, 2);
-		refused(await run('main.ts', '--port', '0'), /^error: .* starts a program.* --port/, 2);
+		rejected(await run('busy.ts'), /^error: .* exports no app by default, and starts no/, 2);
+		rejected(await run('main.ts', '--port', '0'), /^error: .* starts a program.* --port/, 2);
 		const ran = await run('main.ts');
 		assert.deepEqual(ran, { code: 0, stdout: 'ran\n', stderr: '' });
 	});
 });
 
 test('a program of its own gets the arguments behind --, and nothing else does', async () => {
-	const program = `
+	const script = `
 		import { main } from 'flotilla/run';
 		await main(async (process) => { process.print(process.arguments.join('|')); return undefined; });`;
-	await inFolder({ 'main.ts': program, 'app.ts': GREETER }, async (directory) => {
+	await inDirectory({ 'main.ts': script, 'app.ts': GREETER }, async (directory) => {
 		const ran = await flotilla(directory, 'run', 'main.ts', '--', '--port', '0', '--', 'x');
 		assert.deepEqual(ran, { code: 0, stdout: '--port|0|--|x\n', stderr: '' });
 		const app = await flotilla(directory, 'run', '--', '--port', '0');
-		refused(app, /^error: The app 'hello' takes no arguments after --/, 2);
+		rejected(app, /^error: The app 'hello' takes no arguments after --/, 2);
 	});
 });
 
 test('without auth, operations that nobody can call are warned of', async () => {
-	await inFolder({ 'app.ts': GREETER }, async (directory) => {
+	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		await using app = new RunningCommand({ directory }, 'run', '--port', '0');
 		await app.url();
 		const line = JSON.parse(await app.says('stderr', /^(.*no 'auth'.*)\n/m));
@@ -273,23 +273,23 @@ test('without auth, operations that nobody can call are warned of', async () => 
 
 test('a configuration or an app that others may write runs only when it is named', async () => {
 	const files = { 'app.ts': GREETER, 'flotilla.config.ts': "throw new Error('it ran');" };
-	await inFolder(files, async (directory) => {
+	await inDirectory(files, async (directory) => {
 		chmodSync(join(directory, 'flotilla.config.ts'), 0o666);
 		const run = (...args: readonly string[]): Promise<Ended> => flotilla(directory, 'run', ...args);
-		refused(await run(), /^error: flotilla\.config\.ts belongs to another user, or others/, 2);
-		refused(await run('app.ts'), /^error: flotilla\.config\.ts belongs to another user/, 2);
-		refused(await run('--config', 'flotilla.config.ts'), /^FLOTILLA_CONFIGURATION: .* it ran/);
+		rejected(await run(), /^error: flotilla\.config\.ts belongs to another user, or others/, 2);
+		rejected(await run('app.ts'), /^error: flotilla\.config\.ts belongs to another user/, 2);
+		rejected(await run('--config', 'flotilla.config.ts'), /^FLOTILLA_CONFIGURATION: .* it ran/);
 		rmSync(join(directory, 'flotilla.config.ts'));
 		chmodSync(join(directory, 'app.ts'), 0o666);
-		refused(
+		rejected(
 			await run('--port', '0'),
 			/^error: app\.ts belongs to another user, .* name it: app/,
 			2,
 		);
 	});
-	await inFolder({ 'app.ts': "throw new Error('it ran');" }, async (directory) => {
+	await inDirectory({ 'app.ts': "throw new Error('it ran');" }, async (directory) => {
 		chmodSync(directory, 0o777);
-		refused(
+		rejected(
 			await flotilla(directory, 'run'),
 			/belongs to another user, or others may write to it/,
 			2,
@@ -298,7 +298,7 @@ test('a configuration or an app that others may write runs only when it is named
 });
 
 test('a policy that others may write is not run, and up keeps no registry in their folder', () =>
-	inFolder({ 'mesh.ts': "throw new Error('it ran');", 'shared/other': '' }, async (directory) => {
+	inDirectory({ 'mesh.ts': "throw new Error('it ran');", 'shared/other': '' }, async (directory) => {
 		chmodSync(join(directory, 'mesh.ts'), 0o666);
 		chmodSync(join(directory, 'shared'), 0o777);
 		const commands = [
@@ -309,5 +309,5 @@ test('a policy that others may write is not run, and up keeps no registry in the
 		for (const one of await Promise.all(
 			commands.map((line) => flotilla(directory, ...line.split(' '))),
 		))
-			refused(one, /belongs to another user, or others may write to it/, 2);
+			rejected(one, /belongs to another user, or others may write to it/, 2);
 	}));

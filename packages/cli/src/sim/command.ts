@@ -4,11 +4,11 @@ import type { SimArguments } from './request.ts';
 
 const SEEDS_MAX = 10_000_000;
 const JOBS_MAX = 64;
-const TRIES_MAX = 100_000;
+const ATTEMPTS_MAX = 100_000;
 
 /** `flotilla sim`: runs simulations over many seeds. */
-export function addSim(program: Command): void {
-	program
+export function addSim(cli: Command): void {
+	cli
 		.command('sim')
 		.description('Find bugs by simulating network, machine, disk and clock failures')
 		.argument('[PATH]', 'a directory with *.sim.ts files, a file, or a saved finding', '.')
@@ -34,7 +34,7 @@ export function addSim(program: Command): void {
 		.option(
 			'--shrink-attempts <N>',
 			'the maximum number of runs to shrink a finding (default: 150)',
-			wholeNumber(0, TRIES_MAX),
+			wholeNumber(0, ATTEMPTS_MAX),
 		)
 		.option(
 			'--rollout <VERSIONS...>',

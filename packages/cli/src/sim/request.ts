@@ -58,7 +58,7 @@ export function requestOf(
 	const { files, regression } = findSimulations(path);
 	const { trace = false, json = false, simulation, jobs, shrinkAttempts } = typed;
 	const seeds = regression === undefined ? seedsOf(typed) : [regression.seed];
-	if (regression !== undefined) refuseBesideRegression(typed);
+	if (regression !== undefined) rejectBesideRegression(typed);
 	if (trace && seeds.length > 1) {
 		throw new UsageError(
 			'--trace prints a single run: choose it with --seed S and leave out --seeds.',
@@ -134,7 +134,7 @@ function faultsOf(names: readonly string[]): 'all' | 'none' | readonly string[] 
 }
 
 /** Refuses options beside a saved finding, which already fixes the seed and its faults. */
-function refuseBesideRegression(typed: SimArguments): void {
+function rejectBesideRegression(typed: SimArguments): void {
 	const { seed, seeds, random, simulation, faults, for: forMs, rollout } = typed;
 	const given = { seed, seeds, random, simulation, faults, for: forMs, rollout };
 	const name = Object.entries(given).find(([, value]) => value !== undefined)?.[0];

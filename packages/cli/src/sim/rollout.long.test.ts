@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { writeText } from '../contract/write-text.ts';
-import { flotilla, inFolder, simulationOf } from './testing-command.ts';
+import { flotilla, inDirectory, simulationOf } from './testing-command.ts';
 
 /** Calls for longer than the rollout takes. */
 const STEADY = simulationOf(
@@ -18,7 +18,7 @@ const ONE_SEED = ['--seed', '1', '--faults', 'none', '--jobs', '1', '--shrink-at
 
 /** Runs a test in a project whose app has one migration more than that in `old/`. */
 function withMigration(sql: string, use: (directory: string) => Promise<void>): Promise<void> {
-	return inFolder({ 'a.sim.ts': STEADY }, (directory) => {
+	return inDirectory({ 'a.sim.ts': STEADY }, (directory) => {
 		const app = readFileSync(join(directory, 'app.ts'), 'utf8');
 		writeText(join(directory, 'old/app.ts'), app);
 		writeText(
@@ -73,7 +73,7 @@ test('a rollout that no call has met is no success', () =>
 	}));
 
 test('each version uses its own workspaces, so rows that the old one cannot read are found', () =>
-	inFolder({ 'a.sim.ts': STEADY }, async (directory) => {
+	inDirectory({ 'a.sim.ts': STEADY }, async (directory) => {
 		const app = readFileSync(join(directory, 'app.ts'), 'utf8')
 			.replace('const One', "import { format } from 'rows'; $&")
 			.replace('one.id', 'format + one.id')
@@ -104,7 +104,7 @@ test('each version uses its own workspaces, so rows that the old one cannot read
 	}));
 
 test('an event that the other version cannot read is found, although a retry delivers it', () =>
-	inFolder({ 'a.sim.ts': STEADY }, async (directory) => {
+	inDirectory({ 'a.sim.ts': STEADY }, async (directory) => {
 		const app = readFileSync(join(directory, 'app.ts'), 'utf8')
 			.replace(
 				'version: 1,',

@@ -18,7 +18,7 @@ export interface SavedFinding {
 	readonly diagrams: readonly string[];
 }
 
-const FOLDER = '.flotilla/findings';
+const DIRECTORY = '.flotilla/findings';
 
 /** Saves a finding; `undefined` if it is saved already or could not be shrunk. */
 export function saveFinding(
@@ -33,8 +33,8 @@ export function saveFinding(
 		...(limits !== undefined && { limits }),
 	});
 	const sequence = sequenceOf(investigated);
-	mkdirSync(FOLDER, { recursive: true });
-	const picture = join(FOLDER, basename(path, '.json'));
+	mkdirSync(DIRECTORY, { recursive: true });
+	const picture = join(DIRECTORY, basename(path, '.json'));
 	const files = { [`${picture}.svg`]: toSvg(sequence), [`${picture}.mmd`]: toMermaid(sequence) };
 	for (const [file, text] of Object.entries(files)) writeFileSync(file, text);
 	return { regression: shownPath(path), diagrams: Object.keys(files) };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { type Ended, ended, flotilla, inFolder, simulationOf, start } from './testing-command.ts';
+import { type Ended, ended, flotilla, inDirectory, simulationOf, start } from './testing-command.ts';
 
 type Line = Readonly<Record<string, unknown>>;
 
@@ -37,10 +37,10 @@ const hashes = ({ runs }: { readonly runs: readonly Line[] }) =>
 	Object.fromEntries(runs.map(({ seed, traceHash }) => [seed, traceHash]));
 
 test('the same seeds have the same traces in two processes, from another folder, with one worker or two', async () => {
-	await inFolder({ 'counter.sim.ts': simulationOf('counter') }, async (folder) => {
+	await inDirectory({ 'counter.sim.ts': simulationOf('counter') }, async (directory) => {
 		const [one, two] = await Promise.all([
-			flotilla(folder, 'sim', '--seeds', '4', '--jobs', '1', '--json'),
-			flotilla(dirname(folder), 'sim', basename(folder), '--seeds', '4', '--jobs', '2', '--json'),
+			flotilla(directory, 'sim', '--seeds', '4', '--jobs', '1', '--json'),
+			flotilla(dirname(directory), 'sim', basename(directory), '--seeds', '4', '--jobs', '2', '--json'),
 		]);
 		assert.equal(one.code, 0);
 		const [left, right] = [read(one), read(two)];
@@ -48,21 +48,21 @@ test('the same seeds have the same traces in two processes, from another folder,
 		assert.equal(new Set(Object.values(hashes(left))).size, 4);
 		assert.match(String(left.runs[0]?.traceHash), /^[0-9a-f]{16}$/);
 		assert.equal(left.runs[0]?.file, 'counter.sim.ts');
-		assert.equal(right.runs[0]?.file, `${basename(folder)}/counter.sim.ts`);
+		assert.equal(right.runs[0]?.file, `${basename(directory)}/counter.sim.ts`);
 		assert.deepEqual(left.summary.findings, []);
 		assert.equal(left.summary.runs, 4);
 	});
 });
 
 test('a random seed is told, and gives the same run again', async () => {
-	await inFolder({ 'counter.sim.ts': simulationOf('counter') }, async (folder) => {
-		const random = read(await flotilla(folder, 'sim', '--random', '--seeds', '1', '--json'));
+	await inDirectory({ 'counter.sim.ts': simulationOf('counter') }, async (directory) => {
+		const random = read(await flotilla(directory, 'sim', '--random', '--seeds', '1', '--json'));
 		const { firstSeed, lastSeed } = random.summary;
 		assert.equal(firstSeed, lastSeed);
 		const [again, shown, trace] = await Promise.all([
-			flotilla(folder, 'sim', '--seed', String(firstSeed), '--json'),
-			flotilla(folder, 'sim', '--seed', String(firstSeed)),
-			flotilla(folder, 'sim', '--seed', String(firstSeed), '--trace'),
+			flotilla(directory, 'sim', '--seed', String(firstSeed), '--json'),
+			flotilla(directory, 'sim', '--seed', String(firstSeed)),
+			flotilla(directory, 'sim', '--seed', String(firstSeed), '--trace'),
 		]);
 		assert.deepEqual(hashes(read(again)), hashes(random));
 		assert.match(shown.stdout, new RegExp(`1 simulation, seed ${firstSeed}\n`));
@@ -81,23 +81,23 @@ const broken = simulationOf(
 );
 
 test('a finding is shrunk, saved and drawn, and replayed first from then on', async () => {
-	await inFolder({ 'broken.sim.ts': broken }, async (folder) => {
-		const first = await flotilla(folder, 'sim', '--seeds', '2');
+	await inDirectory({ 'broken.sim.ts': broken }, async (directory) => {
+		const first = await flotilla(directory, 'sim', '--seeds', '2');
 		assert.equal(first.code, 1, first.stderr);
 		assert.match(first.stdout, /broken: always: few are added/);
 		assert.match(first.stdout, /It takes no fault at all/);
 		assert.match(first.stdout, /1 finding\n/);
-		const [saved = '', ...others] = readdirSync(join(folder, 'regressions'));
+		const [saved = '', ...others] = readdirSync(join(directory, 'regressions'));
 		assert.deepEqual(others, []);
-		const { seed, only } = JSON.parse(readFileSync(join(folder, 'regressions', saved), 'utf8'));
+		const { seed, only } = JSON.parse(readFileSync(join(directory, 'regressions', saved), 'utf8'));
 		assert.deepEqual(only, []);
 		for (const kind of ['svg', 'mmd']) {
-			assert.ok(existsSync(join(folder, `.flotilla/findings/${basename(saved, '.json')}.${kind}`)));
+			assert.ok(existsSync(join(directory, `.flotilla/findings/${basename(saved, '.json')}.${kind}`)));
 		}
 		const path = `regressions/${saved}`;
 		const [second, replayed] = await Promise.all([
-			flotilla(folder, 'sim', '--seeds', '1', '--jobs', '1', '--json'),
-			flotilla(folder, 'sim', path, '--trace'),
+			flotilla(directory, 'sim', '--seeds', '1', '--jobs', '1', '--json'),
+			flotilla(directory, 'sim', path, '--trace'),
 		]);
 		assert.equal(second.code, 1);
 		const { runs, summary } = read(second);
@@ -110,20 +110,20 @@ test('a finding is shrunk, saved and drawn, and replayed first from then on', as
 		assert.equal(finding.replay, `npx flotilla sim ${path} --trace`);
 		assert.equal(replayed.code, 1);
 		assert.match(replayed.stdout, /always: few are added/);
-		assert.equal(readdirSync(join(folder, 'regressions')).length, 1);
+		assert.equal(readdirSync(join(directory, 'regressions')).length, 1);
 	});
 });
 
 test('with --no-save nothing is written, and the line to replay can be typed as it stands', async () => {
 	const named = broken.replace("simulation('broken'", "simulation('broken, they say'");
-	await inFolder({ 'broken.sim.ts': named }, async (folder) => {
+	await inDirectory({ 'broken.sim.ts': named }, async (directory) => {
 		const few = ['--seeds', '1', '--no-save', '--shrink-attempts', '0'];
-		const { code, stdout } = await flotilla(folder, 'sim', ...few);
+		const { code, stdout } = await flotilla(directory, 'sim', ...few);
 		assert.equal(code, 1);
-		assert.deepEqual(readdirSync(folder).sort(), ['app.ts', 'broken.sim.ts']);
+		assert.deepEqual(readdirSync(directory).sort(), ['app.ts', 'broken.sim.ts']);
 		const [, line = ''] = /Replay: +npx flotilla (.+)/.exec(stdout) ?? [];
 		const words = [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word);
-		const replayed = await flotilla(folder, ...words);
+		const replayed = await flotilla(directory, ...words);
 		assert.equal(replayed.code, 1, replayed.stderr);
 		assert.match(replayed.stdout, /always: few are added/);
 	});
@@ -131,10 +131,10 @@ test('with --no-save nothing is written, and the line to replay can be typed as 
 
 test('what never happened in twenty seeds is a finding, in fewer a remark', async () => {
 	const never = simulationOf('never', "world.sometimes('pigs fly', false);");
-	await inFolder({ 'never.sim.ts': never }, async (folder) => {
+	await inDirectory({ 'never.sim.ts': never }, async (directory) => {
 		const [few, many] = await Promise.all([
-			flotilla(folder, 'sim', '--seeds', '2', '--json'),
-			flotilla(folder, 'sim', '--seeds', '20'),
+			flotilla(directory, 'sim', '--seeds', '2', '--json'),
+			flotilla(directory, 'sim', '--seeds', '20'),
 		]);
 		assert.equal(few.code, 0);
 		const [remark] = read(few).summary.never as readonly Line[];
@@ -149,15 +149,15 @@ test('a file that cannot be run says why and what to do, and exits with 2', asyn
 		'throws.ts': "throw new Error('no luck');",
 		'empty.ts': 'export const nothing = 1;',
 	};
-	await inFolder(files, async (folder) => {
-		const refusals: readonly (readonly [path: string, says: RegExp])[] = [
+	await inDirectory(files, async (directory) => {
+		const rejections: readonly (readonly [path: string, says: RegExp])[] = [
 			['missing', /^error: There is no file or folder missing\.\n$/],
 			['throws.ts', /throws\.ts cannot be run: Error: no luck/],
 			['empty.ts', /exports no simulation[\s\S]*export default simulation\(/],
 		];
-		const answers = await Promise.all(refusals.map(([path]) => flotilla(folder, 'sim', path)));
-		for (const [index, { code, stdout, stderr }] of answers.entries()) {
-			const [path, says] = refusals[index] as (typeof refusals)[number];
+		const results = await Promise.all(rejections.map(([path]) => flotilla(directory, 'sim', path)));
+		for (const [index, { code, stdout, stderr }] of results.entries()) {
+			const [path, says] = rejections[index] as (typeof rejections)[number];
 			assert.equal(code, 2, path);
 			assert.match(stderr, says);
 			assert.equal(stdout, '', path);
@@ -166,9 +166,9 @@ test('a file that cannot be run says why and what to do, and exits with 2', asyn
 });
 
 test('Ctrl-C ends a batch with what it found so far; a reader that goes away ends it quietly', async () => {
-	await inFolder({ 'counter.sim.ts': simulationOf('counter') }, async (folder) => {
-		const stopped = start(folder, 'sim', '--seeds', '100000');
-		const unread = start(folder, 'sim', '--seeds', '100000', '--json');
+	await inDirectory({ 'counter.sim.ts': simulationOf('counter') }, async (directory) => {
+		const stopped = start(directory, 'sim', '--seeds', '100000');
+		const unread = start(directory, 'sim', '--seeds', '100000', '--json');
 		const results = Promise.all([ended(stopped), ended(unread)]);
 		stopped.stdout?.once('data', () => stopped.kill('SIGINT'));
 		unread.stdout?.once('data', () => unread.stdout?.destroy());

@@ -23,7 +23,7 @@ export interface FoundSimulations {
  */
 export function findSimulations(path: string): FoundSimulations {
 	const whole = resolve(path);
-	if (isFolder(whole, path)) {
+	if (isDirectory(whole, path)) {
 		const files = [...simulationsBelow(whole)];
 		if (files.length === 0)
 			throw new UsageError(`There is no *.sim.ts below ${path}.\n\n${EXAMPLE}`);
@@ -46,7 +46,7 @@ export const EXAMPLE = `A simulation is an export of a file such as orders.sim.t
     });
   });`;
 
-function isFolder(whole: string, path: string): boolean {
+function isDirectory(whole: string, path: string): boolean {
 	try {
 		return statSync(whole).isDirectory();
 	} catch {
@@ -54,11 +54,11 @@ function isFolder(whole: string, path: string): boolean {
 	}
 }
 
-function* simulationsBelow(folder: string): Generator<string> {
-	const entries = readdirSync(folder, { withFileTypes: true });
+function* simulationsBelow(directory: string): Generator<string> {
+	const entries = readdirSync(directory, { withFileTypes: true });
 	for (const entry of entries.sort((left, right) => (left.name < right.name ? -1 : 1))) {
 		if (entry.name.startsWith('.') || SKIPPED.has(entry.name)) continue;
-		const path = join(folder, entry.name);
+		const path = join(directory, entry.name);
 		if (entry.isDirectory()) yield* simulationsBelow(path);
 		else if (SIMULATION.test(entry.name)) yield path;
 	}
@@ -72,13 +72,13 @@ function simulationsOfRegression(path: string): FoundSimulations {
 	} catch (error) {
 		throw new UsageError((error as Error).message);
 	}
-	const folder = dirname(dirname(path));
-	const files = readdirSync(folder)
+	const directory = dirname(dirname(path));
+	const files = readdirSync(directory)
 		.filter((name) => SIMULATION.test(name))
-		.map((name) => urlOf(join(folder, name)));
+		.map((name) => urlOf(join(directory, name)));
 	if (files.length > 0) return { files, regression };
 	throw new UsageError(
-		`${basename(path)} belongs to a simulation in ${shownPath(folder)}, where there is no *.sim.ts.`,
+		`${basename(path)} belongs to a simulation in ${shownPath(directory)}, where there is no *.sim.ts.`,
 	);
 }
 

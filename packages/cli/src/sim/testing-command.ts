@@ -82,20 +82,20 @@ export default simulation('${name}', import.meta.resolve('./app.ts'), { instance
 }
 
 /** Makes a folder with a small app and the given files. */
-export async function inFolder(
+export async function inDirectory(
 	files: Readonly<Record<string, string>>,
-	use: (folder: string) => Promise<void>,
+	use: (directory: string) => Promise<void>,
 ): Promise<void> {
 	// Inside the checkout, so that imports find its packages.
 	mkdirSync(join(root, '.flotilla'), { recursive: true });
-	const folder = mkdtempSync(join(root, '.flotilla/command-'));
+	const directory = mkdtempSync(join(root, '.flotilla/command-'));
 	try {
 		for (const [name, text] of Object.entries({ 'app.ts': APP, ...files })) {
-			mkdirSync(dirname(join(folder, name)), { recursive: true });
-			writeFileSync(join(folder, name), text);
+			mkdirSync(dirname(join(directory, name)), { recursive: true });
+			writeFileSync(join(directory, name), text);
 		}
-		await use(folder);
+		await use(directory);
 	} finally {
-		rmSync(folder, { recursive: true });
+		rmSync(directory, { recursive: true });
 	}
 }

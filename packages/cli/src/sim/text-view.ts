@@ -14,7 +14,7 @@ import { type SavedFinding, saveFinding } from './saved-finding.ts';
 import type { View } from './view.ts';
 
 const SEEDS_SHOWN = 8;
-const RUNS_THAT_TELL = 3;
+const SIGNIFICANT_RUNS = 3;
 
 /** Prints a batch for people: a progress line, each finding once it is shrunk, and a summary. */
 export class TextView implements View {
@@ -54,8 +54,8 @@ export class TextView implements View {
 		this.#virtualMs += report?.virtualMs ?? 0;
 	}
 
-	shrinking({ seed }: BatchFinding, tries: number, faults: number): void {
-		this.#shrinking = `shrinking seed ${seed}: try ${tries}, ${quantity(faults, 'fault')}`;
+	shrinking({ seed }: BatchFinding, attempts: number, faults: number): void {
+		this.#shrinking = `shrinking seed ${seed}: try ${attempts}, ${quantity(faults, 'fault')}`;
 	}
 
 	found(finding: BatchFinding): void {
@@ -83,7 +83,7 @@ export class TextView implements View {
 		const parts = [`${this.#runs}/${this.#planned} runs`];
 		if (this.#shrinking !== '') parts.push(this.#shrinking);
 		// The first runs also load the code, so their duration is no estimate.
-		else if (share < 1 && this.#runs >= RUNS_THAT_TELL) {
+		else if (share < 1 && this.#runs >= SIGNIFICANT_RUNS) {
 			parts.push(`${duration((seconds / share - seconds) * 1_000)} left`);
 		}
 		parts.push(

@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { printable } from '@flotilla/server/cli';
 import { contract } from 'flotilla';
 import { openApiDocument } from 'flotilla/gateway';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 
 test('text of strangers can neither steer the terminal nor reverse a line', () => {
 	assert.equal(printable('ä\u001b[2J\u202eb\u2067'), 'ä\\u001b[2J\\u202eb\\u2067');
@@ -18,7 +18,7 @@ test('text of strangers can neither steer the terminal nor reverse a line', () =
 const Shop = contract('shop', { version: 1, queries: { get: { http: 'GET /a', auth: 'public' } } });
 
 test('no command prints the control characters of a process, a gateway or a file', () =>
-	inFolder({}, async (folder) => {
+	inDirectory({}, async (directory) => {
 		const text = 'evil\u001b]52;c;aWQK\u0007\u009b2J\u202e\r';
 		const link = {
 			service: '',
@@ -58,7 +58,7 @@ test('no command prints the control characters of a process, a gateway or a file
 			sources,
 		};
 		const processes = [{ app: '', instance: '', services: [], expected: [], via: [], offer }];
-		const answerTo = async (request: IncomingMessage): Promise<unknown> => {
+		const responseTo = async (request: IncomingMessage): Promise<unknown> => {
 			if (request.url === '/openapi.json')
 				return openApiDocument({ title: '', version: '1', contracts: [Shop] });
 			if (request.url === '/admin/survey') return { processes, failures: [] };
@@ -68,13 +68,13 @@ test('no command prints the control characters of a process, a gateway or a file
 		};
 		const error = { code: 'FLOTILLA_UNAVAILABLE', effect: 'none', message: text };
 		await using server = createServer(async (request, response) => {
-			const answer = await answerTo(request);
-			response.writeHead(answer ? 200 : 400).end(JSON.stringify(answer ?? error));
+			const result = await responseTo(request);
+			response.writeHead(result ? 200 : 400).end(JSON.stringify(result ?? error));
 		});
 		await once(server.listen(0, '127.0.0.1'), 'listening');
 		const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 		const write = (name: string, ...values: object[]) =>
-			writeFileSync(join(folder, name), values.map((one) => JSON.stringify(one)).join('\n'));
+			writeFileSync(join(directory, name), values.map((one) => JSON.stringify(one)).join('\n'));
 		write('operations.json', { url, token: '', processId: process.pid });
 		write(
 			'history.jsonl',
@@ -90,7 +90,7 @@ test('no command prints the control characters of a process, a gateway or a file
 			'verify history.jsonl',
 		];
 		const checked = commands.map(async (command) => {
-			const { stdout, stderr } = await flotilla(folder, ...command.split(' '));
+			const { stdout, stderr } = await flotilla(directory, ...command.split(' '));
 			assert.match(stdout + stderr, /evil/, command);
 			assert.doesNotMatch(stdout + stderr, /(?!\n)[\p{Cc}\p{Bidi_Control}]/u, command);
 		});

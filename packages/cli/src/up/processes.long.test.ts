@@ -4,7 +4,7 @@ import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { CAN_SHARE_PORTS } from '@flotilla/server/project';
 import { RunningCommand } from '../run/testing-running-command.ts';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 import { PROCESSES } from './testing-processes.ts';
 
 const options = { skip: !CAN_SHARE_PORTS && 'only Linux shares a port', timeout: 120_000 };
@@ -32,7 +32,7 @@ test(
 	() => {
 		const config = `export default { processes: {
 		front: { serve: [], instances: 2 }, back: { serve: ['who', 'asker'], cpus: 2 } } };`;
-		return inFolder({ 'app.ts': THREADS, 'flotilla.config.ts': config }, async (directory) => {
+		return inDirectory({ 'app.ts': THREADS, 'flotilla.config.ts': config }, async (directory) => {
 			await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 			await up.says('stdout', /runs in 3 processes: back-1, front-1, front-2$/m);
 			assert.equal(await processesOfTwoThreads(await up.url()), 1);
@@ -43,7 +43,7 @@ test(
 );
 
 test('the workers of run share the port of the gateway, and stop with their process', options, () =>
-	inFolder({ 'app.ts': THREADS }, async (directory) => {
+	inDirectory({ 'app.ts': THREADS }, async (directory) => {
 		await using run = new RunningCommand({ directory }, 'run', '--port', '0', '--cpus', '2');
 		assert.equal(await processesOfTwoThreads(await run.url()), 1);
 		assert.equal(await run.stop('SIGTERM'), 0);
@@ -52,7 +52,7 @@ test('the workers of run share the port of the gateway, and stop with their proc
 );
 
 test('a worker that ends takes its process along', options, () =>
-	inFolder(
+	inDirectory(
 		{ 'app.ts': THREADS.replace('+ threadId', '+ (threadId && process.exit(7))') },
 		async (directory) => {
 			await using run = new RunningCommand({ directory }, 'run', '--port', '0', '--cpus', '2');
@@ -64,7 +64,7 @@ test('a worker that ends takes its process along', options, () =>
 );
 
 test('two workers on SQLite are refused', options, () =>
-	inFolder({}, async (directory) => {
+	inDirectory({}, async (directory) => {
 		const { stderr } = await flotilla(directory, 'run', '--port', '0', '--cpus', '2');
 		assert.match(stderr, /2 instances of counter .* PostgreSQL .* replicated databases/);
 	}),
@@ -72,7 +72,7 @@ test('two workers on SQLite are refused', options, () =>
 
 test('a process that is too busy to report gets another one beside it', () => {
 	const blocks = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)';
-	return inFolder({ 'app.ts': PROCESSES.replace('process.pid', blocks) }, async (directory) => {
+	return inDirectory({ 'app.ts': PROCESSES.replace('process.pid', blocks) }, async (directory) => {
 		await using up = new RunningCommand(
 			{ directory },
 			'up',

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { RunningCommand } from '../run/testing-running-command.ts';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 
 /** Its service has the name of the app, so their files must not collide. */
 const APP = `
@@ -18,12 +18,12 @@ export default app('notes', [service(Notes, { migrations }, ({ tx }) => ({
 
 for (const data of [[], ['--data', 'data']]) {
 	test(`up, run and migrate use the same data in ${data[1] ?? 'the default directory'}`, async () => {
-		await inFolder({ 'app.ts': APP }, async (directory) => {
+		await inDirectory({ 'app.ts': APP }, async (directory) => {
 			const options = [...data, '--port', '0', '--telemetry', 'off'];
-			const add = async (command: string, meanwhile?: () => Promise<void>): Promise<unknown> => {
+			const add = async (command: string, during?: () => Promise<void>): Promise<unknown> => {
 				await using running = new RunningCommand({ directory }, command, ...options);
 				const url = await running.url();
-				await meanwhile?.();
+				await during?.();
 				const body = await (await fetch(`${url}/v1/notes`, { method: 'POST' })).json();
 				await running.stop('SIGTERM');
 				return body;

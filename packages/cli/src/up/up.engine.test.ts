@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { RunningCommand } from '../run/testing-running-command.ts';
-import { inFolder } from '../sim/testing-command.ts';
+import { inDirectory } from '../sim/testing-command.ts';
 import { PROCESSES } from './testing-processes.ts';
 
 const database = process.env.FLOTILLA_POSTGRES_URL;
@@ -23,13 +23,13 @@ for (const [how, files] of [
 }
 
 async function joins(files: Readonly<Record<string, string>>): Promise<void> {
-	await inFolder(files, async (directory) => {
+	await inDirectory(files, async (directory) => {
 		const place = { directory, variables: { FLOTILLA_DATABASE: String(database) } };
 		await using up = new RunningCommand(place, 'up', '--port', '0');
 		const url = await up.url();
 		const ask = async (): Promise<number> => {
-			const answer = await fetch(`${url}/v1/ask`);
-			return ((await answer.json()) as { readonly i: number }).i;
+			const response = await fetch(`${url}/v1/ask`);
+			return ((await response.json()) as { readonly i: number }).i;
 		};
 		const first = await ask();
 		const data = join(directory, 'joined');

@@ -5,11 +5,11 @@ import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { findOperationsPorts, statusOf } from '@flotilla/server/admin';
 import { gone, RunningCommand } from '../run/testing-running-command.ts';
-import { flotilla, inFolder } from '../sim/testing-command.ts';
+import { flotilla, inDirectory } from '../sim/testing-command.ts';
 import { PROCESSES } from './testing-processes.ts';
 
 test('each instance is a process; one that is killed fails no call, and is replaced', async () => {
-	await inFolder({ 'app.ts': PROCESSES }, async (directory) => {
+	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0', '--instances', 'who=2');
 		const url = await up.url();
 		const ask = async (): Promise<number> => {
@@ -79,7 +79,7 @@ export default app('gateway-alone', [], { external: [Who] });
 test('an app whose services run elsewhere has a gateway, and lists them to others', async () => {
 	const listed = { who: [{ host: '127.0.0.1', port: 7400 }] };
 	const files = { 'app.ts': GATEWAY, 'others.json': JSON.stringify(listed) };
-	await inFolder(files, async (directory) => {
+	await inDirectory(files, async (directory) => {
 		const place = { directory, variables: { FLOTILLA_REGISTRY: 'others.json' } };
 		await using up = new RunningCommand(place, 'up', '--port', '0');
 		assert.equal((await fetch(`${await up.url()}/openapi.json`)).status, 200);
@@ -93,16 +93,16 @@ test('an app whose services run elsewhere has a gateway, and lists them to other
 });
 
 test('what cannot run is refused before anything starts', async () => {
-	await inFolder({ 'app.ts': PROCESSES }, async (directory) => {
-		const refused = await flotilla(directory, 'up', '--instances', 'whom=2');
-		assert.equal(refused.code, 2);
-		assert.match(refused.stderr, /no service 'whom'/);
+	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
+		const rejected = await flotilla(directory, 'up', '--instances', 'whom=2');
+		assert.equal(rejected.code, 2);
+		assert.match(rejected.stderr, /no service 'whom'/);
 		assert.ok(!existsSync(join(directory, '.flotilla')));
 	});
 });
 
 test('a second fleet in the same folder is refused, and the first one goes on', async () => {
-	await inFolder({ 'app.ts': PROCESSES }, async (directory) => {
+	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		const url = await up.url();
 		const second = await flotilla(directory, 'up', '--port', '0');
@@ -120,11 +120,11 @@ test('a second fleet in the same folder is refused, and the first one goes on', 
 test('a configuration that no process would accept is refused once', async () => {
 	const config = 'export default { port: 0, policies: { whom: { concurrency: 2 } } };';
 	const files = { 'app.ts': PROCESSES, 'flotilla.config.ts': config };
-	await inFolder(files, async (directory) => {
-		const refused = await flotilla(directory, 'up');
-		assert.equal(refused.code, 2);
+	await inDirectory(files, async (directory) => {
+		const rejected = await flotilla(directory, 'up');
+		assert.equal(rejected.code, 2);
 		assert.match(
-			refused.stderr,
+			rejected.stderr,
 			/^FLOTILLA_CONFIGURATION: .*'whom'.* Did you mean 'who'\?[^\n]*\n$/,
 		);
 		const { stderr } = await flotilla(
@@ -139,7 +139,7 @@ test('a configuration that no process would accept is refused once', async () =>
 });
 
 test('commands find a fleet by its data folder, and tell of a process that is frozen', async () => {
-	await inFolder({ 'app.ts': PROCESSES }, async (directory) => {
+	await inDirectory({ 'app.ts': PROCESSES }, async (directory) => {
 		const place = ['--data', 'elsewhere'];
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0', ...place);
 		await up.url();
@@ -167,13 +167,13 @@ const SLOW = PROCESSES.replace(
 );
 
 test('Ctrl-C in a terminal lets the calls in progress end', async () => {
-	await inFolder({ 'app.ts': SLOW }, async (directory) => {
+	await inDirectory({ 'app.ts': SLOW }, async (directory) => {
 		await using up = new RunningCommand({ directory, isForeground: true }, 'up', '--port', '0');
-		const answer = fetch(`${await up.url()}/v1/ask`);
+		const result = fetch(`${await up.url()}/v1/ask`);
 		await up.says('stderr', /asked/);
 		// A terminal sends it to the whole group.
 		process.kill(-Number(up.child.pid), 'SIGINT');
-		const response = await answer;
+		const response = await result;
 		assert.equal(response.status, 200, await response.text());
 		assert.equal(await up.ended(), 130);
 	});
@@ -189,7 +189,7 @@ export default app(`,
 ).replace("'processes', [", "'processes', [broken,");
 
 test('a service that cannot start is tried less and less often, and the others go on', async () => {
-	await inFolder({ 'app.ts': BROKEN }, async (directory) => {
+	await inDirectory({ 'app.ts': BROKEN }, async (directory) => {
 		await using up = new RunningCommand({ directory }, 'up', '--port', '0');
 		await up.says('stdout', /^processes runs in 3 of 4 processes: who-1, asker-1, gateway$/m);
 		assert.equal((await fetch(`${await up.url()}/v1/ask`)).status, 200);
@@ -215,15 +215,15 @@ export default app('busy', [service(Hash, () => ({ queries: { one: work } }))]);
 `;
 
 test('a busy service gets another process, which takes its share of the calls', async () => {
-	await inFolder({ 'app.ts': BUSY }, async (directory) => {
+	await inDirectory({ 'app.ts': BUSY }, async (directory) => {
 		const options = ['--port', '0', '--instances', 'hash=1..2'];
 		await using up = new RunningCommand({ directory }, 'up', ...options);
 		const url = await up.url();
 		const seen = new Set<number>();
 		while (seen.size < 2) {
-			const answers = Array.from({ length: 4 }, () => fetch(`${url}/v1/one`));
-			for (const answer of await Promise.all(answers)) {
-				seen.add(((await answer.json()) as { readonly by: number }).by);
+			const results = Array.from({ length: 4 }, () => fetch(`${url}/v1/one`));
+			for (const result of await Promise.all(results)) {
+				seen.add(((await result.json()) as { readonly by: number }).by);
 			}
 		}
 		await up.says('stderr', /^hash-2 +hash scales from 1 to 2: \d+ % busy(?:, panic)?$/m);

@@ -8,8 +8,8 @@ const FORMATS: readonly FormatName[] = ['json', 'edn', 'jepsen-log'];
 const BUDGET_MAX = 1_000_000_000_000;
 
 /** `flotilla verify`: checks the consistency of a recorded history. */
-export function addVerify(program: Command): void {
-	program
+export function addVerify(cli: Command): void {
+	cli
 		.command('verify')
 		.description('Check a recorded history for linearizability or another consistency model')
 		.argument('<FILE>', 'the history file')
@@ -41,7 +41,7 @@ export function addVerify(program: Command): void {
 			process.exitCode = verify(file, options);
 		});
 	// Only this command loads the checkers, because they are large. They name the models.
-	program.hook('preSubcommand', async (_, command) => {
+	cli.hook('preSubcommand', async (_, command) => {
 		if (command.name() !== 'verify') return;
 		const { models } = await import('./verify.ts');
 		command.addHelpText('after', `\nModels:\n${models()}`);

@@ -8,8 +8,8 @@ import { fileURLToPath } from 'node:url';
 
 const bin = fileURLToPath(new URL('../../../flotilla/bin/flotilla.js', import.meta.url));
 const histories = fileURLToPath(new URL('../../../checkers/histories', import.meta.url));
-const folder = mkdtempSync(join(tmpdir(), 'flotilla-verify-'));
-after(() => rmSync(folder, { recursive: true, force: true }));
+const directory = mkdtempSync(join(tmpdir(), 'flotilla-verify-'));
+after(() => rmSync(directory, { recursive: true, force: true }));
 
 interface Ended {
 	readonly code: unknown;
@@ -20,7 +20,7 @@ interface Ended {
 /** Runs the command in a process of its own. */
 function verify(...args: readonly string[]): Promise<Ended> {
 	return new Promise((resolve) => {
-		const options = { cwd: folder, env: { ...process.env, NO_COLOR: '1' } };
+		const options = { cwd: directory, env: { ...process.env, NO_COLOR: '1' } };
 		execFile(process.execPath, [bin, 'verify', ...args], options, (error, stdout, stderr) => {
 			resolve({ code: error === null ? 0 : error.code, stdout, stderr });
 		});
@@ -29,7 +29,7 @@ function verify(...args: readonly string[]): Promise<Ended> {
 
 /** Writes a file into the command's working folder. */
 function file(name: string, content: string | Uint8Array): string {
-	writeFileSync(join(folder, name), content);
+	writeFileSync(join(directory, name), content);
 	return name;
 }
 
@@ -66,7 +66,7 @@ describe('flotilla verify', { concurrency: 4 }, () => {
 		assert.match(stdout, /With its answer every order gets stuck/);
 		const [, picture = ''] = /^Picture: (.+)$/m.exec(stdout) ?? [];
 		assert.match(picture, /stale-on-one-key\.html$/);
-		const page = readFileSync(join(folder, picture), 'utf8');
+		const page = readFileSync(join(directory, picture), 'utf8');
 		assert.match(page, /^<!doctype html>/);
 		assert.match(page, /<svg role="img" aria-label="\d+ operations of \d+ processes"/);
 		assert.match(page, /<g class="bar culprit">/);
@@ -79,7 +79,7 @@ describe('flotilla verify', { concurrency: 4 }, () => {
 		const { verdict, explanation, html } = JSON.parse(stdout);
 		assert.equal(verdict, 'violation');
 		assert.equal(explanation.anomaly, 'G-single');
-		assert.match(readFileSync(join(folder, html), 'utf8'), /G-single/);
+		assert.match(readFileSync(join(directory, html), 'utf8'), /G-single/);
 	});
 
 	test('a search that ends undecided is unknown, with 2, and never a pass', async () => {
@@ -225,8 +225,8 @@ describe('flotilla verify', { concurrency: 4 }, () => {
 		const gone = await verify('gone.jsonl');
 		assert.equal(gone.code, 2);
 		assert.match(gone.stderr, /gone\.jsonl cannot be read: ENOENT/);
-		const isFolder = await verify('.');
-		assert.equal(isFolder.code, 2);
-		assert.match(isFolder.stderr, /cannot be read: EISDIR/);
+		const isDirectory = await verify('.');
+		assert.equal(isDirectory.code, 2);
+		assert.match(isDirectory.stderr, /cannot be read: EISDIR/);
 	});
 });

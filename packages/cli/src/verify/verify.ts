@@ -24,7 +24,7 @@ export interface VerifyArguments {
 }
 
 /** The default folder for diagrams of violations. */
-const FOLDER = '.flotilla/findings';
+const DIRECTORY = '.flotilla/findings';
 
 /** Formats by file extension; other files are recognised by their first characters. */
 const formatOfEnding: Readonly<Record<string, FormatName>> = {
@@ -93,7 +93,7 @@ export function models(): string {
 
 /** Writes the diagram of a violation. @returns The path of the page. */
 function draw(path: string, explanation: Explanation, { html }: VerifyArguments): string {
-	const out = html ?? `${FOLDER}/${basename(path, extname(path))}.html`;
+	const out = html ?? `${DIRECTORY}/${basename(path, extname(path))}.html`;
 	writeText(out, explanationPage(explanation));
 	return shownPath(resolve(out));
 }

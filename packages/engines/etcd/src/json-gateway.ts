@@ -31,20 +31,20 @@ export class JsonGateway {
 	 * @returns The answer. Its fields are absent if the request names a lease that is gone.
 	 */
 	async call<T>(method: string, body: object): Promise<Partial<T>> {
-		for (let tries = 1; ; tries++) {
+		for (let attempts = 1; ; attempts++) {
 			const member = this.#current;
 			try {
 				const response = await this.#post(method, body);
-				const answer = await text(response);
-				const parsed = response.statusCode === 200 ? JSON.parse(answer) : undefined;
+				const reply = await text(response);
+				const parsed = response.statusCode === 200 ? JSON.parse(reply) : undefined;
 				if (parsed !== undefined && parsed.error === undefined) return parsed;
-				if (answer.includes('requested lease not found')) return {};
+				if (reply.includes('requested lease not found')) return {};
 				throw new Error(
-					`etcd refused ${method} with status ${response.statusCode}: ${answer.slice(0, 200)}`,
+					`etcd refused ${method} with status ${response.statusCode}: ${reply.slice(0, 200)}`,
 				);
 			} catch (error) {
 				if (member === this.#current) this.#current = (member + 1) % this.#members.length;
-				if (tries >= this.#members.length) throw error;
+				if (attempts >= this.#members.length) throw error;
 			}
 		}
 	}

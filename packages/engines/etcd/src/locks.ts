@@ -8,7 +8,7 @@ import {
 } from 'flotilla/engine';
 import type { JsonGateway } from './json-gateway.ts';
 
-interface RangeAnswer {
+interface RangeResponse {
 	readonly kvs?: readonly {
 		readonly key: string;
 		readonly value: string;
@@ -17,10 +17,10 @@ interface RangeAnswer {
 	readonly count?: string;
 }
 
-interface TransactionAnswer {
+interface TransactionResponse {
 	readonly header: { readonly revision: string };
 	readonly succeeded: boolean;
-	readonly responses: readonly { readonly response_range?: RangeAnswer }[];
+	readonly responses: readonly { readonly response_range?: RangeResponse }[];
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
@@ -39,7 +39,7 @@ export function etcdLocks(gateway: JsonGateway, path: string): LockQueues {
 	return {
 		ticket: (claim) => new EtcdTicket(gateway, `${path}${encodeURIComponent(claim.name)}/`, claim),
 		async list() {
-			const { kvs = [] } = await gateway.call<RangeAnswer>('kv/range', below(path));
+			const { kvs = [] } = await gateway.call<RangeResponse>('kv/range', below(path));
 			return kvs.map(({ value, create_revision }) => ({
 				...decodeClaim(Buffer.from(value, 'base64').toString()),
 				token: Number(create_revision),
@@ -68,7 +68,7 @@ class EtcdTicket implements LockTicket {
 	async take(): Promise<LockPlace> {
 		const lifetime = { TTL: Math.ceil(this.#claim.ttlMs / 1_000) };
 		this.#lease = (await this.#gateway.call<{ ID: string }>('lease/grant', lifetime)).ID;
-		const { responses = [] } = await this.#gateway.call<TransactionAnswer>('kv/txn', {
+		const { responses = [] } = await this.#gateway.call<TransactionResponse>('kv/txn', {
 			success: [
 				{
 					request_put: {
@@ -92,7 +92,7 @@ class EtcdTicket implements LockTicket {
 		for (;;) {
 			signal.throwIfAborted();
 			// The lease of a waiter may have expired too, so one transaction checks both (etcd issue 11456).
-			const { succeeded, responses, header } = await this.#gateway.call<TransactionAnswer>(
+			const { succeeded, responses, header } = await this.#gateway.call<TransactionResponse>(
 				'kv/txn',
 				{
 					compare: [{ key: this.#key, target: 'CREATE', create_revision: this.#token }],
@@ -115,7 +115,7 @@ class EtcdTicket implements LockTicket {
 			ID: this.#lease,
 		});
 		// A deposed leader may still confirm a lease. A read needs a majority.
-		const { kvs } = await this.#gateway.call<RangeAnswer>('kv/range', {
+		const { kvs } = await this.#gateway.call<RangeResponse>('kv/range', {
 			key: this.#key,
 			keys_only: true,
 		});

@@ -129,10 +129,10 @@ test('while a row is in doubt, its writers are refused in time, and queries go o
 		),
 	);
 	assert.deepEqual(await Promise.race([total(), ...writers]), { amount: 0 });
-	const refused = 'FLOTILLA_DATABASE_CONTENTION none';
-	assert.equal(await Promise.race(writers), refused);
+	const rejected = 'FLOTILLA_DATABASE_CONTENTION none';
+	assert.equal(await Promise.race(writers), rejected);
 	await euros.decide('nobody/1', 'commit');
-	const done = (await Promise.all(writers)).filter((end) => end !== refused);
+	const done = (await Promise.all(writers)).filter((end) => end !== rejected);
 	assert.ok(
 		done.every((end) => end === 'done'),
 		String(done),

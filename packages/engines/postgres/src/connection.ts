@@ -24,7 +24,7 @@ import { tlsOf } from './tls.ts';
 const CONNECT_TIMEOUT_S = 10;
 
 /** How long to wait for the response after the server should have ended a statement. */
-const ANSWER_GRACE_MS = 5_000;
+const RESPONSE_GRACE_MS = 5_000;
 
 /**
  * After this time the server ends a transaction whose client has stopped, and releases its locks before others give up
@@ -74,7 +74,7 @@ export interface ConnectionOptions {
 }
 
 /** The parts of the driver's result that this client uses: an array of rows with more properties. */
-interface DriverAnswer extends ReadonlyArray<Readonly<Record<string, unknown>>> {
+interface DriverResult extends ReadonlyArray<Readonly<Record<string, unknown>>> {
 	/** The command tag, such as `INSERT`; `null` if there was no statement. */
 	readonly command: string | null;
 	readonly count: number | null;
@@ -87,7 +87,7 @@ interface Driver {
 		text: string,
 		values: unknown[],
 		options: { prepare?: boolean; simple?: boolean },
-	): Promise<DriverAnswer>;
+	): Promise<DriverResult>;
 	end(options: { timeout: number }): Promise<void>;
 	/** The driver asks `socket` for each connection that it makes. */
 	readonly options: { socket?: () => Promise<never> };
@@ -207,19 +207,19 @@ export class PostgresConnection implements ServerConnection {
 	}
 
 	async #result(
-		answers: Promise<readonly [DriverAnswer, ...unknown[]]>,
+		results: Promise<readonly [DriverResult, ...unknown[]]>,
 		decoding: Omit<Decoding, 'columns'>,
 	): Promise<SqlResult> {
-		const [answer] = await answers;
-		const { command, count } = answer;
+		const [result] = await results;
+		const { command, count } = result;
 		if (command === null || command === '') {
 			const message = 'A statement was empty.';
 			throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', message);
 		}
 		const rows =
-			answer.length === 0
+			result.length === 0
 				? []
-				: decodeRows([...answer], { ...decoding, columns: answer.columns ?? [] });
+				: decodeRows([...result], { ...decoding, columns: result.columns ?? [] });
 		return { rows, changes: writing.has(command) ? (count ?? 0) : 0 };
 	}
 
@@ -332,7 +332,7 @@ export class PostgresConnection implements ServerConnection {
 		text: string,
 		values: readonly unknown[] = [],
 		options: EnqueueOptions = {},
-	): Promise<DriverAnswer> {
+	): Promise<DriverResult> {
 		const { name, statementTimeoutMs } = this.#options;
 		if (this.#isLost) {
 			const message = `Database ${name}: the connection was lost.`;
@@ -343,7 +343,7 @@ export class PostgresConnection implements ServerConnection {
 		// Otherwise the driver keeps an entry for each failed query for ever.
 		Reflect.defineProperty(query, 'origin', { value: '' });
 		// The network may drop all packets without an error.
-		const limitMs = statementTimeoutMs + ANSWER_GRACE_MS;
+		const limitMs = statementTimeoutMs + RESPONSE_GRACE_MS;
 		const isPatient = options.isPatient === true || this.#locked !== undefined;
 		const limit = isPatient ? undefined : setTimeout(() => void this.close(), limitMs);
 		try {

@@ -79,35 +79,35 @@ test('no answered order is lost when the primary is killed and its standby takes
 		logLevel: 'error',
 	});
 
-	const answered: string[] = [];
+	const responded: string[] = [];
 	let isOpen = true;
 	const customers = Array.from({ length: CUSTOMERS }, async (_, customer) => {
 		for (let count = 0; isOpen; count += 1) {
 			const id = `${customer}-${count}`;
-			await untilAnswered(() => fleet.client(Orders).place({ id }, { idempotencyKey: id }));
-			answered.push(id);
+			await untilResponse(() => fleet.client(Orders).place({ id }, { idempotencyKey: id }));
+			responded.push(id);
 		}
 	});
 	const reach = async (count: number): Promise<void> => {
-		while (answered.length < count) await Promise.race([sleep(20), ...customers]);
+		while (responded.length < count) await Promise.race([sleep(20), ...customers]);
 	};
 
 	await reach(ORDERS_BEFORE);
 	await primary.kill();
 	const killedMs = performance.now();
-	const answeredByPrimary = answered.length;
+	const servedByPrimary = responded.length;
 	await promote(standby);
-	await reach(answeredByPrimary + 1);
+	await reach(servedByPrimary + 1);
 	t.diagnostic(`first order after ${Math.round(performance.now() - killedMs)} ms`);
-	await reach(answeredByPrimary + ORDERS_AFTER);
+	await reach(servedByPrimary + ORDERS_AFTER);
 	isOpen = false;
 	await Promise.all(customers);
 
-	answered.sort();
-	assert.deepEqual((await fleet.client(Orders).all()).ids, answered);
+	responded.sort();
+	assert.deepEqual((await fleet.client(Orders).all()).ids, responded);
 	const sent = async () => (await fleet.client(Mail).sent()).ids;
-	while ((await sent()).length < answered.length) await sleep(20);
-	assert.deepEqual(await sent(), answered);
+	while ((await sent()).length < responded.length) await sleep(20);
+	assert.deepEqual(await sent(), responded);
 });
 
 /** From then on, a COMMIT waits until the standby has it on its disk. */
@@ -128,14 +128,14 @@ async function promote({ url }: TestServer): Promise<void> {
 	await admin.end();
 }
 
-async function untilAnswered(call: () => Promise<unknown>): Promise<void> {
+async function untilResponse(call: () => Promise<unknown>): Promise<void> {
 	for (;;) {
 		try {
 			await call();
 			return;
 		} catch (error) {
-			const isAway = isFlotillaError(error, 'FLOTILLA_DATABASE_UNAVAILABLE');
-			if (!isAway && !isFlotillaError(error, 'FLOTILLA_COMMIT_UNKNOWN')) throw error;
+			const isUnavailable = isFlotillaError(error, 'FLOTILLA_DATABASE_UNAVAILABLE');
+			if (!isUnavailable && !isFlotillaError(error, 'FLOTILLA_COMMIT_UNKNOWN')) throw error;
 			await sleep(20);
 		}
 	}

@@ -4,28 +4,28 @@ import { postgresError } from './postgres-errors.ts';
 
 test('a server that cannot prepare transactions is told its setting', () => {
 	// As PostgreSQL 15 answers with its default settings.
-	const answer = {
+	const result = {
 		severity: 'ERROR',
 		code: '55000',
 		message: 'prepared transactions are disabled',
 		hint: 'Set max_prepared_transactions to a nonzero value.',
 	};
-	const { code, effect, message } = postgresError('orders', answer);
+	const { code, effect, message } = postgresError('orders', result);
 	assert.deepEqual([code, effect], ['FLOTILLA_CONFIGURATION', 'none']);
 	assert.match(message, /'max_prepared_transactions' of the PostgreSQL server is 0/);
 });
 
 test('a server without a free connection is told apart from one that is away', () => {
-	const answer = { severity: 'FATAL', code: '53300', message: 'sorry, too many clients already' };
-	const { code, message, details } = postgresError('orders', answer);
+	const result = { severity: 'FATAL', code: '53300', message: 'sorry, too many clients already' };
+	const { code, message, details } = postgresError('orders', result);
 	assert.deepEqual([code, details], ['FLOTILLA_DATABASE_UNAVAILABLE', { isCrowded: true }]);
 	assert.match(message, /too many clients already.*max_connections/);
 });
 
 test('a transaction that has waited for a lock in vain is not tried again', () => {
 	const message = 'canceling statement due to lock timeout';
-	const answer = { severity: 'ERROR', code: '55P03', message };
-	const { code, effect, details } = postgresError('orders', answer);
+	const result = { severity: 'ERROR', code: '55P03', message };
+	const { code, effect, details } = postgresError('orders', result);
 	assert.deepEqual([code, effect], ['FLOTILLA_DATABASE_CONTENTION', 'none']);
 	assert.deepEqual(details, { isLocked: true });
 });

@@ -127,7 +127,7 @@ function ownScenarios(url: string): void {
 			await assert.rejects(outcome, { code: 'FLOTILLA_COMMIT_UNKNOWN', effect: 'unknown' });
 			// The server may still be committing.
 			const expected = arrives ? 1 : 0;
-			for (let tries = 0; tries < 100 && (await counterOf(database)) !== expected; tries += 1);
+			for (let attempts = 0; attempts < 100 && (await counterOf(database)) !== expected; attempts += 1);
 			assert.equal(await counterOf(database), expected);
 			await subject.close();
 		});
@@ -398,20 +398,20 @@ async function open(
 		openAnother: reopen,
 		async close() {
 			await database.close();
-			await refuseLeaks(name);
+			await rejectLeaks(name);
 			await drop(url, options.layout, name.replaceAll('-', '_'));
 		},
 	};
 }
 
 /** Waits until the server has noticed the closed connections. */
-async function refuseLeaks(name: string): Promise<void> {
+async function rejectLeaks(name: string): Promise<void> {
 	const admin = connect(server as string, { max: 1, onnotice: () => {} });
 	const isOurs = `flotilla ${name}`;
-	for (let tries = 1; ; tries += 1) {
+	for (let attempts = 1; ; attempts += 1) {
 		const left = await admin`select 1 from pg_stat_activity where application_name = ${isOurs}`;
 		if (left.length === 0) break;
-		assert.ok(tries < 200, `${left.length} connections are left after closing`);
+		assert.ok(attempts < 200, `${left.length} connections are left after closing`);
 		await new Promise((resolve) => setTimeout(resolve, 10));
 	}
 	await admin.end();

@@ -54,8 +54,8 @@ async function replicatedNotes(servers: TestServers, signal: AbortSignal) {
 	/** The primary also answers for a standby that is slow. */
 	const fromStandby = async (consistency: Consistency, seen?: Seen) => {
 		for (;;) {
-			const answer = String(await count(consistency, seen && Seen.parse(seen.text)));
-			if (answer.endsWith('standby')) return Number.parseInt(answer, 10);
+			const result = String(await count(consistency, seen && Seen.parse(seen.text)));
+			if (result.endsWith('standby')) return Number.parseInt(result, 10);
 			await sleep(20, undefined, { signal });
 		}
 	};
@@ -119,9 +119,9 @@ test('a standby answers weak reads while its primary is dead', options, async (t
 	await all.call('add', { seen });
 	assert.equal(await all.fromStandby('causal', seen), 1);
 	await all.primary.kill();
-	const answerAt = (level: Consistency) =>
+	const readAt = (level: Consistency) =>
 		all.count(level, level === 'causal' ? seen : undefined).catch(({ code }) => code);
-	while ((await answerAt('strong')) !== 'FLOTILLA_DATABASE_UNAVAILABLE')
+	while ((await readAt('strong')) !== 'FLOTILLA_DATABASE_UNAVAILABLE')
 		await sleep(20, undefined, t);
-	while ((await answerAt('causal')) !== '1 from the standby') await sleep(20, undefined, t);
+	while ((await readAt('causal')) !== '1 from the standby') await sleep(20, undefined, t);
 });

@@ -75,15 +75,15 @@ function ownRoles(url: string, layout: PostgresLayout): void {
 	});
 
 	test('the server refuses a service that reads the table of another', async () => {
-		const refusal = { code: 'FLOTILLA_DATABASE_STATEMENT', message: /permission denied/ };
+		const rejection = { code: 'FLOTILLA_DATABASE_STATEMENT', message: /permission denied/ };
 		if (layout === 'schema') {
-			await assert.rejects(read(opened.get('orders'), `${prefix}payments.notes`), refusal);
+			await assert.rejects(read(opened.get('orders'), `${prefix}payments.notes`), rejection);
 			return;
 		}
 		// No statement reaches another database, so the service connects to it.
 		const elsewhere = postgres({ url: urlOf('orders'), layout, prefix });
 		const payments = await elsewhere.open('payments', { directory: '' });
-		await assert.rejects(read(payments, 'notes'), refusal);
+		await assert.rejects(read(payments, 'notes'), rejection);
 		await payments.close();
 	});
 

@@ -10,11 +10,11 @@ test('each server gets the user, the database and the settings of the URL', asyn
 		'postgres://ann:s%2Cx@a:1,b,[::1]:3/shop?target_session_attrs=read-write&sslmode=require';
 	const servers = new Servers(url, subject);
 	const tried: string[] = [];
-	const refuse = async (one: string): Promise<never> => {
+	const reject = async (one: string): Promise<never> => {
 		tried.push(one);
 		throw new Error('it is away');
 	};
-	await assert.rejects(servers.connect(refuse), {
+	await assert.rejects(servers.connect(reject), {
 		code: 'FLOTILLA_DATABASE_UNAVAILABLE',
 		message: /a:1: it is away; b:5432: it is away; \[::1\]:3: it is away/,
 	});

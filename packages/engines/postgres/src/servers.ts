@@ -21,7 +21,7 @@ export class Servers {
 	 */
 	constructor(url: string, subject: string) {
 		const [, start, hosts, rest] = PARTS.exec(url) ?? [];
-		if (hosts === undefined) throw refusal(`${subject} does not begin with postgres://`);
+		if (hosts === undefined) throw rejection(`${subject} does not begin with postgres://`);
 		this.#urls = hosts.split(',').map((host) => oneServer(`${start}${host}${rest}`, subject));
 	}
 
@@ -64,15 +64,15 @@ export class Servers {
 function oneServer(text: string, subject: string): string {
 	const url = URL.parse(text);
 	if (url === null) {
-		throw refusal(
+		throw rejection(
 			`${subject} has an invalid host or port. In a password, write / as %2F, ? as %3F and # as %23`,
 		);
 	}
 	if ([url.username, url.password, url.pathname].some((part) => !isEncoded(part))) {
-		throw refusal(`${subject} has a % that no two hexadecimal digits follow. Write it as %25`);
+		throw rejection(`${subject} has a % that no two hexadecimal digits follow. Write it as %25`);
 	}
 	if (!WRITABLE.has(url.searchParams.get('target_session_attrs'))) {
-		throw refusal(`${subject} asks for a server that accepts no writes: see target_session_attrs`);
+		throw rejection(`${subject} asks for a server that accepts no writes: see target_session_attrs`);
 	}
 	url.searchParams.delete('target_session_attrs');
 	return url.href;
@@ -87,7 +87,7 @@ function isEncoded(part: string): boolean {
 	}
 }
 
-function refusal(problem: string): FlotillaError {
+function rejection(problem: string): FlotillaError {
 	return new FlotillaError('FLOTILLA_CONFIGURATION', `${problem}.`);
 }
 

@@ -38,8 +38,8 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 	const [paths] = await admin`select current_setting('data_directory') as data,
 		(select setting from pg_config where name = 'BINDIR') as programs`;
 	await admin.end();
-	const program = (name: string): string => join(String(paths?.programs), name);
-	if (!existsSync(program('initdb')) || !existsSync(String(paths?.data))) return undefined;
+	const executable = (name: string): string => join(String(paths?.processes), name);
+	if (!existsSync(executable('initdb')) || !existsSync(String(paths?.data))) return undefined;
 	const { uid, gid } = await stat(String(paths?.data));
 	const options = { cwd: '/', uid, gid, env: { ...process.env, LC_ALL: 'C' } };
 	const directory = await mkdtemp(join(tmpdir(), 'flotilla-servers-'));
@@ -50,7 +50,7 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 		const port = await freePort();
 		const args = ['-D', data, '-h', '127.0.0.1', '-p', `${port}`, '-k', ''];
 		const [command, ...rest] = dyingWithUs([
-			program('postgres'),
+			executable('postgres'),
 			...args,
 			...settings.flatMap((setting) => ['-c', setting]),
 		]);
@@ -74,14 +74,14 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 		async start(settings = []) {
 			const data = join(directory, `data-${running.length}`);
 			const cluster = ['-D', data, '-A', 'trust', '-U', 'postgres', '--no-sync'];
-			await execute(program('initdb'), [...cluster, '--encoding=UTF8', '--locale=C'], options);
+			await execute(executable('initdb'), [...cluster, '--encoding=UTF8', '--locale=C'], options);
 			return launch(data, settings);
 		},
 		async follow({ port }) {
 			const data = join(directory, `data-${running.length}`);
 			const source = ['-h', '127.0.0.1', '-p', `${port}`, '-U', 'postgres', '--no-sync'];
 			const copy = ['-D', data, '--write-recovery-conf', '--checkpoint=fast'];
-			await execute(program('pg_basebackup'), [...source, ...copy], options);
+			await execute(executable('pg_basebackup'), [...source, ...copy], options);
 			return launch(data, []);
 		},
 		async [Symbol.asyncDispose]() {

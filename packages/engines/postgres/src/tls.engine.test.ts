@@ -34,7 +34,7 @@ test('verify-full accepts the certificate of the server, and refuses every other
 		`sslmode=verify-full&sslrootcert=${encodeURIComponent(certificate)}`;
 
 	assert.equal(await isEncrypted('localhost', verified(own.certificate)), true);
-	const refused = [
+	const rejected = [
 		{ host: 'localhost', query: verified(other.certificate), reason: /self-signed|signature/ },
 		{ host: 'localhost', query: 'sslmode=verify-full', reason: /self-signed/ },
 		// It is valid for the name alone.
@@ -44,7 +44,7 @@ test('verify-full accepts the certificate of the server, and refuses every other
 			reason: /127\.0\.0\.1 is not in the cert/,
 		},
 	];
-	for (const { host, query, reason } of refused) {
+	for (const { host, query, reason } of rejected) {
 		await assert.rejects(isEncrypted(host, query), {
 			code: 'FLOTILLA_DATABASE_UNAVAILABLE',
 			message: reason,

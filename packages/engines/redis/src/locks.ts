@@ -17,13 +17,13 @@ export class RedisLocks implements LockQueues {
 	readonly #scripts: RedisConnection;
 	readonly #messages: RedisConnection;
 	/** Ends the pause of a waiter, by the id of its claim. */
-	readonly #pauses = new Map<string, AbortController>();
+	readonly #delays = new Map<string, AbortController>();
 	#isClosed = false;
 
 	constructor(url: string, prefix: string) {
 		this.#keys = LOCK_KEYS.map((key) => `${prefix}${key}`);
 		this.#scripts = new RedisConnection(url);
-		this.#messages = new RedisConnection(url, (id) => this.#pauses.get(id)?.abort());
+		this.#messages = new RedisConnection(url, (id) => this.#delays.get(id)?.abort());
 	}
 
 	ticket(claim: LockClaim): LockTicket {
@@ -35,7 +35,7 @@ export class RedisLocks implements LockQueues {
 				return { token: Number(token), ahead };
 			},
 			wait: (signal) =>
-				this.#wait(claim.id, values, signal).finally(() => this.#pauses.delete(claim.id)),
+				this.#wait(claim.id, values, signal).finally(() => this.#delays.delete(claim.id)),
 			renew: async () => (await this.#run(RENEW, values)) === 1,
 			release: async () => void (await this.#run(RELEASE, values)),
 		};
@@ -59,7 +59,7 @@ export class RedisLocks implements LockQueues {
 		for (;;) {
 			signal.throwIfAborted();
 			const woken = new AbortController();
-			this.#pauses.set(id, woken);
+			this.#delays.set(id, woken);
 			if (!this.#isClosed) await this.#messages.subscribe(this.#keys[0] as string);
 			if ((await this.#run(HOLDER, values)) === id) return;
 			const early = { signal: AbortSignal.any([signal, woken.signal]) };

@@ -1,5 +1,5 @@
 import { type Contract, contract } from '../contract/contract.ts';
-import { refuseContract } from '../contract/refusal.ts';
+import { throwInvalidContract } from '../contract/invalid-contract.ts';
 import type { Schema } from '../contract/schema.ts';
 
 /**
@@ -59,7 +59,7 @@ export function adminContract<const Definition extends AdminDefinition>(
 ): AdminContract<Definition> {
 	const { scope, queries = {}, commands = {}, ...unknown } = definition;
 	if (!['service', 'process', 'app'].includes(scope)) {
-		refuseContract(
+		throwInvalidContract(
 			`The scope of the admin contract '${name}' must be 'service', 'process' or 'app'.`,
 		);
 	}
@@ -85,14 +85,14 @@ function plainOperation(
 	{ description, input, output, requiresService, timeoutMs, ...unknown }: AdminOperation,
 ): AdminOperation {
 	if (!description || input?.['~standard'] === undefined || output?.['~standard'] === undefined) {
-		refuseContract(
+		throwInvalidContract(
 			`The admin operation ${name} needs a description, an input schema and an output schema.`,
 		);
 	}
 	const [key] = Object.keys(unknown);
-	if (key !== undefined) refuseContract(`The admin operation ${name} cannot have '${key}'.`);
+	if (key !== undefined) throwInvalidContract(`The admin operation ${name} cannot have '${key}'.`);
 	if (requiresService && scope !== 'service') {
-		refuseContract(
+		throwInvalidContract(
 			`The admin operation ${name} can only require a service in the scope 'service'.`,
 		);
 	}

@@ -14,7 +14,7 @@ import { type CallEnd, isImpatience } from '../transport/resilience/circuit-brea
 import type { CallContext } from './call-context.ts';
 import { callLimits } from './limits.ts';
 import { madeKeys } from './made-keys.ts';
-import { pause } from './pause.ts';
+import { sleep } from './sleep.ts';
 import { isRetried, mayRetry } from './retry.ts';
 
 const retryFirstMs = 20;
@@ -47,7 +47,7 @@ export class Attempts {
 	}
 
 	/** @throws The error of the last attempt, with the effect of all; `FLOTILLA_OVERLOADED` without one. */
-	async untilAnswered<T>(call: CallContext, attempt: Attempt<T>): Promise<T> {
+	async untilResponse<T>(call: CallContext, attempt: Attempt<T>): Promise<T> {
 		const service = this.#service;
 		if (!service.bulkhead.enter(call.priority)) throw overloaded(this.#operation, service);
 		service.budget.called(this.#nowMs());
@@ -60,7 +60,7 @@ export class Attempts {
 					const chosen = service.choose(failed.findLast((one) => one.target)?.target);
 					// Begin at once: the next choice must see this call, or a burst would all go to one instance, or all probe it.
 					target = chosen instanceof Promise ? await chosen : chosen;
-					return await this.#firstAnswer(call, target, attempt);
+					return await this.#firstResponse(call, target, attempt);
 				} catch (error) {
 					await this.#beforeRetry(call, failed, target, error);
 				}
@@ -81,32 +81,32 @@ export class Attempts {
 			call.command?.adopt('none');
 			throw error;
 		}
-		const tries = failed.push({ target, error });
+		const attempts = failed.push({ target, error });
 		const waitMs =
-			this.#host.random.next() * backoffMs(tries, retryFirstMs, this.#limits.callBackoffMaxMs);
+			this.#host.random.next() * backoffMs(attempts, retryFirstMs, this.#limits.callBackoffMaxMs);
 		const again =
 			// A participant that may have prepared its changes must not do it again.
 			(call.branch === undefined || error.effect === 'none') &&
 			!isInterruptedJob(call, error) &&
 			mayRetry({
 				code: error.code,
-				tries,
-				triesMax: this.#limits.callAttempts,
+				attempts,
+				attemptsMax: this.#limits.callAttempts,
 				waitMs,
-				isAnswered: false,
+				hasResponse: false,
 				remainingMs: call.cancellation.reason === undefined ? call.remainingMs : 0,
 				isNested: isNested(this.#operation, error),
 			}) &&
 			this.#service.budget.take(this.#nowMs());
 		if (!again) throw finalError(call, error, failed);
-		return pause(this.#host.clock, waitMs, call.cancellation);
+		return sleep(this.#host.clock, waitMs, call.cancellation);
 	}
 
 	/**
 	 * Sends a call that stays unanswered to further instances too, after pauses that double: several may have lost their power
 	 * at once. The first answer counts.
 	 */
-	#firstAnswer<T>(call: CallContext, target: Target, attempt: Attempt<T>): Promise<T> {
+	#firstResponse<T>(call: CallContext, target: Target, attempt: Attempt<T>): Promise<T> {
 		// The caller may have cancelled while the connection was opened.
 		if (call.cancellation.reason !== undefined) throw call.cancellation.reason;
 		const silentMs = silentMsOf(this.#service, call, this.#limits);
@@ -118,9 +118,9 @@ export class Attempts {
 				asked.push(one);
 				running++;
 				this.#attemptAt(one, attempt).then(
-					(answer) => {
+					(result) => {
 						timer.cancel();
-						resolve(answer);
+						resolve(result);
 					},
 					(error) => {
 						running--;
@@ -160,9 +160,9 @@ export class Attempts {
 		const end = target.begin(beganMs);
 		const isHeld = this.#releaseWhenQuiet(() => end('cancelled', this.#nowMs()));
 		try {
-			const answer = await attempt(connection);
+			const result = await attempt(connection);
 			if (isHeld()) end('succeeded', this.#nowMs());
-			return answer;
+			return result;
 		} catch (error) {
 			if (!isHeld()) throw error;
 			const nowMs = this.#nowMs();

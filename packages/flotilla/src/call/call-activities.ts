@@ -1,5 +1,5 @@
 import type { Operation } from '../contract/compile-operations.ts';
-import { refuseContract } from '../contract/refusal.ts';
+import { throwInvalidContract } from '../contract/invalid-contract.ts';
 import { telemetryLimits } from '../telemetry/limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { InvokeOptions } from './call-context.ts';
@@ -91,10 +91,10 @@ export class CallActivities {
 /** `contract()` does not check it, because browsers would load the check. */
 function checkSlo({ address, slo, streaming }: Operation): void {
 	if (slo === undefined) return;
-	if (streaming) refuseContract(`${address} is invalid: a streaming result has no SLO.`);
+	if (streaming) throwInvalidContract(`${address} is invalid: a streaming result has no SLO.`);
 	const { latencyMs, target } = slo;
 	if (Number.isFinite(latencyMs) && latencyMs > 0 && target > 0 && target < 1) return;
-	refuseContract(
+	throwInvalidContract(
 		`${address} is invalid: its SLO is ${JSON.stringify(slo)}, but needs 'latencyMs' above 0 and 'target' between 0 and 1.`,
 	);
 }

@@ -57,9 +57,9 @@ test('caller and handler share no objects', async () => {
 		},
 	);
 	const mine = { any: { list: [1] } };
-	const answer = (await call('echo', mine)) as typeof mine;
+	const result = (await call('echo', mine)) as typeof mine;
 	mine.any.list.push(2);
-	answer.any.list.push(3);
+	result.any.list.push(3);
 	assert.deepEqual(kept, [{ any: { list: [1] } }]);
 });
 
@@ -143,18 +143,18 @@ test('an asynchronous validator is waited for, on the way in and out', async () 
 
 test('a declared error arrives with a copy of its data, thrown or as a value', async () => {
 	const data = { id: 'x', more: 1 };
-	const { call, tries } = world((_, { errors }) => {
+	const { call, attempts } = world((_, { errors }) => {
 		throw errors.notFound?.(data);
 	});
 	const error = await failureOf(call('get', { id: 'a' }));
 	assert.ok(isDeclaredError(error, 'notFound'));
 	assert.deepEqual(error.data, { id: 'x' });
-	const result = (await tries('get', { id: 'a' })) as { ok: boolean; error: DeclaredError };
+	const result = (await attempts('get', { id: 'a' })) as { ok: boolean; error: DeclaredError };
 	assert.deepEqual(
 		[result.ok, result.error.code, result.error.effect],
 		[false, 'notFound', 'none'],
 	);
-	await assert.rejects(tries('get', { id: 3 }), /FLOTILLA_INPUT_INVALID/);
+	await assert.rejects(attempts('get', { id: 3 }), /FLOTILLA_INPUT_INVALID/);
 });
 
 test('a declared error with data that does not fit, or of no declaration, is a bug', async () => {
@@ -281,7 +281,7 @@ test('a command that has called another command says that it may have taken effe
 	const below: Record<string, () => unknown> = {
 		fine: () => ({ id: 'b' }),
 		bug: boom,
-		refused: () => {
+		rejected: () => {
 			throw new DeclaredError('below@1/change', 'taken', { id: 'a' });
 		},
 	};
@@ -302,17 +302,17 @@ test('a command that has called another command says that it may have taken effe
 		effects[name] = (await failureOf(call('change', { id: 'a' }))).effect;
 	}
 	// A bug before the first transaction took no effect, and neither does a refusal.
-	assert.deepEqual(effects, { fine: 'unknown', bug: 'none', refused: 'none' });
+	assert.deepEqual(effects, { fine: 'unknown', bug: 'none', rejected: 'none' });
 });
 
 test('a call ends at its deadline while its handler goes on, and the handler is told', async () => {
 	let signal: AbortSignal | undefined;
-	let answerLate: (answer: unknown) => void = () => {};
+	let respondLate: (result: unknown) => void = () => {};
 	const handler = (_: never, call: CallContext) => {
 		signal = call.signal;
 		assert.equal(call.remainingMs, 1_000);
 		return new Promise((resolve) => {
-			answerLate = resolve;
+			respondLate = resolve;
 		});
 	};
 	const { call, clock, records } = world(handler);
@@ -324,7 +324,7 @@ test('a call ends at its deadline while its handler goes on, and the handler is 
 	assert.deepEqual([code, effect], ['FLOTILLA_DEADLINE_EXCEEDED', 'none']);
 	assert.match(message, /tested@1\/get/);
 	assert.equal((signal as AbortSignal).reason.code, 'FLOTILLA_DEADLINE_EXCEEDED');
-	answerLate({ id: 3 });
+	respondLate({ id: 3 });
 	await quiet();
 	assert.equal(records.length, 1);
 	assert.equal(clock.keptAlive, false);
@@ -529,10 +529,10 @@ test('background work of other instances is refused while there is still room fo
 	const background = () =>
 		caller.invoke(get, { id: 'a' }, { remote: { peer: 'jobs', depth: 0, priority: 'background' } });
 	const calls = Array.from({ length: defaultLimits.callsInFlight / 2 }, background);
-	const refused = assert.rejects(background(), { code: 'FLOTILLA_OVERLOADED', effect: 'none' });
+	const rejected = assert.rejects(background(), { code: 'FLOTILLA_OVERLOADED', effect: 'none' });
 	calls.push(call('get', { id: 'a' }));
 	resolve({ id: 'a' });
-	await Promise.all([...calls, refused]);
+	await Promise.all([...calls, rejected]);
 });
 
 test('closing refuses new calls and waits for those in progress, which may still make calls', async () => {
@@ -550,7 +550,7 @@ test('closing refuses new calls and waits for those in progress, which may still
 			inner: () => 'done',
 		},
 	);
-	const answer = two.call('outer');
+	const result = two.call('outer');
 	let closed = false;
 	const closing = Promise.all([two.caller.close(), two.caller.close()]).then(() => {
 		closed = true;
@@ -558,7 +558,7 @@ test('closing refuses new calls and waits for those in progress, which may still
 	const { code, effect } = await failureOf(two.call('inner'));
 	assert.deepEqual([code, effect, closed], ['FLOTILLA_UNAVAILABLE', 'none', false]);
 	release();
-	assert.equal(await answer, 'done');
+	assert.equal(await result, 'done');
 	await closing;
 	assert.equal(two.clock.timers, 0);
 	const late = await failureOf(two.call('inner'));

@@ -70,7 +70,7 @@ export class CallPipeline {
 	readonly #deadlines: Deadlines;
 	readonly #operations = new Map<string, Registered>();
 	#remote: ((operation: Operation) => LocalOperation) | undefined;
-	#underWay = 0;
+	#inFlight = 0;
 	#streams = 0;
 	/** Streaming results with readers outside the fleet, which may never end by themselves. */
 	readonly #openOutside = new Set<StreamingResult>();
@@ -88,7 +88,7 @@ export class CallPipeline {
 			limits.callsInFlight;
 		const active = metrics.gauge('flotilla.calls.active', 'Calls in progress.', {});
 		metrics.observe(() => {
-			active.value = this.#underWay;
+			active.value = this.#inFlight;
 		});
 	}
 
@@ -144,16 +144,16 @@ export class CallPipeline {
 		const sent = { input, schemaVersion: options?.schemaVersion ?? schemaVersionOf(operation) };
 		const inner = innerCommandOf(operation, parent, input, options);
 		const opened =
-			inner?.refusal ??
-			this.#refusal(operation, target, parent) ??
+			inner?.rejection ??
+			this.#rejection(operation, target, parent) ??
 			this.#tooManyCalls(operation, parent, options) ??
 			this.#open(target as Registered, parent, sent, startMs, options, inner);
 		if (opened instanceof FlotillaError) {
-			inner?.unanswered();
-			this.#refused(target, parent, startMs, options, opened);
+			inner?.unresolved();
+			this.#rejected(target, parent, startMs, options, opened);
 			return Promise.reject(opened);
 		}
-		this.#underWay++;
+		this.#inFlight++;
 		return new Promise((resolve, reject) => {
 			const pending = new PendingCall(this, target as Registered, opened, startMs, resolve, reject);
 			pending.begin();
@@ -176,11 +176,11 @@ export class CallPipeline {
 		const target = this.#targetOf(operation);
 		const startMs = this.#host.clock.monotonicMs();
 		const opened =
-			this.#refusal(operation, target, parent) ??
+			this.#rejection(operation, target, parent) ??
 			this.#tooManyStreams(operation) ??
 			this.#open(target as Registered, parent, { input, schemaVersion: 1 }, startMs, options);
 		if (opened instanceof FlotillaError) {
-			this.#refused(target, parent, startMs, options, opened);
+			this.#rejected(target, parent, startMs, options, opened);
 			throw opened;
 		}
 		this.#streams++;
@@ -211,7 +211,7 @@ export class CallPipeline {
 
 	async #drain(drainMs: number): Promise<void> {
 		for (const stream of [...this.#openOutside]) stream.expire('closing');
-		if (this.#underWay + this.#streams > 0) {
+		if (this.#inFlight + this.#streams > 0) {
 			await new Promise<void>((resolve) => {
 				const timer = this.#host.clock.setTimer(drainMs, resolve);
 				this.#idle = () => {
@@ -224,7 +224,7 @@ export class CallPipeline {
 		this.#deadlines.close();
 	}
 
-	#refusal(
+	#rejection(
 		operation: Operation,
 		target: Registered | undefined,
 		parent: Context | undefined,
@@ -266,11 +266,11 @@ export class CallPipeline {
 	): FlotillaError | undefined {
 		const { callsInFlight } = this.limits;
 		const isBackground = (parent?.priority ?? options?.remote?.priority) === 'background';
-		if (this.#underWay < (isBackground ? callsInFlight / 2 : callsInFlight)) return undefined;
+		if (this.#inFlight < (isBackground ? callsInFlight / 2 : callsInFlight)) return undefined;
 		const limit = isBackground
 			? `half of the limit 'callsInFlight' of ${callsInFlight}`
 			: "limit 'callsInFlight'";
-		const message = `${operation.address} was rejected: ${this.#underWay} calls are in flight (${limit}).`;
+		const message = `${operation.address} was rejected: ${this.#inFlight} calls are in flight (${limit}).`;
 		return new FlotillaError('FLOTILLA_OVERLOADED', message);
 	}
 
@@ -365,7 +365,7 @@ export class CallPipeline {
 
 	/** Called when a call ends, with its error if it failed. */
 	finished(opened: OpenedCall, startMs: number, error: unknown): void {
-		this.#underWay--;
+		this.#inFlight--;
 		this.#ended(opened, startMs, error);
 	}
 
@@ -384,7 +384,7 @@ export class CallPipeline {
 		error: DeclaredError | FlotillaError,
 	): void {
 		if (error.effect === 'none') call.tookNoEffect();
-		if (!isDeclaredError(error)) call.inner?.unanswered();
+		if (!isDeclaredError(error)) call.inner?.unresolved();
 		const { code, message, effect, cause } = error;
 		const bug = bugs.has(code);
 		const fields: Record<string, unknown> = { effect, error: message };
@@ -410,7 +410,7 @@ export class CallPipeline {
 	}
 
 	/** Counts and traces a refused call. Logs it only at a low level, because an overload causes many. */
-	#refused(
+	#rejected(
 		target: Registered | undefined,
 		parent: Context | undefined,
 		startMs: number,
@@ -432,7 +432,7 @@ export class CallPipeline {
 	}
 
 	#signalIdle(): void {
-		if (this.#underWay + this.#streams === 0) this.#idle?.();
+		if (this.#inFlight + this.#streams === 0) this.#idle?.();
 	}
 }
 
@@ -465,8 +465,8 @@ function whileAllowed(mesh: Mesh | undefined, run: LocalOperation['run']): Local
 	if (mesh === undefined) return run;
 	return async function* (input, call: CallContext) {
 		for await (const item of (await run(input, call as never)) as AsyncIterable<unknown>) {
-			const refusal = mesh.withdrawal(call.peer, call.operation);
-			if (refusal !== undefined) throw refusal;
+			const rejection = mesh.withdrawal(call.peer, call.operation);
+			if (rejection !== undefined) throw rejection;
 			yield item;
 		}
 	};
@@ -524,7 +524,7 @@ class PendingCall implements Expiring {
 	readonly #startMs: number;
 	readonly #resolve: (value: unknown) => void;
 	readonly #reject: (error: unknown) => void;
-	#answered = false;
+	#responded = false;
 
 	constructor(
 		caller: CallPipeline,
@@ -587,7 +587,7 @@ class PendingCall implements Expiring {
 	}
 
 	#run(input: unknown): void {
-		if (this.#answered) return;
+		if (this.#responded) return;
 		const { call } = this.#opened;
 		try {
 			const result = runInContext(call, this.#target.run, input as never, call as never);
@@ -603,11 +603,11 @@ class PendingCall implements Expiring {
 	}
 
 	#afterRun(result: unknown): void {
-		if (this.#answered) return;
+		if (this.#responded) return;
 		const { output } = this.#target.operation;
 		const { command } = this.#opened.call;
 		if (command !== undefined && command.source !== 'handler') this.#afterReplay(output, result);
-		else if (output === undefined) this.#answer(undefined);
+		else if (output === undefined) this.#respond(undefined);
 		else if (command?.checkedOutput !== undefined)
 			this.#afterOutput(output, result, command.checkedOutput);
 		else this.#check(output, result, (checked) => this.#afterOutput(output, result, checked));
@@ -618,11 +618,11 @@ class PendingCall implements Expiring {
 	 * the schema converts the answer, if it can.
 	 */
 	#afterReplay(output: WireSchema | undefined, recorded: unknown): void {
-		if (this.#opened.wire) this.#answer(recorded);
-		else if (output === undefined) this.#answer(undefined);
+		if (this.#opened.wire) this.#respond(recorded);
+		else if (output === undefined) this.#respond(undefined);
 		else {
 			this.#check(output, recorded, (checked) =>
-				this.#answer(checked.issues === undefined ? checked.value : recorded),
+				this.#respond(checked.issues === undefined ? checked.value : recorded),
 			);
 		}
 	}
@@ -630,7 +630,7 @@ class PendingCall implements Expiring {
 	#afterOutput(output: WireSchema, result: unknown, checked: Checked): void {
 		const { call, wire } = this.#opened;
 		if (checked.issues === undefined) {
-			this.#answer(wire ? wireForm(output, result, checked.value) : checked.value);
+			this.#respond(wire ? wireForm(output, result, checked.value) : checked.value);
 			return;
 		}
 		const effect = effectSoFar(call, undefined);
@@ -641,30 +641,30 @@ class PendingCall implements Expiring {
 	#failed(thrown: unknown): void {
 		const { call } = this.#opened;
 		// A handler may crash after its deadline, too.
-		if (this.#answered) this.#caller.reportBug(call, failureOf(call, thrown));
+		if (this.#responded) this.#caller.reportBug(call, failureOf(call, thrown));
 		else this.#fail(failureOf(call, thrown));
 	}
 
-	#answer(value: unknown): void {
-		if (this.#answered) return;
-		this.#answered = true;
+	#respond(value: unknown): void {
+		if (this.#responded) return;
+		this.#responded = true;
 		this.#caller.deadlines.remove(this);
-		this.#tellReplay();
+		this.#reportReplay();
 		this.#resolve(value);
 		this.#caller.finished(this.#opened, this.#startMs, undefined);
 	}
 
 	#fail(thrown: unknown): void {
-		if (this.#answered) return;
-		this.#answered = true;
+		if (this.#responded) return;
+		this.#responded = true;
 		this.#caller.deadlines.remove(this);
 		const error = varyingOf(this.#opened.call, thrown);
-		if (isDeclaredError(error)) this.#tellReplay();
+		if (isDeclaredError(error)) this.#reportReplay();
 		this.#reject(error);
 		this.#caller.finished(this.#opened, this.#startMs, error);
 	}
 
-	#tellReplay(): void {
+	#reportReplay(): void {
 		const { call, onReplay } = this.#opened;
 		if (call.command?.source === 'record') onReplay?.();
 	}

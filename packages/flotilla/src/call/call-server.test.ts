@@ -43,7 +43,7 @@ async function openCounter(
 		token: rawToken,
 		tls: undefined,
 		handlers: new Map([['call', (body, request) => calls.call(body, request)]]),
-		refused: ({ message }) => assert.fail(message),
+		rejected: ({ message }) => assert.fail(message),
 	});
 	opened.defer(async () => {
 		await server.drain();

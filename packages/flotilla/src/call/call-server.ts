@@ -39,7 +39,7 @@ export class CallServer {
 		const cancel = (code: string): void => cancellation.cancel(cancelled(operation, code));
 		incoming.onCancel = cancel;
 		if (operation.streaming) void this.#stream(operation, request, cancellation, incoming);
-		else void this.#answer(operation, request, cancellation, incoming);
+		else void this.#respond(operation, request, cancellation, incoming);
 	}
 
 	#checkClaims(peer: Peer, request: CallRequest, operation: Operation | undefined): void {
@@ -51,7 +51,7 @@ export class CallServer {
 		this.#caller.mesh?.checkClaims(peer.certified, request, operation);
 	}
 
-	async #answer(
+	async #respond(
 		operation: Operation,
 		request: CallRequest,
 		cancellation: Cancellation,
@@ -63,12 +63,12 @@ export class CallServer {
 		};
 		try {
 			const options = optionsOf(request, cancellation, incoming, onReplay);
-			const answer = await this.#caller.invoke(operation, request.input, options);
-			const body = answer === undefined ? '' : JSON.stringify(answer);
+			const result = await this.#caller.invoke(operation, request.input, options);
+			const body = result === undefined ? '' : JSON.stringify(result);
 			if (isReplayed) incoming.replay(body);
 			else incoming.reply(body);
 		} catch (error) {
-			refuse(operation, error, incoming, isReplayed);
+			reject(operation, error, incoming, isReplayed);
 		}
 	}
 
@@ -95,7 +95,7 @@ export class CallServer {
 			}
 			incoming.end();
 		} catch (error) {
-			refuse(operation, error, incoming);
+			reject(operation, error, incoming);
 		}
 	}
 }
@@ -131,8 +131,8 @@ function optionsOf(
 function sessionOf(request: CallRequest, incoming: IncomingRequest): Seen | undefined {
 	const seen = request.seen === undefined ? undefined : Seen.parse(request.seen);
 	if (seen === undefined) return undefined;
-	const tell = (): void => incoming.seen(seen.text);
-	seen.onAdvance = tell;
+	const report = (): void => incoming.seen(seen.text);
+	seen.onAdvance = report;
 	return seen;
 }
 
@@ -142,7 +142,7 @@ function cancelled({ address }: Operation, code: string): FlotillaError {
 }
 
 /** Answers with an error. If the error itself is too large, sends a short one instead. */
-function refuse(
+function reject(
 	operation: Operation,
 	error: unknown,
 	incoming: IncomingRequest,
@@ -150,7 +150,7 @@ function refuse(
 ): void {
 	try {
 		if (isDeclaredError(error))
-			incoming.refuse(encodeDeclaredError(error.code, error.data, isReplayed));
+			incoming.reject(encodeDeclaredError(error.code, error.data, isReplayed));
 		else incoming.error(platformError(operation, error));
 	} catch (tooLarge) {
 		incoming.error(platformError(operation, tooLarge));

@@ -16,13 +16,13 @@ const Orders = contract('orders', {
 	commands: { place: { input: Id } },
 });
 
-function recorded(answer: () => Promise<unknown>) {
+function recorded(response: () => Promise<unknown>) {
 	const calls: unknown[] = [];
 	const values = (async function* () {})();
 	const client = createClient(Orders, {
 		invoke: (operation, input, options) => {
 			calls.push([operation.address, input, options]);
-			return answer();
+			return response();
 		},
 		stream: (operation, input, options) => {
 			calls.push([operation.address, input, options]);
@@ -68,8 +68,8 @@ test('options reserved for gateways are dropped', async () => {
 
 test('with `try`, a declared error is a value and everything else is thrown', async () => {
 	const declared = new DeclaredError('orders@1/get', 'notFound', { id: 'a' });
-	const refused = await recorded(() => Promise.reject(declared)).client.try.get({ id: 'a' });
-	assert.deepEqual(refused, { ok: false, error: declared });
+	const rejected = await recorded(() => Promise.reject(declared)).client.try.get({ id: 'a' });
+	assert.deepEqual(rejected, { ok: false, error: declared });
 	const fine = await recorded(async () => ({ id: 'a' })).client.try.get({ id: 'a' });
 	assert.deepEqual(fine, { ok: true, value: { id: 'a' } });
 	const broken = recorded(() => Promise.reject(new Error('broken'))).client.try.get({ id: 'a' });

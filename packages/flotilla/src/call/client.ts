@@ -26,7 +26,7 @@ export function createClientWith<C extends Contract, Options extends CallOptions
 	known: (options: Options) => Options,
 ): Client<C> {
 	const calls: Record<string, unknown> = {};
-	const tries: Record<string, unknown> = {};
+	const attempts: Record<string, unknown> = {};
 	for (const [name, operation] of contract.operations) {
 		if (operation.streaming) {
 			calls[name] = (input: unknown, options?: Options) =>
@@ -36,7 +36,7 @@ export function createClientWith<C extends Contract, Options extends CallOptions
 		const invoke = (input: unknown, options?: Options): Promise<unknown> =>
 			invoker.invoke(operation, input, options && known(options));
 		calls[name] = invoke;
-		tries[name] = (input: unknown, options?: Options) =>
+		attempts[name] = (input: unknown, options?: Options) =>
 			invoke(input, options).then(
 				(value) => ({ ok: true, value }),
 				(error: unknown) => {
@@ -45,7 +45,7 @@ export function createClientWith<C extends Contract, Options extends CallOptions
 				},
 			);
 	}
-	return Object.freeze({ ...calls, try: Object.freeze(tries) }) as Client<C>;
+	return Object.freeze({ ...calls, try: Object.freeze(attempts) }) as Client<C>;
 }
 
 function onlyKnown({ timeoutMs, signal, idempotencyKey, consistency }: CallOptions): CallOptions {

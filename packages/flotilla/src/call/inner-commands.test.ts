@@ -34,8 +34,8 @@ test('each try gives the same keys in the same order, and each call has its own'
 test('a call that is repeated by hand keeps its key, and one that is given up keeps its number', () => {
 	const first = tried();
 	const [red, blue] = [first.begin('charge', 'red'), first.begin('charge', 'blue')];
-	blue.unanswered();
-	red.unanswered();
+	blue.unresolved();
+	red.unresolved();
 	assert.equal(first.begin('charge', 'red').idempotencyKey, red.idempotencyKey);
 	const green = first.begin('charge', 'green');
 	const second = tried();
@@ -50,9 +50,9 @@ test('a handler with too many calls without an answer may only repeat those', ()
 	const commands = tried();
 	for (let index = 0; index < callLimits.failedNestedCommands; index++) {
 		const call = commands.begin('charge', index);
-		assert.equal(call.refusal, undefined);
-		call.unanswered();
+		assert.equal(call.rejection, undefined);
+		call.unresolved();
 	}
-	assert.equal(commands.begin('charge', 'another').refusal?.code, 'FLOTILLA_OVERLOADED');
-	assert.equal(commands.begin('charge', 7).refusal, undefined);
+	assert.equal(commands.begin('charge', 'another').rejection?.code, 'FLOTILLA_OVERLOADED');
+	assert.equal(commands.begin('charge', 7).rejection, undefined);
 });

@@ -22,9 +22,9 @@ export interface InnerCommand {
 	readonly calledBy: string;
 	readonly idempotencyKey: string;
 	/** Set when too many calls of the handler have no answer. */
-	readonly refusal: FlotillaError | undefined;
+	readonly rejection: FlotillaError | undefined;
 	/** Reports that the call failed without an answer: a call with the same input repeats it. */
-	unanswered(): void;
+	unresolved(): void;
 }
 
 /**
@@ -39,8 +39,8 @@ export class InnerCommands {
 	/** The number of calls so far, by operation. */
 	readonly #counts = new Map<string, number>();
 	/** The numbers of the calls without an answer, by operation and input. */
-	readonly #unanswered = new Map<string, number[]>();
-	#unansweredCount = 0;
+	readonly #unresolved = new Map<string, number[]>();
+	#unresolvedCount = 0;
 
 	constructor(outer: CallingCommand, crypto: Cryptography) {
 		this.#outer = outer;
@@ -58,13 +58,13 @@ export class InnerCommands {
 		return {
 			calledBy,
 			idempotencyKey: `${start}${hex(key)}${saga === undefined ? '' : `@${saga}`}`,
-			refusal: this.#isFull ? tooMany(calledBy, address) : undefined,
-			unanswered: () => this.#keep(address, input, number),
+			rejection: this.#isFull ? tooMany(calledBy, address) : undefined,
+			unresolved: () => this.#keep(address, input, number),
 		};
 	}
 
 	get #isFull(): boolean {
-		return this.#unansweredCount >= callLimits.failedNestedCommands;
+		return this.#unresolvedCount >= callLimits.failedNestedCommands;
 	}
 
 	#next(address: string): number {
@@ -74,21 +74,21 @@ export class InnerCommands {
 	}
 
 	#repeated(address: string, input: unknown): number | undefined {
-		if (this.#unansweredCount === 0) return undefined;
-		const number = this.#unanswered.get(this.#nameOf(address, input))?.shift();
-		if (number !== undefined) this.#unansweredCount--;
+		if (this.#unresolvedCount === 0) return undefined;
+		const number = this.#unresolved.get(this.#nameOf(address, input))?.shift();
+		if (number !== undefined) this.#unresolvedCount--;
 		return number;
 	}
 
 	#keep(address: string, input: unknown, number: number): void {
 		if (this.#isFull) return;
 		const name = this.#nameOf(address, input);
-		const numbers = this.#unanswered.get(name) ?? [];
-		this.#unanswered.set(
+		const numbers = this.#unresolved.get(name) ?? [];
+		this.#unresolved.set(
 			name,
 			[...numbers, number].sort((left, right) => left - right),
 		);
-		this.#unansweredCount++;
+		this.#unresolvedCount++;
 	}
 
 	#nameOf(address: string, input: unknown): string {

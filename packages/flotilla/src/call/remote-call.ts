@@ -22,25 +22,25 @@ export function remoteHandler(
 	operation: Operation,
 ): (input: never, call: CallContext) => unknown {
 	const attempts = new Attempts(host, instances, operation);
-	const send = operation.streaming ? stream : answer;
+	const send = operation.streaming ? stream : respond;
 	return (_input, call) => send(attempts, call);
 }
 
-function answer(attempts: Attempts, call: CallContext): Promise<unknown> {
+function respond(attempts: Attempts, call: CallContext): Promise<unknown> {
 	const { command } = call;
-	const answered = attempts.untilAnswered(call, (connection) => {
+	const responded = attempts.untilResponse(call, (connection) => {
 		command?.on('begin');
 		return ask(connection, call);
 	});
-	if (command === undefined) return answered;
-	return answered.then((value) => {
+	if (command === undefined) return responded;
+	return responded.then((value) => {
 		command.adopt('done');
 		return value;
 	});
 }
 
 async function* stream(attempts: Attempts, call: CallContext): AsyncGenerator<unknown> {
-	yield* await attempts.untilAnswered(call, async (connection) => {
+	yield* await attempts.untilResponse(call, async (connection) => {
 		const opened = new RemoteItems(connection, requestOf(call, connection), call, (kind, body) =>
 			errorOf(kind, body, call),
 		);
@@ -109,7 +109,7 @@ function ask(connection: ClientConnection, call: CallContext): Promise<unknown> 
  * @throws {FlotillaError} `FLOTILLA_FRAME_MALFORMED`
  */
 function errorOf(kind: FrameKind, body: Uint8Array, { operation, command }: CallContext): Error {
-	if (kind === frameKind.refusal) {
+	if (kind === frameKind.rejection) {
 		const { code, data, isReplayed } = decodeDeclaredError(body);
 		if (command !== undefined) command.source = isReplayed ? 'record' : 'handler';
 		return new DeclaredError(operation.address, code, data);

@@ -11,7 +11,7 @@ import { transportLimits } from '../transport/limits.ts';
 import type { ResilienceOptions } from './resilient.ts';
 import { ResilientCallers } from './resilient-callers.ts';
 import { ManualClock } from './testing-manual-clock.ts';
-import { meanwhile } from './testing-meanwhile.ts';
+import { advancing } from './testing-advancing.ts';
 
 /** A resilient caller whose pauses are the longest possible ones. */
 function open(options: ResilienceOptions = {}) {
@@ -38,22 +38,22 @@ test('a failed request is repeated after pauses that double, and rejects with it
 	});
 	sent.catch(() => {});
 	await turn();
-	await assert.rejects(meanwhile(clock, sent, 100), broken);
+	await assert.rejects(advancing(clock, sent, 100), broken);
 	assert.deepEqual(triedMs, [0, 200, 600, 1_400]);
 });
 
 test('a request succeeds with the first answer, and a declared error is one', async () => {
 	const { clock, sms } = open({ retries: 3 });
-	let tries = 0;
-	const second = sms.run(() => (++tries === 2 ? 'sent' : fail()));
-	assert.equal(await meanwhile(clock, second, 100), 'sent');
-	const refusal = new DeclaredError('mail@1/send', 'undeliverable', {});
-	const refused = sms.run(() => {
-		tries++;
-		throw refusal;
+	let attempts = 0;
+	const second = sms.run(() => (++attempts === 2 ? 'sent' : fail()));
+	assert.equal(await advancing(clock, second, 100), 'sent');
+	const rejection = new DeclaredError('mail@1/send', 'undeliverable', {});
+	const rejected = sms.run(() => {
+		attempts++;
+		throw rejection;
 	});
-	await assert.rejects(refused, refusal);
-	assert.equal(tries, 3);
+	await assert.rejects(rejected, rejection);
+	assert.equal(attempts, 3);
 	assert.equal(clock.timers, 0);
 });
 
@@ -73,14 +73,14 @@ test('an attempt that is silent for too long is aborted, and may have taken effe
 
 test('requests beyond the bound are refused, those of every call under one name together', async () => {
 	const { resilient, sms } = open({ concurrency: 2 });
-	const answer = Promise.withResolvers<void>();
-	const first = [sms.run(() => answer.promise), resilient('sms').run(() => answer.promise)];
+	const result = Promise.withResolvers<void>();
+	const first = [sms.run(() => result.promise), resilient('sms').run(() => result.promise)];
 	await assert.rejects(
 		resilient('sms').run(() => assert.fail()),
 		{ code: 'FLOTILLA_OVERLOADED' },
 	);
 	await resilient('mail').run(() => {});
-	answer.resolve();
+	result.resolve();
 	await Promise.all(first);
 	await sms.run(() => {});
 });
@@ -115,13 +115,13 @@ test('nothing is repeated for a caller that has left, or will have left by then'
 	const context = { cancellation, priority: 'normal', deadlineMs: clock.monotonicMs() + 500 };
 	const runFor = (work: () => unknown) =>
 		runInContext(context as unknown as Context, () => sms.run(work), undefined, undefined);
-	let tries = 0;
+	let attempts = 0;
 	const failing = runFor(() => {
-		tries++;
+		attempts++;
 		return fail();
 	});
-	await assert.rejects(meanwhile(clock, failing, 100), broken);
-	assert.equal(tries, 2, 'the next pause would end after the deadline');
+	await assert.rejects(advancing(clock, failing, 100), broken);
+	assert.equal(attempts, 2, 'the next pause would end after the deadline');
 	const silent = runFor(() => new Promise(() => {}));
 	const reason = new FlotillaError('FLOTILLA_CANCELLED', 'The caller left.');
 	cancellation.cancel(reason);
@@ -141,9 +141,9 @@ async function leaving(code: ErrorCode, work: () => Promise<unknown>): Promise<v
 
 test('a caller that leaves during a pause causes no further request', async () => {
 	const { sms } = open({ retries: 5 });
-	let tries = 0;
-	await leaving('FLOTILLA_CANCELLED', () => sms.run(() => ++tries && fail()));
-	assert.equal(tries, 1);
+	let attempts = 0;
+	await leaving('FLOTILLA_CANCELLED', () => sms.run(() => ++attempts && fail()));
+	assert.equal(attempts, 1);
 });
 
 test('callers with hasty deadlines do not open the circuit breaker for others', async () => {

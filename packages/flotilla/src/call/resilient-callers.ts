@@ -17,12 +17,12 @@ import {
 import { RetryBudget } from '../transport/resilience/retry-budget.ts';
 import { callLimits } from './limits.ts';
 import type { Logger } from './logger.ts';
-import { pause } from './pause.ts';
+import { sleep } from './sleep.ts';
 import type { ResilienceOptions, ResilientCaller } from './resilient.ts';
 
 /** The longest pause before the first retry, and before any. */
-const PAUSE_FIRST_MS = 200;
-const PAUSE_MAX_MS = 10_000;
+const BACKOFF_FIRST_MS = 200;
+const BACKOFF_MAX_MS = 10_000;
 
 interface CallerParts {
 	readonly host: Pick<Host, 'clock' | 'random'>;
@@ -93,17 +93,17 @@ class ExternalCaller implements ResilientCaller {
 			throw new FlotillaError('FLOTILLA_OVERLOADED', message, { details: this.#details });
 		}
 		try {
-			for (let tries = 1; ; tries++) {
+			for (let attempts = 1; ; attempts++) {
 				if (context?.cancellation.reason !== undefined) throw context.cancellation.reason;
 				const beganMs = this.#nowMs();
-				if (tries === 1) this.#budget.called(beganMs);
-				if (!this.#breaker.allows(beganMs)) throw this.#refusal(tries);
+				if (attempts === 1) this.#budget.called(beganMs);
+				if (!this.#breaker.allows(beganMs)) throw this.#rejection(attempts);
 				const period = this.#breaker.begin();
 				const attempt = new Cancellation();
 				try {
-					const answer = await this.#attempt(work, attempt, context?.cancellation);
+					const result = await this.#attempt(work, attempt, context?.cancellation);
 					this.#breaker.end(period, 'succeeded', this.#nowMs());
-					return answer;
+					return result;
 				} catch (error) {
 					const tookMs = this.#nowMs() - beganMs;
 					this.#failed(
@@ -111,7 +111,7 @@ class ExternalCaller implements ResilientCaller {
 						endOf(error, attempt, tookMs, this.#options.attemptTimeoutMs),
 						error,
 					);
-					await this.#beforeRetry(error, tries, context);
+					await this.#beforeRetry(error, attempts, context);
 				}
 			}
 		} finally {
@@ -120,14 +120,14 @@ class ExternalCaller implements ResilientCaller {
 	}
 
 	/** Waits for the next attempt. Throws the error if there is none. */
-	#beforeRetry(error: unknown, tries: number, context: Context | undefined): Promise<void> {
+	#beforeRetry(error: unknown, attempts: number, context: Context | undefined): Promise<void> {
 		const { clock, random } = this.#parts.host;
-		const waitMs = random.next() * backoffMs(tries, PAUSE_FIRST_MS, PAUSE_MAX_MS);
+		const waitMs = random.next() * backoffMs(attempts, BACKOFF_FIRST_MS, BACKOFF_MAX_MS);
 		const remainingMs = (context?.deadlineMs ?? Number.POSITIVE_INFINITY) - this.#nowMs();
-		const isLast = tries > this.#options.retries || isDeclaredError(error);
+		const isLast = attempts > this.#options.retries || isDeclaredError(error);
 		const isLeft = context?.cancellation.reason !== undefined || waitMs >= remainingMs;
 		if (isLast || isLeft || !this.#budget.take(this.#nowMs())) throw error;
-		return pause(clock, waitMs, context?.cancellation);
+		return sleep(clock, waitMs, context?.cancellation);
 	}
 
 	/** Runs `work` once, until it settles, its time is over, or the caller stops waiting. */
@@ -156,9 +156,9 @@ class ExternalCaller implements ResilientCaller {
 				cancel(new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', message, options));
 			});
 			caller?.subscribe(cancel);
-			Promise.try(work, attempt.signal).then((answer) => {
+			Promise.try(work, attempt.signal).then((result) => {
 				release();
-				resolve(answer);
+				resolve(result);
 			}, fail);
 		});
 	}
@@ -173,8 +173,8 @@ class ExternalCaller implements ResilientCaller {
 	}
 
 	/** The error while the circuit breaker is open. A request that has made an attempt keeps the error of that. */
-	#refusal(tries: number): unknown {
-		if (tries > 1) return this.#failure;
+	#rejection(attempts: number): unknown {
+		if (attempts > 1) return this.#failure;
 		const message = `'${this.#name}' was not called: half of the last requests to it failed, so it is spared for some seconds.`;
 		const options = { details: this.#details, cause: this.#failure };
 		return new FlotillaError('FLOTILLA_UNAVAILABLE', message, options);

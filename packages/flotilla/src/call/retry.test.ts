@@ -4,11 +4,11 @@ import { type FailedTry, mayRetry } from './retry.ts';
 
 const first: FailedTry = {
 	code: 'FLOTILLA_UNAVAILABLE',
-	tries: 1,
-	triesMax: 3,
+	attempts: 1,
+	attemptsMax: 3,
 	remainingMs: 100,
 	waitMs: 10,
-	isAnswered: false,
+	hasResponse: false,
 	isNested: false,
 };
 
@@ -21,11 +21,11 @@ test('a call without an answer is retried as long as its caller waits', () => {
 		[{ code: 'FLOTILLA_OVERLOADED' }, false],
 		[{ code: 'FLOTILLA_HANDLER_FAILED' }, false],
 		[{ code: 'FLOTILLA_DEADLINE_EXCEEDED' }, false],
-		[{ tries: 2 }, true],
-		[{ tries: 3 }, false],
+		[{ attempts: 2 }, true],
+		[{ attempts: 3 }, false],
 		[{ remainingMs: 10 }, false],
 		[{ remainingMs: Number.POSITIVE_INFINITY }, true],
-		[{ isAnswered: true }, false],
+		[{ hasResponse: true }, false],
 		[{ isNested: true }, false],
 	];
 	for (const [change, expected] of table) {

@@ -4,14 +4,14 @@ import type { ErrorCode } from '../errors/error-table.ts';
 export interface FailedTry {
 	readonly code: ErrorCode;
 	/** The number of attempts so far. */
-	readonly tries: number;
-	readonly triesMax: number;
+	readonly attempts: number;
+	readonly attemptsMax: number;
 	/** Time until the caller stops waiting. */
 	readonly remainingMs: number;
 	/** Time until the next attempt. */
 	readonly waitMs: number;
 	/** Whether the caller has already received a part of the answer. */
-	readonly isAnswered: boolean;
+	readonly hasResponse: boolean;
 	/** Whether the error comes from a call that the operation made itself. */
 	readonly isNested: boolean;
 }
@@ -25,8 +25,8 @@ export interface FailedTry {
  * retries at each level would multiply.
  */
 export function mayRetry(failed: FailedTry): boolean {
-	const { code, tries, triesMax, remainingMs, waitMs, isAnswered, isNested } = failed;
-	if (isAnswered || isNested || tries >= triesMax || waitMs >= remainingMs) return false;
+	const { code, attempts, attemptsMax, remainingMs, waitMs, hasResponse, isNested } = failed;
+	if (hasResponse || isNested || attempts >= attemptsMax || waitMs >= remainingMs) return false;
 	return isRetried(code);
 }
 

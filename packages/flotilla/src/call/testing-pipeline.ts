@@ -26,7 +26,7 @@ export interface Pipeline {
 	readonly contract: Contract;
 	readonly call: LooseCall;
 	/** Like `call`, but returns declared errors as values. */
-	readonly tries: LooseCall;
+	readonly attempts: LooseCall;
 	/** Registers another contract. */
 	readonly add: (more: Contract, run: Readonly<Record<string, TestHandler>>) => LooseCall;
 	/** Opens a streaming result. */
@@ -65,10 +65,10 @@ export function pipeline(
 	};
 	const tested = contract('tested', definition);
 	const call = add(tested, handlers);
-	const tries = looseCall((createClient(tested, caller) as unknown as { try: object }).try);
+	const attempts = looseCall((createClient(tested, caller) as unknown as { try: object }).try);
 	const open = (name: string, input?: unknown, options?: object): AsyncIterator<unknown> =>
 		(call(name, input, options) as unknown as AsyncIterable<unknown>)[Symbol.asyncIterator]();
-	return { clock, records, telemetry, caller, contract: tested, call, tries, add, open };
+	return { clock, records, telemetry, caller, contract: tested, call, attempts, add, open };
 }
 
 function looseCall(client: object): LooseCall {

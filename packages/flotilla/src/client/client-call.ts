@@ -82,7 +82,7 @@ export class ClientCall {
 	}
 
 	/** Resolves after that time, or when the call ends early. */
-	pause(forMs: number): Promise<void> {
+	sleep(forMs: number): Promise<void> {
 		return new Promise((resolve) => {
 			const go = (): void => {
 				cancel();

@@ -130,7 +130,7 @@ export class Gateway implements Invoker<HttpCallOptions> {
 		} as const;
 		/** Whether an earlier attempt may have taken effect. */
 		let isUncertain = false;
-		for (let tries = 1; ; tries++) {
+		for (let attempts = 1; ; attempts++) {
 			let retryAfterMs = 0;
 			try {
 				if (call.ended !== undefined) throw call.ended;
@@ -141,17 +141,17 @@ export class Gateway implements Invoker<HttpCallOptions> {
 				throw await decodeError(operation, response);
 			} catch (thrown) {
 				const error = callerError(call, thrown);
-				if (!this.#mayRetry(error, tries)) throw isUncertain ? uncertain(error) : error;
+				if (!this.#mayRetry(error, attempts)) throw isUncertain ? uncertain(error) : error;
 				isUncertain ||= (error as CodedError).effect !== 'none';
-				await call.pause(this.#waitMs(tries, retryAfterMs));
+				await call.sleep(this.#waitMs(attempts, retryAfterMs));
 			}
 		}
 	}
 
 	/** The call itself ends at its deadline. */
-	#mayRetry(error: unknown, tries: number): boolean {
+	#mayRetry(error: unknown, attempts: number): boolean {
 		return (
-			tries < this.#attemptsMax && isPlatformError(error) && isRetried(error.code as ErrorCode)
+			attempts < this.#attemptsMax && isPlatformError(error) && isRetried(error.code as ErrorCode)
 		);
 	}
 
@@ -177,8 +177,8 @@ export class Gateway implements Invoker<HttpCallOptions> {
 		});
 	}
 
-	#waitMs(tries: number, retryAfterMs: number): number {
-		const longestMs = backoffMs(tries, RETRY_FIRST_MS, RETRY_MAX_MS);
+	#waitMs(attempts: number, retryAfterMs: number): number {
+		const longestMs = backoffMs(attempts, RETRY_FIRST_MS, RETRY_MAX_MS);
 		const jitteredMs = longestMs * (0.5 + this.#web.random() / 2);
 		return retryAfterMs > jitteredMs && retryAfterMs <= RETRY_MAX_MS ? retryAfterMs : jitteredMs;
 	}
@@ -188,8 +188,8 @@ export class Gateway implements Invoker<HttpCallOptions> {
 function callerError(call: ClientCall, thrown: unknown): unknown {
 	if (call.ended !== undefined) return call.ended;
 	if (thrown instanceof RangeError) return tooLarge(call.operation);
-	const isAnswer = (thrown as { readonly '~flotilla'?: unknown } | null)?.['~flotilla'];
-	return isAnswer === undefined ? lost(call.operation, thrown) : thrown;
+	const isResponse = (thrown as { readonly '~flotilla'?: unknown } | null)?.['~flotilla'];
+	return isResponse === undefined ? lost(call.operation, thrown) : thrown;
 }
 
 /** Checks the key like the gateway, but before anything is sent. */

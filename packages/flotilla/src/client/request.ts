@@ -45,7 +45,7 @@ function pathPart(operation: Operation, name: string, value: unknown): string {
 	const text = value === undefined ? '' : textOf(operation, name, value, false);
 	// Browsers resolve dots in URLs, which would address another operation.
 	if (text === '' || text === '.' || text === '..') {
-		refuse(operation, name, `'${text}' cannot be part of a path`);
+		reject(operation, name, `'${text}' cannot be part of a path`);
 	}
 	return encodeURIComponent(text);
 }
@@ -57,7 +57,7 @@ function queryOf(operation: Operation, fields: ReadonlyMap<string, unknown>): st
 		if (value === undefined) continue;
 		const isList = Array.isArray(value);
 		if (isList && value.length === 0) {
-			refuse(operation, name, 'a query string cannot contain an empty list; omit the field');
+			reject(operation, name, 'a query string cannot contain an empty list; omit the field');
 		}
 		for (const one of isList ? value : [value]) {
 			query.append(name, textOf(operation, name, one, isList));
@@ -71,18 +71,18 @@ function queryOf(operation: Operation, fields: ReadonlyMap<string, unknown>): st
 function textOf(operation: Operation, name: string, value: unknown, isItem: boolean): string {
 	if (typeof value === 'string') return value;
 	if (typeof value === 'object' && value !== null) {
-		refuse(operation, name, 'a URL cannot contain an object or a nested list');
+		reject(operation, name, 'a URL cannot contain an object or a nested list');
 	}
 	const json = operation.input?.json as JsonSchema;
 	const schemas = knownFields(json).get(name)?.schemas ?? [];
 	const types = allowedTypes(isItem ? itemSchemas(schemas, json) : schemas, json);
 	if (types?.has('string') !== false) {
-		refuse(operation, name, `${value} would arrive as a string; pass a string instead`);
+		reject(operation, name, `${value} would arrive as a string; pass a string instead`);
 	}
 	return String(value);
 }
 
-function refuse(operation: Operation, name: string, message: string): never {
+function reject(operation: Operation, name: string, message: string): never {
 	const path = `/${name}`;
 	const text = `The input of ${operation.address} is invalid: ${path}: ${message}. Correct the fields that the message names.`;
 	const details = { issues: [{ path, message }] };

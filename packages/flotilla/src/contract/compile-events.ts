@@ -1,7 +1,7 @@
 import { compileSchema } from './compile-schema.ts';
 import type { ContractDefinition, EventDefinition, Upcaster } from './definition.ts';
-import { isMemberName, memberNameRule, refuseUnknownKeys } from './naming.ts';
-import { refuseContract } from './refusal.ts';
+import { isMemberName, memberNameRule, rejectUnknownKeys } from './naming.ts';
+import { throwInvalidContract } from './invalid-contract.ts';
 import type { JsonSchema, WireSchema } from './schema.ts';
 import { allowedTypes, knownFields } from './unknown-fields.ts';
 import { upcastersOf } from './upcast.ts';
@@ -41,10 +41,10 @@ export function compileEvents(
 	for (const [name, given] of Object.entries(definition.events ?? {})) {
 		const { data, key, reach = 'durable' } = given;
 		const address = `${service}@${definition.version}/${name}`;
-		const refuse = (reason: string): never =>
-			refuseContract(`The event ${address} is invalid: ${reason}.`);
-		if (!isMemberName(name)) refuse(`its name must be ${memberNameRule}`);
-		refuseUnknownKeys(`The event ${address}`, given, [
+		const reject = (reason: string): never =>
+			throwInvalidContract(`The event ${address} is invalid: ${reason}.`);
+		if (!isMemberName(name)) reject(`its name must be ${memberNameRule}`);
+		rejectUnknownKeys(`The event ${address}`, given, [
 			'description',
 			'data',
 			'key',
@@ -55,11 +55,11 @@ export function compileEvents(
 			'erases',
 		]);
 		if (reach !== 'durable' && reach !== 'every instance') {
-			refuse(`its \`reach\` is '${reach}', but must be 'durable' or 'every instance'`);
+			reject(`its \`reach\` is '${reach}', but must be 'durable' or 'every instance'`);
 		}
 		const wire = compileSchema(address, 'data', data);
 		if (!isRequiredText(wire.json, key)) {
-			refuse(`its \`key\` is '${key}', but must name a required string field of its data`);
+			reject(`its \`key\` is '${key}', but must name a required string field of its data`);
 		}
 		events.set(name, {
 			...given,

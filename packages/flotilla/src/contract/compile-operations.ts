@@ -11,8 +11,8 @@ import type {
 	StreamOf,
 	Upcaster,
 } from './definition.ts';
-import { isMemberName, memberNameRule, refuseUnknownKeys } from './naming.ts';
-import { refuseContract } from './refusal.ts';
+import { isMemberName, memberNameRule, rejectUnknownKeys } from './naming.ts';
+import { throwInvalidContract } from './invalid-contract.ts';
 import { type JsonSchema, resolveReference, type Schema, type WireSchema } from './schema.ts';
 import { allowedTypes, type KnownField, knownFields } from './unknown-fields.ts';
 import { upcastersOf } from './upcast.ts';
@@ -109,9 +109,9 @@ export function compileOperations(
 	const add = (kind: Operation['kind'], name: string, given: OperationDefinition): void => {
 		const address = `${service}@${definition.version}/${name}`;
 		if (!isMemberName(name) || name === 'try' || name === 'then') {
-			refuse(address, `its name must be ${memberNameRule}; 'try' and 'then' are reserved`);
+			reject(address, `its name must be ${memberNameRule}; 'try' and 'then' are reserved`);
 		}
-		if (operations.has(name)) refuse(address, 'a query and a command have the same name');
+		if (operations.has(name)) reject(address, 'a query and a command have the same name');
 		const { deprecated } = definition;
 		const whole = deprecated === undefined ? given : { deprecated, ...given };
 		operations.set(name, compileOperation(kind, service, definition.version, name, whole));
@@ -133,9 +133,9 @@ function compileOperation(
 ): Operation {
 	const address = `${service}@${version}/${name}`;
 	const known = kind === 'command' ? [...knownKeys, ...commandKeys] : knownKeys;
-	refuseUnknownKeys(address, given, known);
+	rejectUnknownKeys(address, given, known);
 	const streaming = isStream(given.output);
-	if (streaming && kind === 'command') refuse(address, 'only queries can have streaming results');
+	if (streaming && kind === 'command') reject(address, 'only queries can have streaming results');
 	const { timeoutMs = streaming ? Number.POSITIVE_INFINITY : undefined } = given;
 	if (timeoutMs !== undefined && (!streaming || timeoutMs !== Infinity))
 		checkRange(address, 'timeoutMs', timeoutMs, 1, 3_600_000, false);
@@ -144,11 +144,11 @@ function compileOperation(
 		checkRange(address, 'concurrency', concurrency, 1, jobConcurrencyMax);
 	if (perSecond !== undefined) checkRange(address, 'perSecond', perSecond, 0.001, 1_000, false);
 	if (given.auth !== undefined && !/^[\x21\x23-\x5b\x5d-\x7e]{1,255}$/.test(given.auth)) {
-		refuse(address, `auth is '${given.auth}', but must be 'public' or a scope (RFC 6749, 3.3)`);
+		reject(address, `auth is '${given.auth}', but must be 'public' or a scope (RFC 6749, 3.3)`);
 	}
 	const input = given.input && compileSchema(address, 'input', given.input);
 	if (input !== undefined && !isObjectSchema(input.json, input.json)) {
-		refuse(address, 'its input schema must describe an object');
+		reject(address, 'its input schema must describe an object');
 	}
 	const item = isStream(given.output) ? given.output.item : (given.output as Schema | undefined);
 	const output = item && compileSchema(address, 'output', item);
@@ -177,17 +177,17 @@ function compileOperation(
 
 function checkedDeprecation(address: string, given: Deprecation): Deprecation {
 	const { since, sunset, see } = given;
-	refuseUnknownKeys(`${address}, deprecated`, given, ['since', 'sunset', 'see']);
+	rejectUnknownKeys(`${address}, deprecated`, given, ['since', 'sunset', 'see']);
 	for (const [name, day] of Object.entries({ since, sunset })) {
 		if (day === undefined && name === 'sunset') continue;
 		if (/^\d{4}-\d\d-\d\d$/.test(day ?? '') && !Number.isNaN(Date.parse(day ?? ''))) continue;
-		refuse(address, `deprecated.${name} is '${day}', but must be a day such as 2026-12-01`);
+		reject(address, `deprecated.${name} is '${day}', but must be a day such as 2026-12-01`);
 	}
 	if (sunset !== undefined && sunset < since)
-		refuse(address, 'deprecated.sunset is before deprecated.since');
+		reject(address, 'deprecated.sunset is before deprecated.since');
 	// The address becomes part of a header.
 	if (see !== undefined && !/^(https?:\/\/|\/)[\x21\x23-\x3b\x3d\x3f-\x7e]*$/.test(see)) {
-		refuse(address, `deprecated.see is '${see}', but must be an address or a path`);
+		reject(address, `deprecated.see is '${see}', but must be an address or a path`);
 	}
 	return given;
 }
@@ -198,7 +198,7 @@ function compileErrors(
 ): ReadonlyMap<string, DeclaredErrorType> {
 	const compiled = new Map<string, DeclaredErrorType>();
 	for (const [code, given] of Object.entries(errors)) {
-		if (!isMemberName(code)) refuse(address, `the error name '${code}' must be ${memberNameRule}`);
+		if (!isMemberName(code)) reject(address, `the error name '${code}' must be ${memberNameRule}`);
 		const explicit = '~flotilla' in given ? given : undefined;
 		const status = explicit?.status ?? statusOfName.get(code) ?? 409;
 		checkRange(address, `the status of the error '${code}'`, status, 400, 499);
@@ -217,10 +217,10 @@ function compileHttp(
 ): HttpOperation | undefined {
 	if (given.http === undefined) return undefined;
 	if (given.auth === undefined) {
-		refuse(address, "it has `http` but no `auth`: set `auth` to 'public' or a scope");
+		reject(address, "it has `http` but no `auth`: set `auth` to 'public' or a scope");
 	}
 	const binding: HttpBinding = typeof given.http === 'string' ? { route: given.http } : given.http;
-	refuseUnknownKeys(`${address}, http`, binding, [
+	rejectUnknownKeys(`${address}, http`, binding, [
 		'route',
 		'status',
 		'awaitOutcome',
@@ -233,10 +233,10 @@ function compileHttp(
 		/^(GET|POST|PUT|PATCH|DELETE) (\/(?:[A-Za-z0-9._~-]+|\{[A-Za-z0-9]+\})(?:\/(?:[A-Za-z0-9._~-]+|\{[A-Za-z0-9]+\}))*)$/.exec(
 			binding.route,
 		);
-	if (match === null) refuse(address, `the route '${binding.route}' must be METHOD /path/{field}`);
+	if (match === null) reject(address, `the route '${binding.route}' must be METHOD /path/{field}`);
 	const [, method = '', path = ''] = match;
 	if ((method === 'GET') !== (kind === 'query')) {
-		refuse(address, `a ${kind} cannot use ${method}: only queries use GET`);
+		reject(address, `a ${kind} cannot use ${method}: only queries use GET`);
 	}
 	const pathFields = [...path.matchAll(/\{([^}]+)\}/g)].map(([, field = '']) => field);
 	checkPathFields(address, pathFields, input);
@@ -245,19 +245,19 @@ function compileHttp(
 	if (limitAttemptsBy !== undefined) {
 		const isRequired = fieldsOf(input).get(limitAttemptsBy)?.required;
 		if (!isRequired)
-			refuse(address, `limitAttemptsBy '${limitAttemptsBy}' is not a required input field`);
-		if (isStream(given.output)) refuse(address, 'streaming results cannot have `limitAttemptsBy`');
+			reject(address, `limitAttemptsBy '${limitAttemptsBy}' is not a required input field`);
+		if (isStream(given.output)) reject(address, 'streaming results cannot have `limitAttemptsBy`');
 	}
 	const versionField = binding.version;
 	const matchField = kind === 'command' ? versionField : undefined;
 	if (versionField !== undefined) {
-		if (isStream(given.output)) refuse(address, 'streaming results cannot have a `version`');
+		if (isStream(given.output)) reject(address, 'streaming results cannot have a `version`');
 		// A deleted resource has no version any more.
 		if (kind === 'query' || output !== undefined) {
 			checkVersion(address, 'output', versionField, output);
 		}
 		if (kind === 'command') checkVersion(address, 'input', versionField, input);
-		if (pathFields.includes(versionField)) refuse(address, 'its `version` is a field of its path');
+		if (pathFields.includes(versionField)) reject(address, 'its `version` is a field of its path');
 	}
 	return {
 		method,
@@ -282,7 +282,7 @@ function checkVersion(
 	const field = fieldsOf(schema).get(name);
 	const types = field?.required && allowedTypes(field.schemas, (schema as WireSchema).json);
 	if (types && types.size === 1 && types.has('integer')) return;
-	refuse(address, `its ${place} has no required whole number '${name}'`);
+	reject(address, `its ${place} has no required whole number '${name}'`);
 }
 
 function checkPathFields(
@@ -290,16 +290,16 @@ function checkPathFields(
 	pathFields: readonly string[],
 	input: WireSchema | undefined,
 ): void {
-	if (new Set(pathFields).size < pathFields.length) refuse(address, 'its path repeats a field');
+	if (new Set(pathFields).size < pathFields.length) reject(address, 'its path repeats a field');
 	const fields = fieldsOf(input);
 	for (const name of pathFields) {
 		const field = fields.get(name);
 		if (field === undefined) {
-			refuse(address, `its path has the field {${name}}, which the input schema lacks`);
+			reject(address, `its path has the field {${name}}, which the input schema lacks`);
 		}
 		const types = allowedTypes(field.schemas, (input as WireSchema).json);
 		if (types === undefined || types.has('object') || types.has('array')) {
-			refuse(address, `the path has {${name}}, which is not a plain text, number or boolean`);
+			reject(address, `the path has {${name}}, which is not a plain text, number or boolean`);
 		}
 	}
 }
@@ -311,7 +311,7 @@ function checkRoutes(operations: ReadonlyMap<string, Operation>): void {
 		if (http === undefined) continue;
 		const route = `${http.method} ${http.path.replaceAll(/\{[^}]+\}/g, '{}')}`;
 		const other = taken.get(route);
-		if (other !== undefined) refuse(address, `${other} has the same route`);
+		if (other !== undefined) reject(address, `${other} has the same route`);
 		taken.set(route, address);
 	}
 }
@@ -321,18 +321,18 @@ function checkAwaitOutcome(operation: Operation, all: ReadonlyMap<string, Operat
 	const { address, kind, http, output } = operation;
 	const wait = http?.awaitOutcome;
 	if (wait === undefined) return;
-	refuseUnknownKeys(`${address}, awaitOutcome`, wait, ['watch', 'while', 'waitMs']);
-	if (kind !== 'command') refuse(address, 'only commands can have `awaitOutcome`');
+	rejectUnknownKeys(`${address}, awaitOutcome`, wait, ['watch', 'while', 'waitMs']);
+	if (kind !== 'command') reject(address, 'only commands can have `awaitOutcome`');
 	const watch = all.get(wait.watch);
 	if (watch === undefined || !watch.streaming) {
-		refuse(address, `awaitOutcome.watch '${wait.watch}' is not a streaming query`);
+		reject(address, `awaitOutcome.watch '${wait.watch}' is not a streaming query`);
 	}
 	const conditions = Object.keys(wait.while);
-	if (conditions.length === 0) refuse(address, 'awaitOutcome.while is empty');
-	const answer = fieldsOf(output);
+	if (conditions.length === 0) reject(address, 'awaitOutcome.while is empty');
+	const result = fieldsOf(output);
 	const needed = [...fieldsOf(watch.input)].filter(([, { required }]) => required);
 	for (const field of [...conditions, ...needed.map(([name]) => name)]) {
-		if (!answer.has(field)) refuse(address, `awaitOutcome needs '${field}' in the output`);
+		if (!result.has(field)) reject(address, `awaitOutcome needs '${field}' in the output`);
 	}
 	checkRange(address, 'awaitOutcome.waitMs', wait.waitMs, 0, 30_000, false);
 }
@@ -370,9 +370,9 @@ function checkRange(
 	isWhole = true,
 ): void {
 	if (value >= least && value <= most && (!isWhole || Number.isInteger(value))) return;
-	refuse(address, `${name} is ${value}, but must be ${least} to ${most}`);
+	reject(address, `${name} is ${value}, but must be ${least} to ${most}`);
 }
 
-function refuse(address: string, reason: string): never {
-	return refuseContract(`${address} is invalid: ${reason}.`);
+function reject(address: string, reason: string): never {
+	return throwInvalidContract(`${address} is invalid: ${reason}.`);
 }

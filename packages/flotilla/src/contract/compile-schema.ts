@@ -1,4 +1,4 @@
-import { refuseContract } from './refusal.ts';
+import { throwInvalidContract } from './invalid-contract.ts';
 import { type Schema, type WireSchema, wireSchema } from './schema.ts';
 
 /** Compiles a schema of the operation or event at `address`, or rejects the contract. */
@@ -7,7 +7,7 @@ export function compileSchema(address: string, place: string, schema: Schema): W
 		return wireSchema(schema);
 	} catch (cause) {
 		const reason = cause instanceof Error ? cause.message : String(cause);
-		return refuseContract(
+		return throwInvalidContract(
 			`The schema '${place}' of ${address} has no JSON form: ${reason}.`,
 			cause,
 		);

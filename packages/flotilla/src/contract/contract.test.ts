@@ -11,7 +11,7 @@ const Order = z.object({ id: z.string(), status: z.string() });
 /** A definition in plain JavaScript, which no compiler has checked. */
 type Loose = Readonly<Record<string, unknown>>;
 
-function refused(definition: Loose, ...message: RegExp[]): void {
+function rejected(definition: Loose, ...message: RegExp[]): void {
 	assert.throws(
 		() => contract('orders', { version: 1, ...definition } as ContractDefinition),
 		(thrown) => {
@@ -23,15 +23,15 @@ function refused(definition: Loose, ...message: RegExp[]): void {
 }
 
 function query(definition: Loose, message: RegExp): void {
-	refused({ queries: { get: definition } }, /orders@1\/get/, message);
+	rejected({ queries: { get: definition } }, /orders@1\/get/, message);
 }
 
 function command(definition: Loose, message: RegExp): void {
-	refused({ commands: { place: definition } }, /orders@1\/place/, message);
+	rejected({ commands: { place: definition } }, /orders@1\/place/, message);
 }
 
 function event(definition: Loose, message: RegExp): void {
-	refused({ events: { placed: definition } }, / orders@1\/placed /, message);
+	rejected({ events: { placed: definition } }, / orders@1\/placed /, message);
 }
 
 test('a contract is checked and made ready', () => {
@@ -98,31 +98,31 @@ test('a contract with a bad name or version is refused', () => {
 		);
 	}
 	for (const version of [0, -1, 1.5, Number.NaN, Infinity, 1e21, '1', undefined]) {
-		refused({ version }, /version of the contract 'orders'/);
+		rejected({ version }, /version of the contract 'orders'/);
 	}
 });
 
 test('names of operations, events and errors are camelCase and no built-in member of objects', () => {
 	const bad = ['', 'Get', 'get-it', 'get_it', '1get', 'g'.repeat(41), 'toString', 'constructor'];
 	for (const name of bad) {
-		refused({ queries: { [name]: {} } }, /orders@1\//, /name/);
-		refused({ commands: { [name]: {} } }, /orders@1\//, /name/);
-		refused({ events: { [name]: { data: Id, key: 'id' } } }, /orders@1\//, /name/);
+		rejected({ queries: { [name]: {} } }, /orders@1\//, /name/);
+		rejected({ commands: { [name]: {} } }, /orders@1\//, /name/);
+		rejected({ events: { [name]: { data: Id, key: 'id' } } }, /orders@1\//, /name/);
 		query({ errors: { [name]: Id } }, /error name '/);
 	}
 	for (const name of ['try', 'then'])
-		refused({ queries: { [name]: {} } }, /'try' and 'then' are reserved/);
+		rejected({ queries: { [name]: {} } }, /'try' and 'then' are reserved/);
 });
 
 test('unknown keys are refused everywhere in a contract', () => {
-	refused({ querys: {} }, /contract 'orders'/, /unknown key 'querys'/);
+	rejected({ querys: {} }, /contract 'orders'/, /unknown key 'querys'/);
 	query({ timeout: 3 }, /unknown key 'timeout'/);
 	query({ idempotent: true }, /unknown key 'idempotent'/);
 	query({ constructor: 1 }, /unknown key 'constructor'/);
 	event({ data: Id, key: 'id', order: 1 }, /unknown key 'order'/);
 	query({ http: { route: 'GET /a', stauts: 201 }, auth: 'public' }, /unknown key 'stauts'/);
 	const awaitOutcome = { watch: 'watch', while: { status: 'x' }, waitMS: 3 };
-	refused(
+	rejected(
 		{
 			queries: { watch: { input: Id, output: stream(Order) } },
 			commands: {
@@ -135,7 +135,7 @@ test('unknown keys are refused everywhere in a contract', () => {
 });
 
 test('a query and a command do not share a name', () => {
-	refused({ queries: { get: {} }, commands: { get: {} } }, /orders@1\/get/, /have the same name/);
+	rejected({ queries: { get: {} }, commands: { get: {} } }, /orders@1\/get/, /have the same name/);
 });
 
 test('schemas without a JSON form are refused everywhere in a contract', () => {
@@ -257,7 +257,7 @@ test('a field of a path is a plain field of the input, and occurs once', () => {
 test('two operations do not share a route', () => {
 	const get = { input: Id, http: 'GET /orders/{id}', auth: 'public' };
 	const sku = { input: z.object({ sku: z.string() }), http: 'GET /orders/{sku}', auth: 'public' };
-	refused({ queries: { get, sku } }, /orders@1\/sku/, /orders@1\/get has the same route/);
+	rejected({ queries: { get, sku } }, /orders@1\/sku/, /orders@1\/get has the same route/);
 	const fine = { input: Id, http: 'DELETE /orders/{id}', auth: 'public' };
 	contract('orders', { version: 1, queries: { get }, commands: { fine } } as ContractDefinition);
 });
@@ -270,7 +270,7 @@ test('awaitOutcome needs a streaming query, an input for it in the answer, and a
 		place: Loose = {},
 		queries: Loose = { watch },
 	) =>
-		refused(
+		rejected(
 			{
 				queries,
 				commands: {
@@ -306,7 +306,7 @@ test('awaitOutcome needs a streaming query, an input for it in the answer, and a
 	for (const waitMs of [-1, 30_001, Number.NaN]) awaiting({ waitMs }, /must be 0 to 30000/);
 	const awaitOutcome = { watch: 'watch', while: { status: 'x' } };
 	const get = { input: Id, output: Order, auth: 'public', http: { route: 'GET /a', awaitOutcome } };
-	refused({ queries: { watch, get } }, /orders@1\/get/, /only commands can have/);
+	rejected({ queries: { watch, get } }, /orders@1\/get/, /only commands can have/);
 });
 
 test('the ordering key of an event is a required text field of its data', () => {

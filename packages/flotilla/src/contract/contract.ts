@@ -1,8 +1,8 @@
 import { compileEvents, type EventType } from './compile-events.ts';
 import { compileOperations, type Operation } from './compile-operations.ts';
 import type { ContractDefinition } from './definition.ts';
-import { refuseUnknownKeys } from './naming.ts';
-import { refuseContract } from './refusal.ts';
+import { rejectUnknownKeys } from './naming.ts';
+import { throwInvalidContract } from './invalid-contract.ts';
 
 /**
  * The interface of a service, as data: it contains no code of the service, so browsers, other services
@@ -41,17 +41,17 @@ export function contract<const Name extends string, const Definition extends Con
 	definition: Definition,
 ): Contract<Name, Definition> {
 	if (!/^[a-z][a-z0-9-]{0,39}$/.test(name)) {
-		refuseContract(
+		throwInvalidContract(
 			`The contract name '${name}' must be 1 to 40 of a-z, 0-9 and -, starting with a letter.`,
 		);
 	}
 	if (!Number.isSafeInteger(definition.version) || definition.version < 1) {
-		refuseContract(
+		throwInvalidContract(
 			`The version of the contract '${name}' is ${definition.version}, but must be a whole number from 1.`,
 		);
 	}
 	const known = ['version', 'description', 'deprecated', 'queries', 'commands', 'events'];
-	refuseUnknownKeys(`The contract '${name}'`, definition, known);
+	rejectUnknownKeys(`The contract '${name}'`, definition, known);
 	return {
 		'~flotilla': 'contract',
 		name,

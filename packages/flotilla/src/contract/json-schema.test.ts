@@ -11,7 +11,7 @@ const Money = z.object({ cents: z.int() }).meta({ id: 'Money' });
 const Id = z.object({ id: z.string() });
 const Comment = z.object({
 	text: z.string(),
-	get answers() {
+	get responses() {
 		return z.array(Comment);
 	},
 });

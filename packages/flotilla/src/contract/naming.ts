@@ -1,4 +1,4 @@
-import { refuseContract } from './refusal.ts';
+import { throwInvalidContract } from './invalid-contract.ts';
 
 export const memberNameRule = 'camelCase of at most 40 characters, no built-in member';
 
@@ -15,8 +15,8 @@ export function isMemberName(name: string): boolean {
  *
  * @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID`
  */
-export function refuseUnknownKeys(place: string, given: object, known: readonly string[]): void {
+export function rejectUnknownKeys(place: string, given: object, known: readonly string[]): void {
 	const unknown = Object.keys(given).find((key) => !known.includes(key));
 	if (unknown === undefined) return;
-	refuseContract(`${place} has the unknown key '${unknown}'.`);
+	throwInvalidContract(`${place} has the unknown key '${unknown}'.`);
 }

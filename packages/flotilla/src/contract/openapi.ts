@@ -190,10 +190,10 @@ function responsesOf(
 		platform.push('FLOTILLA_POSITION_INVALID', 'FLOTILLA_POSITION_EXPIRED');
 	if (http.matchField !== undefined) platform.push('FLOTILLA_IF_MATCH_MISSING');
 	if (http.cookieField !== undefined) platform.push('FLOTILLA_ORIGIN_NOT_ALLOWED');
-	const refusals = new Map<number, { codes: string[]; schemas: JsonSchema[] }>();
-	const refuse = (status: number, code: string, schema: JsonSchema): void => {
-		const known = refusals.get(status) ?? { codes: [], schemas: [] };
-		refusals.set(status, known);
+	const rejections = new Map<number, { codes: string[]; schemas: JsonSchema[] }>();
+	const reject = (status: number, code: string, schema: JsonSchema): void => {
+		const known = rejections.get(status) ?? { codes: [], schemas: [] };
+		rejections.set(status, known);
 		known.codes.push(code);
 		if (!known.schemas.some((other) => other.$ref !== undefined && other.$ref === schema.$ref)) {
 			known.schemas.push(schema);
@@ -201,14 +201,14 @@ function responsesOf(
 	};
 	for (const { code, status, data } of errors.values()) {
 		const schema = components.adopt(data.json, `${service}.${name}.${code}`);
-		refuse(status, code, declaredProblem(code, schema));
+		reject(status, code, declaredProblem(code, schema));
 	}
-	for (const code of platform) refuse(errorTable[code].status, code, { $ref: problemReference });
+	for (const code of platform) reject(errorTable[code].status, code, { $ref: problemReference });
 	return {
 		[successStatus(operation, http)]: successOf(operation, http, components),
 		...(isConditional(operation, http) && { 304: notModified }),
 		...Object.fromEntries(
-			[...refusals].map(([status, { codes, schemas }]) => [
+			[...rejections].map(([status, { codes, schemas }]) => [
 				status,
 				problemOf(status, codes, oneSchema(schemas)),
 			]),

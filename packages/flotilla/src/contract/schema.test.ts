@@ -38,7 +38,7 @@ async function accepted(schema: Schema, value: unknown): Promise<unknown> {
 }
 
 /** Returns the path and message of the first issue. */
-async function refusal(schema: Schema, value: unknown): Promise<string> {
+async function rejection(schema: Schema, value: unknown): Promise<string> {
 	const { issues } = await check(schema, value);
 	assert.ok(issues !== undefined && issues.length > 0, 'it was accepted');
 	return `${issues[0]?.path} ${issues[0]?.message}`;
@@ -146,25 +146,25 @@ test('a value that JSON cannot represent is refused, whatever its schema allows'
 	];
 	for (const value of values) {
 		for (const schema of [closed, open, z.object({ hidden: z.any() })]) {
-			await refusal(schema, value);
+			await rejection(schema, value);
 		}
 	}
 	for (const value of [Number.NaN, 10n, () => {}, Symbol('x'), new Money()]) {
-		assert.match(await refusal(trusting, value), /JSON/);
+		assert.match(await rejection(trusting, value), /JSON/);
 	}
 	// A schema that could convert a Date to a number gets the text that the wire would carry.
-	await refusal(z.object({ at: z.coerce.number() }), { at: new Date(5) });
-	await refusal(z.array(z.string().optional()), [undefined]);
+	await rejection(z.object({ at: z.coerce.number() }), { at: new Date(5) });
+	await rejection(z.array(z.string().optional()), [undefined]);
 });
 
 test('a refusal says where, as a JSON Pointer', async () => {
 	assert.match(
-		await refusal(open, { 'a/b': [{ '~': 1n }] }),
+		await rejection(open, { 'a/b': [{ '~': 1n }] }),
 		/^\/a~1b\/0\/~0 a bigint is not JSON/,
 	);
 	const schema = z.object({ 'a/b': z.array(z.object({ '~': z.string() })) });
-	assert.match(await refusal(schema, { 'a/b': [{ '~': 1 }] }), /^\/a~1b\/0\/~0 /);
-	assert.match(await refusal(z.string(), 1), /^ /);
+	assert.match(await rejection(schema, { 'a/b': [{ '~': 1 }] }), /^\/a~1b\/0\/~0 /);
+	assert.match(await rejection(z.string(), 1), /^ /);
 });
 
 test('the issues below a long key do not each repeat all of it', async () => {
@@ -210,8 +210,8 @@ test('a key `__proto__` is refused, wherever it is, and changes no prototype', a
 	const value: unknown = JSON.parse('{"a":"x","b":{"__proto__":{"admin":true}}}');
 	const flat: unknown = JSON.parse('{"a":"x","__proto__":{"admin":true}}');
 	for (const schema of [closed, open, trusting, z.any(), z.record(z.string(), z.any())]) {
-		assert.match(await refusal(schema, value), /^\/b\/__proto__ /);
-		assert.match(await refusal(schema, flat), /^\/__proto__ /);
+		assert.match(await rejection(schema, value), /^\/b\/__proto__ /);
+		assert.match(await rejection(schema, flat), /^\/__proto__ /);
 	}
 	assert.equal(({} as { admin?: unknown }).admin, undefined);
 	const named: unknown = JSON.parse('{"constructor":{"prototype":{"admin":true}}}');
@@ -226,8 +226,8 @@ test('a value that is nested too deeply, or contains itself, is refused', async 
 	let bottomless: unknown = [];
 	for (let level = 0; level < 100_000; level++) bottomless = [bottomless];
 	for (const schema of [trusting, z.json(), z.any(), Tree]) {
-		assert.match(await refusal(schema, itself), /nested deeper/);
-		assert.match(await refusal(schema, bottomless), /nested deeper/);
+		assert.match(await rejection(schema, itself), /nested deeper/);
+		assert.match(await rejection(schema, bottomless), /nested deeper/);
 	}
 });
 
@@ -239,7 +239,7 @@ test('a consumer gets the output form', async () => {
 	const schema = z.object({ at: Time, count: z.string().transform(Number) });
 	const got = await accepted(schema, { at: '2026-01-01T00:00:00Z', count: '3' });
 	assert.deepEqual(got, { at: new Date('2026-01-01T00:00:00Z'), count: 3 });
-	await refusal(schema, { at: new Date(), count: '3' });
+	await rejection(schema, { at: new Date(), count: '3' });
 });
 
 test('references are followed by the names that are written, encoded or not', () => {

@@ -15,9 +15,9 @@ test('a function that waits for its statements only is left alone, however long 
 		return 'done';
 	});
 	await world.turns(3);
-	world.answer();
+	world.resultKind();
 	await world.turns(3);
-	world.answer();
+	world.resultKind();
 	await world.turns(1);
 	assert.deepEqual(await outcome, { type: 'returned', value: 'done' });
 });
@@ -26,9 +26,9 @@ test('a function may use as many microtasks as it likes', async () => {
 	const world = openWorld();
 	const outcome = world.run(async (t) => {
 		for (let index = 0; index < 10_000; index += 1) await undefined;
-		const answer = t.query(sql`select 1`);
-		world.answer();
-		await answer;
+		const result = t.query(sql`select 1`);
+		world.resultKind();
+		await result;
 		for (let index = 0; index < 10_000; index += 1) await undefined;
 		return 'done';
 	});
@@ -50,7 +50,7 @@ test('a wait that begins after a statement is found when that has been answered'
 		await new Promise(() => {});
 	});
 	await world.turns(2);
-	world.answer();
+	world.resultKind();
 	await world.turns(1);
 	const end = await outcome;
 	assert.equal(codeOf(end), 'FLOTILLA_TX_EXTERNAL_AWAIT');
@@ -95,17 +95,17 @@ test('the end waits for a statement that nobody awaited, and fails with it', asy
 
 test('what a function rejects with goes before the statement that failed, which is told as well', async () => {
 	const world = openWorld();
-	const refusal = new Error('duplicate');
-	const answer = new Error('already there');
+	const rejection = new Error('duplicate');
+	const result = new Error('already there');
 	const outcome = world.run(async (t) => {
 		try {
 			await t.query(sql`insert into orders values (1)`);
 		} catch {
-			throw answer;
+			throw result;
 		}
 	});
-	world.fail(refusal);
-	assert.deepEqual(await outcome, { type: 'threw', error: answer, refusal });
+	world.fail(rejection);
+	assert.deepEqual(await outcome, { type: 'threw', error: result, rejection });
 });
 
 test('a function that throws before it returns a promise has failed like any other', async () => {
@@ -129,12 +129,12 @@ function openWorld() {
 		sent: 0,
 		run: <T>(work: (t: SqlSession) => Promise<T>): Promise<RunOutcome<T>> =>
 			guard.run(() => {
-				const answer = Promise.withResolvers<SqlResult>();
-				pending.push(answer);
+				const result = Promise.withResolvers<SqlResult>();
+				pending.push(result);
 				world.sent += 1;
-				return answer.promise;
+				return result.promise;
 			}, work),
-		answer: (): void => pending.shift()?.resolve(nothing),
+		resultKind: (): void => pending.shift()?.resolve(nothing),
 		fail: (error: Error): void => pending.shift()?.reject(error),
 		/** Runs turns of the event loop: first all microtasks, then the deferred callbacks. */
 		async turns(count: number): Promise<void> {

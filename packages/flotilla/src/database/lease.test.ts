@@ -15,7 +15,7 @@ import { migrate } from './migrate.ts';
 interface Instance {
 	readonly lease: Lease;
 	/** The events reported by the lease, in order. */
-	readonly told: readonly string[];
+	readonly reported: readonly string[];
 	/** Lets time pass on its own clock, and waits until it has looked at the lease. */
 	pass(ms: number): Promise<void>;
 }
@@ -31,7 +31,7 @@ async function compete(opened: AsyncDisposableStack, count: number): Promise<rea
 	const instances: Instance[] = [];
 	for (let number = 1; number <= count; number++) {
 		const clock = new ManualClock(number * 1_000_000);
-		const told: string[] = [];
+		const reported: string[] = [];
 		const lease = new Lease({
 			database,
 			clock,
@@ -44,10 +44,10 @@ async function compete(opened: AsyncDisposableStack, count: number): Promise<rea
 			// It sets the next timer when it has looked.
 			while (clock.timers === 0) await turn();
 		};
-		lease.start((isHeld) => told.push(isHeld ? 'gained' : 'lost'));
+		lease.start((isHeld) => reported.push(isHeld ? 'gained' : 'lost'));
 		opened.defer(() => lease.close());
 		await pass(0);
-		instances.push({ lease, told, pass });
+		instances.push({ lease, reported, pass });
 	}
 	return instances;
 }
@@ -81,7 +81,7 @@ test('one of the others replaces a holder that stands still, which learns of it 
 	assert.ok(first.lease.held, 'it does not know yet');
 	await first.pass(defaultLimits.leaseMs);
 	assert.ok(!first.lease.held);
-	assert.deepEqual(first.told, ['gained', 'lost']);
+	assert.deepEqual(first.reported, ['gained', 'lost']);
 });
 
 test('an instance that lost its lease unnoticed releases nothing when it closes', async () => {

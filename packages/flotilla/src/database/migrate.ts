@@ -57,14 +57,14 @@ export async function checkMigrations(
 ): Promise<readonly PendingMigration[]> {
 	const pending = await pendingSteps(database, stepsOfPlan(database, plan, crypto));
 	const isOnServer = database.shared && database.nowMs === undefined;
-	const told = pending.map((step) => ({
+	const summaries = pending.map((step) => ({
 		database: database.name,
 		name: step.name,
 		isCompatible: isCompatibleStep(step),
 	}));
-	if (isOnServer || !pending.some(({ owner }) => owner !== 'flotilla')) return told;
+	if (isOnServer || !pending.some(({ owner }) => owner !== 'flotilla')) return summaries;
 	const [inDoubt] = await database.prepared();
-	if (inDoubt === undefined) return told;
+	if (inDoubt === undefined) return summaries;
 	const message = `The migrations of '${database.name}' did not run: the transaction ${inDoubt.id} is in doubt. Start the previous version until its coordinator has ended it.`;
 	throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
 }
@@ -187,7 +187,7 @@ async function missing(
 				owner === 'service' ? wanted[index] : wanted.find(({ name }) => name === row.name);
 			// A newer version or an unused feature has run this migration, which is compatible with this version.
 			if (step === undefined && row.compatible === 1) continue;
-			refuseChanged(database, owner, row.name, row.checksum, step);
+			rejectChanged(database, owner, row.name, row.checksum, step);
 		}
 	}
 	const known = new Set(recorded.map((row) => `${row.owner}/${row.name}`));
@@ -216,7 +216,7 @@ async function columnsOf(session: SqlSession, database: Database): Promise<reado
 	return rows.map(({ name }) => name);
 }
 
-function refuseChanged(
+function rejectChanged(
 	database: Database,
 	owner: Owner,
 	name: unknown,
@@ -249,7 +249,7 @@ async function apply(
 	try {
 		await session.script(step.sql);
 	} catch (cause) {
-		if (!isRefusal(cause)) throw cause;
+		if (!isRejection(cause)) throw cause;
 		const message = `The migration '${step.name}' of '${database.name}' was refused: ${cause.message}`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause });
 	}
@@ -266,7 +266,7 @@ function isCompatibleStep(step: Step): boolean {
 }
 
 /** Whether the SQL is wrong. A full disk or a lost connection is not the fault of the migration. */
-function isRefusal(error: unknown): error is FlotillaError {
+function isRejection(error: unknown): error is FlotillaError {
 	return (
 		isFlotillaError(error, 'FLOTILLA_DATABASE_STATEMENT') ||
 		isFlotillaError(error, 'FLOTILLA_DATABASE_CONSTRAINT')

@@ -8,14 +8,14 @@ import type { SqlStatement, SqlValue } from '../host/database.ts';
  *
  * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`.
  */
-export function refuseUnportableValues(statement: SqlStatement): void {
+export function rejectUnportableValues(statement: SqlStatement): void {
 	const { strings, values } = statement;
 	if (strings.length !== values.length + 1) {
-		refuse(`It has ${strings.length - 1} parameters but ${values.length} values.`);
+		reject(`It has ${strings.length - 1} parameters but ${values.length} values.`);
 	}
 	for (let index = 0; index < values.length; index += 1) {
 		const problem = problemOf(values[index] as SqlValue);
-		if (problem !== undefined) refuse(`Parameter ${index + 1} is ${problem}.`);
+		if (problem !== undefined) reject(`Parameter ${index + 1} is ${problem}.`);
 	}
 }
 
@@ -29,7 +29,7 @@ export function rejectReservedVerb(sql: string): string {
 	// The word may follow whitespace, semicolons and comments.
 	const match = /^(?:\s|;|--[^\n]*(?:\n|$)|\/\*[\s\S]*?\*\/)*([a-z]+)/i.exec(sql);
 	const verb = match?.[1]?.toLowerCase() ?? '';
-	if (reserved.has(verb)) refuse(`\`${verb}\` belongs to the platform.`);
+	if (reserved.has(verb)) reject(`\`${verb}\` belongs to the platform.`);
 	return verb;
 }
 
@@ -85,6 +85,6 @@ function problemOfJson(json: string): string | undefined {
 	return undefined;
 }
 
-function refuse(reason: string): never {
+function reject(reason: string): never {
 	throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', `A statement was not sent. ${reason}`);
 }

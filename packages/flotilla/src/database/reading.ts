@@ -18,15 +18,15 @@ function tag<R>(session: SqlSession, read: Read<R>, hasSchema = true): SqlTag<R>
 	return (strings, ...parameters) => {
 		const whole = sql(strings, ...parameters);
 		const issued = session.query({ strings: whole.strings, values: whole.values, hasSchema });
-		const answer = issued.then((result) => read(result, strings));
+		const response = issued.then((result) => read(result, strings));
 		issued.then(
-			() => void reported(answer),
+			() => void reported(response),
 			(error: unknown) => {
 				// Its transaction has ended, and cannot report it any more.
-				if (!isFlotillaError(error, 'FLOTILLA_TX_CLOSED')) void reported(answer);
+				if (!isFlotillaError(error, 'FLOTILLA_TX_CLOSED')) void reported(response);
 			},
 		);
-		return answer;
+		return response;
 	};
 }
 

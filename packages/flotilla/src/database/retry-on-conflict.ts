@@ -5,12 +5,12 @@ export interface ConflictRetryOptions {
 	/** The name for error messages. */
 	readonly database: string;
 	/** Waits before the next attempt, longer after more conflicts. */
-	readonly pause: (losses: number) => Promise<void>;
+	readonly backoff: (losses: number) => Promise<void>;
 	/**
 	 * Whether a refusal has nothing to do with other transactions and an immediate retry will
 	 * succeed. This must not happen for ever.
 	 */
-	readonly isTransient?: (refusal: FlotillaError) => boolean;
+	readonly isTransient?: (rejection: FlotillaError) => boolean;
 }
 
 /** How often a transaction is retried after a conflict. */
@@ -24,23 +24,23 @@ const conflictsMax = 10;
  * it had no effect.
  */
 export async function retryOnConflict<T>(
-	{ database, pause, isTransient = () => false }: ConflictRetryOptions,
+	{ database, backoff, isTransient = () => false }: ConflictRetryOptions,
 	attempt: (losses: number) => Promise<RunOutcome<T>>,
 ): Promise<T> {
 	for (let losses = 0; ; ) {
 		const outcome = await attempt(losses);
 		if (outcome.type === 'returned') return outcome.value;
-		if (outcome.type === 'awaited-outside' || !isFlotillaError(outcome.refusal))
+		if (outcome.type === 'awaited-outside' || !isFlotillaError(outcome.rejection))
 			throw outcome.error;
-		const { refusal } = outcome;
-		if (isTransient(refusal)) continue;
-		if (!isConflict(refusal)) throw outcome.error;
+		const { rejection } = outcome;
+		if (isTransient(rejection)) continue;
+		if (!isConflict(rejection)) throw outcome.error;
 		losses += 1;
 		if (losses > conflictsMax) {
 			const message = `A transaction of database ${database} lost against others ${losses} times.`;
-			throw new FlotillaError('FLOTILLA_DATABASE_CONTENTION', message, { cause: refusal });
+			throw new FlotillaError('FLOTILLA_DATABASE_CONTENTION', message, { cause: rejection });
 		}
-		await pause(losses);
+		await backoff(losses);
 	}
 }
 
@@ -48,8 +48,8 @@ export async function retryOnConflict<T>(
  * Whether a transaction lost against another one, so the next try may succeed. One that has waited in vain for a
  * lock does not wait again: it may hold locks in other databases.
  */
-export function isConflict(refusal: unknown): boolean {
+export function isConflict(rejection: unknown): boolean {
 	return (
-		isFlotillaError(refusal, 'FLOTILLA_DATABASE_CONTENTION') && refusal.details.isLocked !== true
+		isFlotillaError(rejection, 'FLOTILLA_DATABASE_CONTENTION') && rejection.details.isLocked !== true
 	);
 }

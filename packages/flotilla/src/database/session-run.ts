@@ -10,7 +10,7 @@ export type RunOutcome<T> =
 	 * `error` is that of the statement. `refusal` is the error of the first failed statement, if
 	 * there is one.
 	 */
-	| { readonly type: 'threw'; readonly error: unknown; readonly refusal?: unknown }
+	| { readonly type: 'threw'; readonly error: unknown; readonly rejection?: unknown }
 	/** The function awaited something other than its statements, and may still be running. */
 	| { readonly type: 'awaited-outside'; readonly error: FlotillaError };
 
@@ -44,7 +44,7 @@ export class SessionRun<T> implements SqlSession {
 	readonly #listeners: RunListeners<T>;
 	#open = true;
 	#pending = 0;
-	#refusal: { readonly error: unknown } | undefined;
+	#rejection: { readonly error: unknown } | undefined;
 	#result: RunOutcome<T> | undefined;
 	#last: Sql | undefined;
 
@@ -94,13 +94,13 @@ export class SessionRun<T> implements SqlSession {
 			);
 			return Promise.reject(error);
 		}
-		if (this.#refusal !== undefined) return reported(Promise.reject(this.#refusal.error));
+		if (this.#rejection !== undefined) return reported(Promise.reject(this.#rejection.error));
 		this.#last = sql;
 		let result: R | Promise<R>;
 		try {
 			result = perform();
 		} catch (error) {
-			this.#refusal = { error };
+			this.#rejection = { error };
 			return reported(Promise.reject(error));
 		}
 		if (!(result instanceof Promise)) return Promise.resolve(result);
@@ -113,9 +113,9 @@ export class SessionRun<T> implements SqlSession {
 				},
 				(error: unknown) => {
 					// Statements that were sent behind a failed one fail because of it.
-					this.#refusal ??= { error };
+					this.#rejection ??= { error };
 					this.#completed();
-					throw this.#refusal.error;
+					throw this.#rejection.error;
 				},
 			),
 		);
@@ -136,17 +136,17 @@ export class SessionRun<T> implements SqlSession {
 			return;
 		}
 		this.#result = result;
-		if (result.type === 'returned' && this.#refusal === undefined) this.#listeners.returned?.();
+		if (result.type === 'returned' && this.#rejection === undefined) this.#listeners.returned?.();
 	}
 
 	#end(result: RunOutcome<T>): void {
-		if (this.#refusal === undefined) {
+		if (this.#rejection === undefined) {
 			this.#listeners.ended(result);
 			return;
 		}
-		const refusal = this.#refusal.error;
-		const error = result.type === 'threw' ? result.error : refusal;
-		this.#listeners.ended({ type: 'threw', error, refusal });
+		const rejection = this.#rejection.error;
+		const error = result.type === 'threw' ? result.error : rejection;
+		this.#listeners.ended({ type: 'threw', error, rejection });
 	}
 }
 

@@ -10,9 +10,9 @@ export async function singleStatement<T>(
 	kind: 'transaction' | 'snapshot',
 	work: (session: SqlSession) => Promise<T>,
 ): Promise<T> {
-	let answer: Promise<T> | undefined;
+	let result: Promise<T> | undefined;
 	await database[kind](async (session) => {
-		answer = reported(work(session));
+		result = reported(work(session));
 	}, 'read-committed');
-	return answer as Promise<T>;
+	return result as Promise<T>;
 }

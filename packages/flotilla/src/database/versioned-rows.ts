@@ -60,7 +60,7 @@ export function versionedRows<S extends Schema>(
 	return {
 		find,
 		async change(t, key, decide, { expect } = {}) {
-			for (let tries = 0; tries < databaseLimits.rowUpdateAttempts; tries++) {
+			for (let attempts = 0; attempts < databaseLimits.rowUpdateAttempts; attempts++) {
 				const row = await find(t, key);
 				if (row === undefined) return { outcome: 'missing' };
 				const { version } = row as { readonly version: number };

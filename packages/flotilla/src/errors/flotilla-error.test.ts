@@ -19,8 +19,8 @@ test('an error may say more exactly than the table whether anything took effect'
 
 test('errors are recognised by brand and code, also those of another copy of the module', () => {
 	const error = new FlotillaError('FLOTILLA_OVERLOADED', 'It is full.');
-	const foreign = { '~flotilla': 'error', code: 'FLOTILLA_OVERLOADED' };
-	for (const one of [error, foreign]) {
+	const external = { '~flotilla': 'error', code: 'FLOTILLA_OVERLOADED' };
+	for (const one of [error, external]) {
 		assert.ok(isFlotillaError(one) && isFlotillaError(one, 'FLOTILLA_OVERLOADED'));
 		assert.ok(!isFlotillaError(one, 'FLOTILLA_CANCELLED'));
 	}

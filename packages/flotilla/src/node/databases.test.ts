@@ -27,7 +27,7 @@ const random = { next: () => 0 } as RandomSource;
 const databases = new NodeDatabases(clock, random, assert.fail);
 
 test('what was committed is there when the database is opened again', async () => {
-	using directory = temporaryFolder();
+	using directory = temporaryDirectory();
 	const first = await databases.open('orders', { directory: join(directory.path, 'a', 'b') });
 	await fill(first, 10);
 	await first.close();
@@ -37,7 +37,7 @@ test('what was committed is there when the database is opened again', async () =
 });
 
 test('a database refuses writes that would vanish with a deleted or replaced file', async () => {
-	const accidents: readonly ((path: string) => void)[] = [
+	const corruptions: readonly ((path: string) => void)[] = [
 		(path) => rmSync(join(path, '..'), { recursive: true }),
 		(path) => rmSync(`${path}-wal`),
 		(path) => {
@@ -45,13 +45,13 @@ test('a database refuses writes that would vanish with a deleted or replaced fil
 			renameSync(`${path}.backup`, path);
 		},
 	];
-	using directory = temporaryFolder();
-	const refusals = accidents.map(async (accident, index) => {
+	using directory = temporaryDirectory();
+	const rejections = corruptions.map(async (incident, index) => {
 		const database = await databases.open('orders', {
 			directory: join(directory.path, `${index}`),
 		});
 		await fill(database, 1);
-		accident(join(directory.path, `${index}`, 'orders.sqlite'));
+		incident(join(directory.path, `${index}`, 'orders.sqlite'));
 		const write = async (): Promise<never> => {
 			for (;;) await database.transaction((t) => t.query(sql`select 1`));
 		};
@@ -60,7 +60,7 @@ test('a database refuses writes that would vanish with a deleted or replaced fil
 		assert.equal(await count(database), 1);
 		await database.close();
 	});
-	await Promise.all(refusals);
+	await Promise.all(rejections);
 	// An orderly end saves the content of the deleted log.
 	const again = await databases.open('orders', { directory: join(directory.path, '1') });
 	assert.equal(await count(again), 1);
@@ -68,12 +68,12 @@ test('a database refuses writes that would vanish with a deleted or replaced fil
 });
 
 test('a name that is none is refused before any file is touched', async () => {
-	using directory = temporaryFolder();
+	using directory = temporaryDirectory();
 	await assert.rejects(databases.open('../orders', { directory: directory.path }), TypeError);
 });
 
 test('a database is open once at a time, in this process too', async () => {
-	using directory = temporaryFolder();
+	using directory = temporaryDirectory();
 	const first = await databases.open('orders', { directory: directory.path });
 	await fill(first, 1);
 	await assert.rejects(databases.open('orders', { directory: directory.path }), inUse);
@@ -90,7 +90,7 @@ test('a database is open once at a time, in this process too', async () => {
 });
 
 test('a second process is refused until the first is gone, even when that was killed', async () => {
-	using directory = temporaryFolder();
+	using directory = temporaryDirectory();
 	const child = startWriter(directory.path);
 	await child.acknowledgements(10);
 	await assert.rejects(databases.open('orders', { directory: directory.path }), inUse);
@@ -100,7 +100,7 @@ test('a second process is refused until the first is gone, even when that was ki
 });
 
 test('no acknowledged transaction is lost when the process is killed', async (context) => {
-	using directory = temporaryFolder();
+	using directory = temporaryDirectory();
 	let acknowledged = -1;
 	for (let round = 0; round < 5; round += 1) {
 		const child = startWriter(directory.path);
@@ -128,7 +128,7 @@ for (const [title, damage] of [
 	['a file with garbage in its header', (path) => overwrite(path, 16, 84)],
 ] as const satisfies readonly (readonly [string, (path: string) => void])[]) {
 	test(`${title} is refused and left as it is`, async () => {
-		using directory = temporaryFolder();
+		using directory = temporaryDirectory();
 		const path = await makeDatabase(directory.path, 3_000);
 		damage(path);
 		const before = readFileSync(path);
@@ -139,7 +139,7 @@ for (const [title, damage] of [
 }
 
 test('a damaged file with a log is refused, and both are left as they are', async () => {
-	using directory = temporaryFolder();
+	using directory = temporaryDirectory();
 	const path = await makeDatabase(directory.path, 3_000);
 	const child = startWriter(directory.path);
 	await child.acknowledgements(300);
@@ -154,7 +154,7 @@ test('a damaged file with a log is refused, and both are left as they are', asyn
 });
 
 test('a log whose file has gone is not deleted', async () => {
-	using directory = temporaryFolder();
+	using directory = temporaryDirectory();
 	const path = join(directory.path, 'orders.sqlite');
 	const child = startWriter(directory.path);
 	await child.acknowledgements(10);
@@ -167,7 +167,7 @@ test('a log whose file has gone is not deleted', async () => {
 });
 
 test('checking an intact file with a log of a killed process changes neither', async () => {
-	using directory = temporaryFolder();
+	using directory = temporaryDirectory();
 	const path = join(directory.path, 'orders.sqlite');
 	const child = startWriter(directory.path);
 	await child.acknowledgements(50);
@@ -186,7 +186,7 @@ test('checking an intact file with a log of a killed process changes neither', a
 });
 
 test('a folder that cannot be made is reported with its path', async () => {
-	using directory = temporaryFolder();
+	using directory = temporaryDirectory();
 	writeFileSync(join(directory.path, 'file'), '');
 	await assert.rejects(
 		databases.open('orders', { directory: join(directory.path, 'file', 'data') }),
@@ -198,7 +198,7 @@ test('a folder that cannot be made is reported with its path', async () => {
 });
 
 test('a snapshot cannot write and does not see what is committed meanwhile', async () => {
-	using directory = temporaryFolder();
+	using directory = temporaryDirectory();
 	const database = await databases.open('orders', { directory: directory.path });
 	await fill(database, 1);
 	const writing = database.snapshot((t) => t.query(sql`delete from items`));
@@ -208,7 +208,7 @@ test('a snapshot cannot write and does not see what is committed meanwhile', asy
 });
 
 test('a copy of the file alone is complete once the database is closed', async () => {
-	using directory = temporaryFolder();
+	using directory = temporaryDirectory();
 	const path = await makeDatabase(directory.path, 20);
 	assert.equal(existsSync(`${path}-wal`), false);
 	copyFileSync(path, join(directory.path, 'copy.sqlite'));
@@ -258,7 +258,7 @@ function overwrite(path: string, offset: number, length: number): void {
 	writeFileSync(path, bytes);
 }
 
-function temporaryFolder(): { readonly path: string } & Disposable {
+function temporaryDirectory(): { readonly path: string } & Disposable {
 	const path = mkdtempSync(join(tmpdir(), 'flotilla-databases-'));
 	return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true, force: true }) };
 }
@@ -268,7 +268,7 @@ function temporaryFolder(): { readonly path: string } & Disposable {
  * acknowledged one. Each fourth transaction inserts a negative number and then fails.
  */
 function startWriter(directory: string) {
-	const program = `
+	const script = `
 		import { NodeDatabases } from ${JSON.stringify(import.meta.resolve('./databases.ts'))};
 		const clock = { defer: (callback) => setImmediate(callback) };
 		const database = await new NodeDatabases(clock, {}).open('orders', { directory: process.argv[1] });
@@ -292,7 +292,7 @@ function startWriter(directory: string) {
 	`;
 	const child = spawn(
 		process.execPath,
-		['--conditions=flotilla-src', '--input-type=module', '-e', program, directory],
+		['--conditions=flotilla-src', '--input-type=module', '-e', script, directory],
 		{ stdio: ['ignore', 'pipe', 'inherit'] },
 	);
 	const acknowledged: number[] = [];

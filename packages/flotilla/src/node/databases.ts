@@ -24,7 +24,7 @@ import type { RandomSource } from '../host/random.ts';
 import { defaultLimits } from '../limits.ts';
 import { lockFile } from './disk-lock.ts';
 import { endOfTurn } from './end-of-turn.ts';
-import { makeFolderDurably } from './make-folder.ts';
+import { makeDirectoryDurably } from './make-directory.ts';
 import { openSqliteReader, openSqliteWriter, openUnusedSqliteFile } from './sqlite-connection.ts';
 
 /**
@@ -96,7 +96,7 @@ export class NodeDatabases implements EmbeddedDatabases {
 		const { rerunShare = 0, limits = defaultLimits } = options;
 		const undo: (() => void)[] = [];
 		try {
-			await makeFolderDurably(options.directory);
+			await makeDirectoryDurably(options.directory);
 			const lock = await lockDatabase(join(options.directory, `${name}.lock`), path);
 			undo.push(() => void lock.release());
 			checkFile(path);

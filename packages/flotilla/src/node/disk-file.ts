@@ -35,13 +35,13 @@ export class NodeDiskFile implements DiskFile {
 	}
 
 	async sizeBytes(): Promise<number> {
-		this.#refuseWhenClosed();
+		this.#assertOpen();
 		const measuring = { action: 'read the size of', path: this.path, effect: 'none' } as const;
 		return (await attempt(this.#handle.stat(), measuring)).size;
 	}
 
 	async read(offset: number, length: number): Promise<Uint8Array> {
-		this.#refuseWhenClosed();
+		this.#assertOpen();
 		// Not from Node's pool: the caller may keep the result, which would keep the whole slab in
 		// memory.
 		const bytes = Buffer.allocUnsafeSlow(length);
@@ -74,7 +74,7 @@ export class NodeDiskFile implements DiskFile {
 	}
 
 	async sync(): Promise<void> {
-		this.#refuseWhenClosed();
+		this.#assertOpen();
 		await this.#lastChange;
 		try {
 			// Skips metadata that no reader needs, such as the modification time, which saves a write.
@@ -98,13 +98,13 @@ export class NodeDiskFile implements DiskFile {
 	}
 
 	async #change(change: () => Promise<void>): Promise<void> {
-		this.#refuseWhenClosed();
+		this.#assertOpen();
 		const done = this.#lastChange.then(change);
 		this.#lastChange = done.catch(ignore);
 		await done;
 	}
 
-	#refuseWhenClosed(): void {
+	#assertOpen(): void {
 		if (this.#closed === undefined) return;
 		throw new FlotillaError('FLOTILLA_DISK_FAILED', `${this.path} was closed.`, {
 			effect: 'none',

@@ -13,11 +13,11 @@ import { diskError } from './disk-error.ts';
 const disk = new NodeDisk((error) => assert.fail(error));
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (data: Uint8Array) => new TextDecoder().decode(data);
-const temporaryFolder = () => mkdtempDisposable(join(tmpdir(), 'flotilla-disk-'));
+const temporaryDirectory = () => mkdtempDisposable(join(tmpdir(), 'flotilla-disk-'));
 
 test('what was appended is read back, from any offset and no further than the end', async () => {
-	await using folder = await temporaryFolder();
-	const file = await disk.open(join(folder.path, 'log'), { create: true });
+	await using directory = await temporaryDirectory();
+	const file = await disk.open(join(directory.path, 'log'), { create: true });
 	await file.append(bytes('hello '));
 	await file.append(bytes('world'));
 	assert.equal(await file.sizeBytes(), 11);
@@ -30,8 +30,8 @@ test('what was appended is read back, from any offset and no further than the en
 });
 
 test('opening appends to what is there, and makes nothing unless asked to', async () => {
-	await using folder = await temporaryFolder();
-	const path = join(folder.path, 'log');
+	await using directory = await temporaryDirectory();
+	const path = join(directory.path, 'log');
 	await assert.rejects(disk.open(path), (error: Error) => {
 		assert.ok(isFlotillaError(error, 'FLOTILLA_DISK_FAILED'));
 		assert.equal(error.effect, 'none');
@@ -46,15 +46,15 @@ test('opening appends to what is there, and makes nothing unless asked to', asyn
 });
 
 test('a new file has the permissions that were asked for', { skip: onWindows() }, async () => {
-	await using folder = await temporaryFolder();
-	const path = join(folder.path, 'secret');
+	await using directory = await temporaryDirectory();
+	const path = join(directory.path, 'secret');
 	await (await disk.open(path, { create: true, mode: 0o600 })).close();
 	assert.equal((await stat(path)).mode & 0o777, 0o600);
 });
 
 test('appends take effect in the order of their calls, also when nobody waits', async () => {
-	await using folder = await temporaryFolder();
-	const file = await disk.open(join(folder.path, 'log'), { create: true });
+	await using directory = await temporaryDirectory();
+	const file = await disk.open(join(directory.path, 'log'), { create: true });
 	const lines = Array.from({ length: 200 }, (_, i) => `${i}\n`);
 	const appends = lines.map((line) => file.append(bytes(line)));
 	await Promise.all([...appends, file.sync()]);
@@ -63,8 +63,8 @@ test('appends take effect in the order of their calls, also when nobody waits', 
 });
 
 test('closing waits for what was issued, can be repeated, and ends the file', async () => {
-	await using folder = await temporaryFolder();
-	const path = join(folder.path, 'log');
+	await using directory = await temporaryDirectory();
+	const path = join(directory.path, 'log');
 	const file = await disk.open(path, { create: true });
 	const append = file.append(bytes('last'));
 	await Promise.all([file.close(), file.close()]);
@@ -119,8 +119,8 @@ test('errors of the operating system keep their meaning', () => {
 });
 
 test('folders are made with those above, listed in order, and synced', async () => {
-	await using folder = await temporaryFolder();
-	const path = join(folder.path, 'a', 'b');
+	await using directory = await temporaryDirectory();
+	const path = join(directory.path, 'a', 'b');
 	assert.equal(await disk.list(path), undefined);
 	await disk.makeDirectory(path);
 	await disk.makeDirectory(path);
@@ -128,14 +128,14 @@ test('folders are made with those above, listed in order, and synced', async () 
 	assert.deepEqual(await disk.list(path), ['B', 'a', 'c']);
 	await disk.syncDirectory(path);
 	await assert.rejects(disk.list(join(path, 'a')), (error) => isFlotillaError(error));
-	await assert.rejects(disk.syncDirectory(join(folder.path, 'none')), (error) =>
+	await assert.rejects(disk.syncDirectory(join(directory.path, 'none')), (error) =>
 		isFlotillaError(error),
 	);
 });
 
 test('renaming replaces, removing what is missing is fine', async () => {
-	await using folder = await temporaryFolder();
-	const [from, to] = [join(folder.path, 'new'), join(folder.path, 'current')];
+	await using directory = await temporaryDirectory();
+	const [from, to] = [join(directory.path, 'new'), join(directory.path, 'current')];
 	await writeFile(from, 'new');
 	await writeFile(to, 'old');
 	await disk.rename(from, to);
@@ -145,25 +145,25 @@ test('renaming replaces, removing what is missing is fine', async () => {
 	);
 	await disk.remove(to);
 	await disk.remove(to);
-	assert.deepEqual(await readdir(folder.path), []);
+	assert.deepEqual(await readdir(directory.path), []);
 });
 
 test('a lock has one holder at a time, in this process too, and leaves nothing but its file', async () => {
-	await using folder = await temporaryFolder();
-	const path = join(folder.path, 'lock');
+	await using directory = await temporaryDirectory();
+	const path = join(directory.path, 'lock');
 	const lock = await disk.lock(path);
 	await assert.rejects(disk.lock(path), (error) => isFlotillaError(error, 'FLOTILLA_LOCKED'));
-	assert.deepEqual(await readdir(folder.path), ['lock']);
+	assert.deepEqual(await readdir(directory.path), ['lock']);
 	await lock.release();
 	await lock.release();
 	await (await disk.lock(path)).release();
-	assert.deepEqual(await readdir(folder.path), ['lock']);
+	assert.deepEqual(await readdir(directory.path), ['lock']);
 	assert.equal((await stat(path)).size, 0);
 });
 
 test('a lock dies with its process, even when that is killed', { skip: onWindows() }, async () => {
-	await using folder = await temporaryFolder();
-	const path = join(folder.path, 'lock');
+	await using directory = await temporaryDirectory();
+	const path = join(directory.path, 'lock');
 	const script = `
 		import { NodeDisk } from ${JSON.stringify(new URL('./disk.ts', import.meta.url).href)};
 		await new NodeDisk(() => {}).lock(${JSON.stringify(path)});
@@ -184,18 +184,18 @@ test('a lock dies with its process, even when that is killed', { skip: onWindows
 		await once(child, 'exit');
 	}
 	await (await disk.lock(path)).release();
-	assert.deepEqual(await readdir(folder.path), ['lock']);
+	assert.deepEqual(await readdir(directory.path), ['lock']);
 });
 
 test('a lock that cannot be made says why', async () => {
-	await using folder = await temporaryFolder();
-	const missing = join(folder.path, 'none', 'lock');
+	await using directory = await temporaryDirectory();
+	const missing = join(directory.path, 'none', 'lock');
 	await assert.rejects(disk.lock(missing), (error: Error) => {
 		assert.ok(isFlotillaError(error, 'FLOTILLA_DISK_FAILED'));
 		assert.match(error.message, /ENOENT/);
 		return true;
 	});
-	const other = join(folder.path, 'notes.txt');
+	const other = join(directory.path, 'notes.txt');
 	await writeFile(other, 'not a lock'.repeat(100));
 	await assert.rejects(disk.lock(other), (error) => isFlotillaError(error, 'FLOTILLA_DISK_FAILED'));
 	assert.equal(await readFile(other, 'utf8'), 'not a lock'.repeat(100));

@@ -4,8 +4,8 @@ import type { Disk, DiskFile, DiskLock, OpenOptions } from '../host/disk.ts';
 import { attempt, diskError } from './disk-error.ts';
 import { NodeDiskFile, type SyncFailed } from './disk-file.ts';
 import { lockFile } from './disk-lock.ts';
-import { makeFolderDurably, syncDirectory } from './make-folder.ts';
-import { protectDirectory } from './protect-folder.ts';
+import { makeDirectoryDurably, syncDirectory } from './make-directory.ts';
+import { protectDirectory } from './protect-directory.ts';
 
 /** The file system of the operating system. */
 export class NodeDisk implements Disk {
@@ -34,7 +34,7 @@ export class NodeDisk implements Disk {
 	}
 
 	makeDirectory(path: string): Promise<void> {
-		return attempt(makeFolderDurably(path), { action: 'make the folder', path, effect: 'none' });
+		return attempt(makeDirectoryDurably(path), { action: 'make the folder', path, effect: 'none' });
 	}
 
 	async protectDirectory(path: string, known: string): Promise<void> {

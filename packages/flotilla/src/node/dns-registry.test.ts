@@ -26,7 +26,7 @@ async function openDns(opened: AsyncDisposableStack, zone: Zone): Promise<string
 		head.writeUInt16BE(records.length > 0 ? 0x8180 : 0x8183, 2);
 		head.writeUInt16BE(records.length, 6);
 		head.writeUInt32BE(0, 8);
-		const answers = records.map((data) => {
+		const results = records.map((data) => {
 			const record = Buffer.alloc(12);
 			record.writeUInt16BE(0xc00c, 0);
 			record.writeUInt16BE(type, 2);
@@ -34,7 +34,7 @@ async function openDns(opened: AsyncDisposableStack, zone: Zone): Promise<string
 			record.writeUInt16BE(data.length, 10);
 			return Buffer.concat([record, data]);
 		});
-		socket.send(Buffer.concat([head, query.subarray(12, at + 5), ...answers]), port, address);
+		socket.send(Buffer.concat([head, query.subarray(12, at + 5), ...results]), port, address);
 	});
 	socket.bind(0, '127.0.0.1');
 	await once(socket, 'listening');

@@ -103,9 +103,9 @@ async function instancesOf(
 		const found = await lookup(name, { all: true });
 		return sorted(found.map(({ address }) => ({ host: address, port })));
 	}
-	const answers = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)]);
-	const hosts = answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
-	if (hosts.length === 0 && answers[0].status === 'rejected') throw answers[0].reason;
+	const results = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)]);
+	const hosts = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+	if (hosts.length === 0 && results[0].status === 'rejected') throw results[0].reason;
 	return sorted(hosts.map((host) => ({ host, port })));
 }
 

@@ -61,8 +61,8 @@ async function start(stderr: 'fifo' | 'socket', closing: string) {
 		});
 	`;
 	const flags = ['--conditions=flotilla-src', '--input-type=module', '--eval', script];
-	const folder = await mkdtemp(join(tmpdir(), 'flotilla-end-'));
-	const path = join(folder, 'fifo');
+	const directory = await mkdtemp(join(tmpdir(), 'flotilla-end-'));
+	const path = join(directory, 'fifo');
 	execFileSync('mkfifo', [path]);
 	const fifo = await open(path, 'r+');
 	const child = spawn(process.execPath, flags, {
@@ -86,7 +86,7 @@ async function start(stderr: 'fifo' | 'socket', closing: string) {
 			child.kill('SIGKILL');
 			await exit;
 			await fifo.close();
-			await rm(folder, { recursive: true });
+			await rm(directory, { recursive: true });
 		},
 	};
 }

@@ -8,9 +8,9 @@ import { fileRegistry } from './file-registry.ts';
 
 test('a registry follows its file, and keeps the last content while that is malformed', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'registry-'));
-	opened.defer(() => rm(folder, { recursive: true }));
-	const path = join(folder, 'instances.json');
+	const directory = await mkdtemp(join(tmpdir(), 'registry-'));
+	opened.defer(() => rm(directory, { recursive: true }));
+	const path = join(directory, 'instances.json');
 	const write = async (text: string): Promise<void> => {
 		await writeFile(`${path}.new`, text);
 		await rename(`${path}.new`, path);

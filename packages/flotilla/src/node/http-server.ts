@@ -38,7 +38,7 @@ export interface HttpServer {
  */
 export async function serveHttp(
 	at: Address,
-	answer: (request: HttpRequest) => Promise<HttpResponse>,
+	reply: (request: HttpRequest) => Promise<HttpResponse>,
 	bodyLengthMax: (head: HttpRequest) => number,
 ): Promise<HttpServer> {
 	const server = createServer(
@@ -54,7 +54,7 @@ export async function serveHttp(
 				status,
 				contentType,
 				body: text,
-			} = body === undefined ? tooLarge : await answer(requestOf(request, body));
+			} = body === undefined ? tooLarge : await reply(requestOf(request, body));
 			const headers = { 'content-type': contentType, 'cache-control': 'no-store' };
 			response.writeHead(
 				status,

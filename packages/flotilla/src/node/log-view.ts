@@ -1,5 +1,5 @@
 import { paintError, readableLine } from './log-line.ts';
-import { isForeignFrame, shortFrame } from './stack-frames.ts';
+import { isExternalFrame, shortFrame } from './stack-frames.ts';
 
 /** Longer lines are cut. */
 const LINE_LENGTH_MAX = 1_000_000;
@@ -37,7 +37,7 @@ export class LogView {
 	}
 
 	#showFrame(line: string): void {
-		if (!isForeignFrame(line)) this.#write(`${paintError('dim', shortFrame(line))}\n`);
+		if (!isExternalFrame(line)) this.#write(`${paintError('dim', shortFrame(line))}\n`);
 	}
 }
 

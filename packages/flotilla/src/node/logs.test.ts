@@ -31,12 +31,12 @@ const terminal = '/usr/bin/script';
 const hasTerminal = existsSync(terminal) && process.platform === 'linux';
 
 test('on a terminal, a record is a line for people', { skip: !hasTerminal }, async () => {
-	const program = `
+	const script = `
 		import { NodeLogs } from ${JSON.stringify(new URL('./logs.ts', import.meta.url).href)};
 		new NodeLogs().write(${JSON.stringify(record)});`;
-	const command = `"${process.execPath}" --conditions=flotilla-src --input-type=module --eval "$PROGRAM"`;
+	const command = `"${process.execPath}" --conditions=flotilla-src --input-type=module --eval "$SCRIPT"`;
 	const child = spawn(terminal, ['-qefc', command, '/dev/null'], {
-		env: { ...process.env, PROGRAM: program },
+		env: { ...process.env, SCRIPT: script },
 		stdio: ['ignore', 'pipe', 'inherit'],
 	});
 	const shown = stripVTControlCharacters(await text(child.stdout));
@@ -222,8 +222,8 @@ async function written(
 	write: (logs: NodeLogs) => unknown,
 	level: LogLevel = 'debug',
 ): Promise<readonly string[]> {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-logs-'));
-	const path = join(folder.path, 'log');
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-logs-'));
+	const path = join(directory.path, 'log');
 	await using file = await open(path, 'a');
 	const logs = new NodeLogs({ fileDescriptor: file.fd, level });
 	await write(logs);

@@ -78,9 +78,9 @@ test('a crowd is turned away instead of piling up, and the hasher goes on after 
 	const results = await Promise.allSettled(
 		Array.from({ length: 70 }, () => passwords.verify('x', cheap)),
 	);
-	const refused = results.filter((result) => result.status === 'rejected');
-	assert.equal(refused.length, 5);
-	assert.ok(refused.every(({ reason }) => isFlotillaError(reason, 'FLOTILLA_OVERLOADED')));
+	const rejected = results.filter((result) => result.status === 'rejected');
+	assert.equal(rejected.length, 5);
+	assert.ok(rejected.every(({ reason }) => isFlotillaError(reason, 'FLOTILLA_OVERLOADED')));
 	assert.equal(await passwords.verify('x', cheap), false);
 });
 

@@ -32,7 +32,7 @@ export interface ProcessControl extends Process {
 export const processChannel = 'flotilla.program';
 
 /** Makes this process a program, and publishes on `processChannel`. Subscribers run before this returns. */
-export function announceProgram(): void {
+export function announceScript(): void {
 	// A program outlives the readers of its output, unlike the command that may have started it.
 	process.stdout.removeAllListeners('error').on('error', () => {});
 	process.stderr.on('error', () => {});

@@ -7,8 +7,8 @@ import type { SqliteConnection } from '../database/sqlite/sqlite-connection.ts';
 import { openSqliteReader, openSqliteWriter } from './sqlite-connection.ts';
 
 test('a connection is durable, checks foreign keys, and trusts nothing in the file', () => {
-	const folder = mkdtempSync(join(tmpdir(), 'flotilla-connection-'));
-	const path = join(folder, 'test.sqlite');
+	const directory = mkdtempSync(join(tmpdir(), 'flotilla-connection-'));
+	const path = join(directory, 'test.sqlite');
 	const writer = openSqliteWriter(path);
 	const reader = openSqliteReader(path);
 	assert.equal(pragma(writer, 'journal_mode'), 'wal');
@@ -20,7 +20,7 @@ test('a connection is durable, checks foreign keys, and trusts nothing in the fi
 	}
 	reader.close();
 	writer.close();
-	rmSync(folder, { recursive: true });
+	rmSync(directory, { recursive: true });
 });
 
 test('more than one statement at once is refused, comments and semicolons are not', () => {

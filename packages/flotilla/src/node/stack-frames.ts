@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 const PLATFORM = new URL('../../../', import.meta.url).href;
 
 /** Whether a stack frame is in Node.js, an installed package or the platform. */
-export function isForeignFrame(line: string): boolean {
+export function isExternalFrame(line: string): boolean {
 	return (
 		/\(?node:/.test(line) ||
 		/[\\/]node_modules[\\/]/.test(line) ||
@@ -31,7 +31,7 @@ export function shortFrame(line: string): string {
 export function ownStack(stack: string): string {
 	return stack
 		.split('\n')
-		.filter((line) => !/^\s+at /.test(line) || !isForeignFrame(line))
+		.filter((line) => !/^\s+at /.test(line) || !isExternalFrame(line))
 		.map(shortFrame)
 		.join('\n');
 }

@@ -38,11 +38,11 @@ test('many megabytes pass through TLS with backpressure', async () => {
 	await using server = await echo(serverTls);
 	const client = await server.connect(clientTls);
 	const total = 8 * 1024 * 1024;
-	let refused = false;
+	let rejected = false;
 	for (let sent = 0; sent < total; sent += 65_536) {
-		refused = !client.stream.write(new Uint8Array(65_536)) || refused;
+		rejected = !client.stream.write(new Uint8Array(65_536)) || rejected;
 	}
-	assert.ok(refused);
+	assert.ok(rejected);
 	await client.received(total);
 	client.stream.end();
 	await client.closed;

@@ -134,7 +134,7 @@ async function liveAndDie(
 	acknowledged: Map<string, number>,
 ): Promise<void> {
 	const child: ChildProcess = spawn(process.execPath, [import.meta.filename], {
-		env: { ...process.env, NODE_OPTIONS: '--conditions=flotilla-src', LETTERS_FOLDER: dataDir },
+		env: { ...process.env, NODE_OPTIONS: '--conditions=flotilla-src', LETTERS_DIRECTORY: dataDir },
 		stdio: ['ignore', 'pipe', 'inherit'],
 	});
 	const exited = once(child, 'exit');
@@ -172,5 +172,5 @@ async function checkAll(): Promise<void> {
 	await rm(dataDir, { recursive: true });
 }
 
-if (process.env.LETTERS_FOLDER !== undefined) await sendWithoutEnd(process.env.LETTERS_FOLDER);
+if (process.env.LETTERS_DIRECTORY !== undefined) await sendWithoutEnd(process.env.LETTERS_DIRECTORY);
 else test('however often the process is killed, each event has its effect once', checkAll);

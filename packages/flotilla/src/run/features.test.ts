@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { ManualClock } from '../call/testing-manual-clock.ts';
-import { meanwhile } from '../call/testing-meanwhile.ts';
+import { advancing } from '../call/testing-advancing.ts';
 import { contract } from '../contract/contract.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { type Endpoint, staticRegistry } from '../host/registry.ts';
@@ -50,12 +50,12 @@ const clicks = service(Clicks, { uses: [counter] }, ({ counter }) => ({
 
 test('a feature brings members of the environment and answers other instances', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'features-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'features-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const clicksAt: Endpoint[] = [];
 	const open = async (instance: string) => {
 		const fleet = await run(app('tested', [clicks]), {
-			dataDir: join(folder, instance),
+			dataDir: join(directory, instance),
 			logLevel: 'error',
 			transport: {
 				registry: { instancesOf: () => clicksAt },
@@ -80,8 +80,8 @@ test('a feature brings members of the environment and answers other instances', 
 
 test('features surround the calls that are served here, the first one outermost', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'features-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'features-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const Id = z.object({ id: z.string() });
 	const Notes = contract('notes', {
 		version: 1,
@@ -111,21 +111,21 @@ test('features surround the calls that are served here, the first one outermost'
 			feature({ name: 'cache', create: cache }),
 		],
 	});
-	const fleet = opened.use(await run(tested, { dataDir: folder, logLevel: 'error' }));
+	const fleet = opened.use(await run(tested, { dataDir: directory, logLevel: 'error' }));
 	const { read, write } = fleet.client(Notes);
 	assert.equal(await read({ id: 'a' }), 'note a, and note a');
 	assert.equal(await write({ id: 'b' }), 'wrote b, call 3', 'as it was committed');
 	assert.deepEqual(seen, ['notes@1/read a', 'notes@1/write b', 'b']);
-	const refusal = { code: 'FLOTILLA_FORBIDDEN', effect: 'none', message: /It is a secret/ };
-	await assert.rejects(write({ id: 'secret' }), refusal);
+	const rejection = { code: 'FLOTILLA_FORBIDDEN', effect: 'none', message: /It is a secret/ };
+	await assert.rejects(write({ id: 'secret' }), rejection);
 	await assert.rejects(write({ id: 'forgotten' }), { code: 'FLOTILLA_HANDLER_FAILED' });
 
 	await fleet.close();
-	await assert.rejects(run(tested, { dataDir: folder, middleware: [] as never }), {
+	await assert.rejects(run(tested, { dataDir: directory, middleware: [] as never }), {
 		code: 'FLOTILLA_CONFIGURATION',
 	});
 	await using hooked = await run(tested, {
-		dataDir: folder,
+		dataDir: directory,
 		logLevel: 'error',
 		middleware: async (_call, next) => `(${await next()})`,
 	});
@@ -152,15 +152,15 @@ test('`enterWith` in `middleware` reaches the handler, and not its caller', asyn
 
 test('an instance keeps its name over restarts', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'features-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'features-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const names: string[] = [];
 	const named: FeatureFactory = ({ peers }) => {
 		names.push(peers.instance);
 		return {};
 	};
 	for (const dataDir of ['one', 'one', 'two']) {
-		const options = { dataDir: join(folder, dataDir), logLevel: 'error' } as const;
+		const options = { dataDir: join(directory, dataDir), logLevel: 'error' } as const;
 		await (
 			await run(
 				app('tested', [clicks], { features: [feature({ name: 'named', create: named })] }),
@@ -175,16 +175,16 @@ test('an instance keeps its name over restarts', async () => {
 
 test('an app whose address is taken leaves no timer behind', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'features-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'features-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const clock = new ManualClock();
 	const { host, port } = await listenRaw(opened);
 	const starting = run(app('tested', [clicks]), {
-		dataDir: join(folder, 'data'),
+		dataDir: join(directory, 'data'),
 		host: { ...nodeHost(), clock, logs: { write: () => {}, flush: async () => {} } },
 		transport: { registry: staticRegistry({}), listen: { host, port }, token: rawToken },
 	});
-	await assert.rejects(meanwhile(clock, starting), (error) =>
+	await assert.rejects(advancing(clock, starting), (error) =>
 		isFlotillaError(error, 'FLOTILLA_ADDRESS_IN_USE'),
 	);
 	assert.equal(clock.timers, 0);

@@ -22,9 +22,9 @@ export async function withToken(
 	const { listen } = transport;
 	if (listen !== undefined && !isLoopback(listen)) {
 		const { host: name, port } = listen;
-		refuse(`${name}:${port} is not a loopback address, so it needs a fleet token or mutual TLS`);
+		reject(`${name}:${port} is not a loopback address, so it needs a fleet token or mutual TLS`);
 	}
-	if (host.userDirectory === undefined) refuse('This user has no home folder for a fleet token');
+	if (host.userDirectory === undefined) reject('This user has no home folder for a fleet token');
 	return { ...transport, token: await sharedToken(host, `${host.userDirectory}/${app}`) };
 }
 
@@ -52,6 +52,6 @@ async function sharedToken({ disk, crypto }: Host, directory: string): Promise<s
 	}
 }
 
-function refuse(reason: string): never {
+function reject(reason: string): never {
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', `${reason}: set \`transport.token\`.`);
 }

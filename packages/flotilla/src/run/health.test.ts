@@ -21,10 +21,10 @@ const orders = service(Orders, { needs: { stock: Stock } }, () => ({
 	queries: { list: () => {} },
 }));
 
-async function temporaryFolder(opened: AsyncDisposableStack): Promise<string> {
-	const folder = await mkdtemp(join(tmpdir(), 'health-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
-	return folder;
+async function temporaryDirectory(opened: AsyncDisposableStack): Promise<string> {
+	const directory = await mkdtemp(join(tmpdir(), 'health-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
+	return directory;
 }
 
 test('a database that cannot write makes a process unready, and writing again makes it ready', async () => {
@@ -40,7 +40,7 @@ test('a database that cannot write makes a process unready, and writing again ma
 			return database;
 		},
 	};
-	const dataDir = await temporaryFolder(opened);
+	const dataDir = await temporaryDirectory(opened);
 	const fleet = opened.use(
 		await run(app('shop', [stock]), { dataDir, databases, logLevel: 'error' }),
 	);
@@ -65,14 +65,14 @@ test('a full disk makes a process unready', {
 	skip: !canMount && 'needs the right to mount',
 }, async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await temporaryFolder(opened);
-	const program = `
+	const directory = await temporaryDirectory(opened);
+	const source = `
 		import { writeFileSync, rmSync } from 'node:fs';
 		import { app, contract, service } from 'flotilla';
 		import { run } from 'flotilla/run';
 		const Stock = contract('stock', { version: 1, queries: { count: {} } });
 		const stock = service(Stock, { migrations: [] }, () => ({ queries: { count: () => {} } }));
-		await using fleet = await run(app('shop', [stock]), { dataDir: '${folder}/data', logLevel: 'error' });
+		await using fleet = await run(app('shop', [stock]), { dataDir: '${directory}/data', logLevel: 'error' });
 		await fleet.ready();
 		const states = [];
 		const look = async () => {
@@ -81,13 +81,13 @@ test('a full disk makes a process unready', {
 			states.push([response.status, (await response.json()).parts[0].reason]);
 		};
 		await look();
-		try { for (let file = 0; ; file++) writeFileSync('${folder}/filler' + file, Buffer.alloc(65_536)); } catch {}
+		try { for (let file = 0; ; file++) writeFileSync('${directory}/filler' + file, Buffer.alloc(65_536)); } catch {}
 		await look();
-		for (let file = 0; file < 200; file++) rmSync('${folder}/filler' + file, { force: true });
+		for (let file = 0; file < 200; file++) rmSync('${directory}/filler' + file, { force: true });
 		await look();
 		console.log(JSON.stringify(states));`;
-	const script = `mount -t tmpfs -o size=8m none ${folder} && exec "$0" --conditions=flotilla-src --input-type=module -e "$1"`;
-	const args = ['--mount', 'sh', '-c', script, process.execPath, program];
+	const script = `mount -t tmpfs -o size=8m none ${directory} && exec "$0" --conditions=flotilla-src --input-type=module -e "$1"`;
+	const args = ['--mount', 'sh', '-c', script, process.execPath, source];
 	const output = execFileSync('unshare', args, { encoding: 'utf8', cwd: import.meta.dirname });
 	assert.deepEqual(JSON.parse(output), [
 		[200, null],
@@ -101,7 +101,7 @@ test('a needed service that cannot be reached makes a process unready, a gateway
 	const shop = app('shop', [stock, orders]);
 	const known: Record<string, Address[]> = { stock: [], orders: [] };
 	const start = async (serve: readonly (keyof typeof known)[]) => {
-		const dataDir = await temporaryFolder(opened);
+		const dataDir = await temporaryDirectory(opened);
 		const listen = { host: '127.0.0.1', port: 0 };
 		const registry = { instancesOf: staticRegistry(known).instancesOf };
 		const transport = { registry, listen, token: 'a secret of the test' };
@@ -120,9 +120,9 @@ test('a needed service that cannot be reached makes a process unready, a gateway
 	assert.deepEqual(await second.health(), { ready: true, parts: [stockIsWell] });
 	assert.deepEqual(await gateway.health(), { ready: true, parts: [stockIsWell, ordersAreWell] });
 	await first.close();
-	const stockIsAway = { name: 'service stock@1', ok: false, reason: 'FLOTILLA_UNAVAILABLE' };
-	assert.deepEqual(await second.health(), { ready: false, parts: [stockIsAway] });
-	assert.deepEqual(await gateway.health(), { ready: true, parts: [stockIsAway, ordersAreWell] });
+	const stockIsUnavailable = { name: 'service stock@1', ok: false, reason: 'FLOTILLA_UNAVAILABLE' };
+	assert.deepEqual(await second.health(), { ready: false, parts: [stockIsUnavailable] });
+	assert.deepEqual(await gateway.health(), { ready: true, parts: [stockIsUnavailable, ordersAreWell] });
 	await second.close();
 	assert.equal((await gateway.health()).ready, false);
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ManualClock } from '../call/testing-manual-clock.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { ProcessControl } from '../node/process.ts';
-import { runProgram } from './main.ts';
+import { runCli } from './main.ts';
 
 /** A fake process that records all calls. */
 function imaginedProcess(): { control: ProcessControl; log: string[]; stop: () => void } {
@@ -26,7 +26,7 @@ function imaginedProcess(): { control: ProcessControl; log: string[]; stop: () =
 
 test('a process that is told to stop closes its app and exits with 0', async () => {
 	const { control, log, stop } = imaginedProcess();
-	const ended = runProgram(control, async (process) => {
+	const ended = runCli(control, async (process) => {
 		process.print(`started with ${process.arguments.join(' ')}`);
 		return { [Symbol.asyncDispose]: async () => void log.push('closed') };
 	});
@@ -39,7 +39,7 @@ test('a process that is told to stop closes its app and exits with 0', async () 
 
 test('a process that is told to stop during its start closes its app', async () => {
 	const { control, log, stop } = imaginedProcess();
-	await runProgram(control, async () => {
+	await runCli(control, async () => {
 		stop();
 		return { [Symbol.asyncDispose]: async () => void log.push('closed') };
 	});
@@ -48,13 +48,13 @@ test('a process that is told to stop during its start closes its app', async () 
 
 test('a program with nothing to close exits with 0', async () => {
 	const { control, log } = imaginedProcess();
-	await runProgram(control, async () => undefined);
+	await runCli(control, async () => undefined);
 	assert.deepEqual(log, ['exit 0']);
 });
 
 test('an error of the platform is one line, a bug comes with its stack; both exit with 1', async () => {
 	const platform = imaginedProcess();
-	await runProgram(platform.control, async () => {
+	await runCli(platform.control, async () => {
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', 'The argument --prot is unknown.');
 	});
 	assert.deepEqual(platform.log, [
@@ -63,7 +63,7 @@ test('an error of the platform is one line, a bug comes with its stack; both exi
 	]);
 
 	const bug = imaginedProcess();
-	await runProgram(bug.control, async () => {
+	await runCli(bug.control, async () => {
 		throw new Error('oops');
 	});
 	assert.match(bug.log[0] ?? '', /^error: Error: oops\n\s+at .*main\.test\.ts/);
@@ -72,7 +72,7 @@ test('an error of the platform is one line, a bug comes with its stack; both exi
 
 test('a failure to close is reported like any other', async () => {
 	const { control, log, stop } = imaginedProcess();
-	const ended = runProgram(control, async () => ({
+	const ended = runCli(control, async () => ({
 		[Symbol.asyncDispose]: async () => {
 			throw new FlotillaError('FLOTILLA_DISK_FAILED', 'The disk is gone.');
 		},
@@ -86,7 +86,7 @@ test('a failure to close is reported like any other', async () => {
 test('a start that does not end is aborted a while after the process is told to stop', async () => {
 	const { control, log, stop } = imaginedProcess();
 	const clock = new ManualClock();
-	const ended = runProgram(control, () => new Promise<undefined>(() => {}), clock);
+	const ended = runCli(control, () => new Promise<undefined>(() => {}), clock);
 	stop();
 	await Promise.resolve();
 	clock.advance(4_999);
@@ -101,7 +101,7 @@ test('a program without an open handle goes on until it is asked to stop', async
 	const { control, log, stop } = imaginedProcess();
 	const clock = new ManualClock();
 	const worker = { [Symbol.asyncDispose]: async () => void log.push('closed') };
-	const ended = runProgram(control, async () => worker, clock);
+	const ended = runCli(control, async () => worker, clock);
 	await new Promise(setImmediate);
 	assert.equal(clock.keptAlive, true);
 	clock.advance(3_000_000_000);

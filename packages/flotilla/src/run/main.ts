@@ -2,7 +2,7 @@ import { isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
 import { NodeClock } from '../node/clock.ts';
 import {
-	announceProgram,
+	announceScript,
 	type Process,
 	type ProcessControl,
 	thisProcess,
@@ -25,12 +25,12 @@ import { runLimits } from './limits.ts';
 export async function main(
 	start: (process: Process) => Promise<AsyncDisposable | undefined>,
 ): Promise<void> {
-	announceProgram();
-	return runProgram(thisProcess(), start);
+	announceScript();
+	return runCli(thisProcess(), start);
 }
 
 /** Like `main` for any process, for tests. */
-export async function runProgram(
+export async function runCli(
 	control: ProcessControl,
 	start: (process: Process) => Promise<AsyncDisposable | undefined>,
 	clock: Clock = new NodeClock(),

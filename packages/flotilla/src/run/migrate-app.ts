@@ -39,8 +39,8 @@ export async function migrateApp(
 	await using opened = new AsyncDisposableStack();
 	// The services that `serve` omits do not start anywhere else, so their data is not left behind.
 	const storage = await Storage.find(app, { ...options, services, host, startsNothing: true });
-	const folder = await storage.openFolder();
-	opened.defer(() => folder.release());
+	const directory = await storage.openDirectory();
+	opened.defer(() => directory.release());
 	const databases = await openDatabases(services, {
 		databases: options.databases ?? host.databases,
 		storage,
@@ -56,6 +56,6 @@ export async function migrateApp(
 	const migrateAll = async ([first, ...rest]: typeof plans): Promise<void> =>
 		first && migrate(first.database, first.plan, host, () => migrateAll(rest));
 	await migrateAll(plans);
-	await storage.record(folder);
+	await storage.record(directory);
 	return pending;
 }

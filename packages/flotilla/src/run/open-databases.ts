@@ -2,7 +2,7 @@ import type { Database, Databases } from '../host/database.ts';
 import type { Limits } from '../limits.ts';
 import type { GroupMember } from '../service/database-group.ts';
 import type { Service } from '../service/service.ts';
-import type { DataFolder } from './data-folder.ts';
+import type { DataDirectory } from './data-directory.ts';
 import type { Storage } from './storage.ts';
 
 export interface OpenDatabasesParts {
@@ -53,7 +53,7 @@ export async function closeDatabases(
 	{
 		directory,
 		member,
-	}: { readonly directory?: DataFolder; readonly member?: GroupMember | undefined } = {},
+	}: { readonly directory?: DataDirectory; readonly member?: GroupMember | undefined } = {},
 ): Promise<void> {
 	const closing = [...databases.values()].map((database) => database.close());
 	const closed = await Promise.allSettled(closing);

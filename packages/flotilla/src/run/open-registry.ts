@@ -16,17 +16,17 @@ const UNSPECIFIED: ReadonlySet<string> = new Set(['0.0.0.0', '::', '[::]']);
 export function checkRegistry(transport: TransportOptions | undefined, isEmbedded: boolean): void {
 	if (transport === undefined || transport.registry !== undefined) return;
 	if (isEmbedded) {
-		refuse(
+		reject(
 			"This process would not find the others: neither a 'registry' nor a database server lists them. Set either",
 		);
 	}
 	const { listen, weight = 1 } = transport;
 	if (listen !== undefined && UNSPECIFIED.has(listen.host)) {
-		refuse(
+		reject(
 			`'transport.listen' is ${listen.host}, which the registry cannot tell to other processes. Set the address of this machine`,
 		);
 	}
-	if (!(weight > 0)) refuse(`'transport.weight' is ${weight}, but must be above 0`);
+	if (!(weight > 0)) reject(`'transport.weight' is ${weight}, but must be above 0`);
 }
 
 /**
@@ -47,6 +47,6 @@ export async function openRegistry(
 	return DatabaseRegistry.open({ ...parts, transport });
 }
 
-function refuse(reason: string): never {
+function reject(reason: string): never {
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', `${reason}.`);
 }

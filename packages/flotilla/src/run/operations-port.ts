@@ -59,7 +59,7 @@ export class OperationsPort {
 		const token = Buffer.from(crypto.randomBytes(32)).toString('base64url');
 		const server = await serveHttp(
 			at,
-			(request) => answer(request, token, parts),
+			(request) => respond(request, token, parts),
 			(head) =>
 				hasToken(head, token, parts) ? runLimits.adminBodyLength : runLimits.operationsBodyLength,
 		);
@@ -88,7 +88,7 @@ export class OperationsPort {
 	}
 }
 
-async function answer(
+async function respond(
 	request: HttpRequest,
 	token: string,
 	parts: OperationsPortParts,

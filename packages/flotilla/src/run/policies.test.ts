@@ -40,10 +40,10 @@ function players(isSilent = false) {
 }
 
 async function opening(opened: AsyncDisposableStack) {
-	const folder = await mkdtemp(join(tmpdir(), 'policies-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'policies-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	return async (name: string, options: Partial<RunOptions>, isSilent = false): Promise<Fleet> => {
-		const dataDir = join(folder, name);
+		const dataDir = join(directory, name);
 		return opened.use(await run(players(isSilent), { dataDir, logLevel: 'error', ...options }));
 	};
 }
@@ -84,10 +84,10 @@ test('a call that stays unanswered is sent to another instance, too: a query alw
 			Ping,
 		);
 	};
-	const told = await caller('told', 20);
+	const reported = await caller('told', 20);
 	for (let call = 0; call < 5; call++) {
-		assert.deepEqual(await told.hit({ depth: 0 }), { depth: 0 });
-		assert.deepEqual(await told.serve({ depth: call }), { depth: call });
+		assert.deepEqual(await reported.hit({ depth: 0 }), { depth: 0 });
+		assert.deepEqual(await reported.serve({ depth: call }), { depth: call });
 	}
 	const usual = await caller('usual');
 	// The connection to the silent instance may take longer than that to the other one.

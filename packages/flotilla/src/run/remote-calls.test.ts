@@ -31,21 +31,21 @@ const Bottom = contract('bottom', {
 	version: 1,
 	queries: {
 		wait: { output: Numbered },
-		refuse: { output: Numbered },
+		reject: { output: Numbered },
 		count: { output: stream(Numbered) },
 	},
 	commands: { add: { output: Numbered, idempotent: true } },
 });
 const Top = contract('top', {
 	version: 1,
-	queries: { wait: { output: Numbered }, refuse: { output: Numbered } },
+	queries: { wait: { output: Numbered }, reject: { output: Numbered } },
 });
 
 /** The requests to the lowest service, and its responses. */
 interface Below {
 	calls: number;
 	waiting?: (signal: AbortSignal) => void;
-	answer: Promise<{ number: number }>;
+	respond: Promise<{ number: number }>;
 }
 
 function appOver(below: Below) {
@@ -54,9 +54,9 @@ function appOver(below: Below) {
 			wait: (_input, { signal }) => {
 				below.calls++;
 				below.waiting?.(signal);
-				return below.answer;
+				return below.respond;
 			},
-			refuse: () => {
+			reject: () => {
 				below.calls++;
 				throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'What it needs is away.');
 			},
@@ -64,10 +64,10 @@ function appOver(below: Below) {
 				yield { number: 1 };
 			},
 		},
-		commands: { add: () => below.answer },
+		commands: { add: () => below.respond },
 	}));
 	const top = service(Top, { needs: { bottom: Bottom } }, ({ call }) => ({
-		queries: { wait: () => call.bottom.wait(), refuse: () => call.bottom.refuse() },
+		queries: { wait: () => call.bottom.wait(), reject: () => call.bottom.reject() },
 	}));
 	return app('tested', [bottom, top]);
 }
@@ -84,8 +84,8 @@ async function openTower(opened: AsyncDisposableStack, below: Below) {
 }
 
 async function starter(opened: AsyncDisposableStack, tested: ReturnType<typeof appOver>) {
-	const folder = await mkdtemp(join(tmpdir(), 'remote-calls-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'remote-calls-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	return async (
 		name: string | undefined,
 		known: Parameters<typeof staticRegistry>[0],
@@ -93,7 +93,7 @@ async function starter(opened: AsyncDisposableStack, tested: ReturnType<typeof a
 		const registry: Registry = staticRegistry(known);
 		const listen = { host: '127.0.0.1', port: 0 };
 		const fleet = await run(tested, {
-			dataDir: join(folder, name ?? 'caller'),
+			dataDir: join(directory, name ?? 'caller'),
 			serve: name === undefined ? [] : [name],
 			transport: { registry, token: rawToken, ...(name !== undefined && { listen }) },
 			host: { ...nodeHost(), logs: { write: () => {}, flush: async () => {} } },
@@ -102,8 +102,8 @@ async function starter(opened: AsyncDisposableStack, tested: ReturnType<typeof a
 	};
 }
 
-async function failureOf(answer: Promise<unknown>): Promise<FlotillaError> {
-	return answer.then(
+async function failureOf(result: Promise<unknown>): Promise<FlotillaError> {
+	return result.then(
 		() => assert.fail('it was answered'),
 		(error: FlotillaError) => error,
 	);
@@ -111,16 +111,16 @@ async function failureOf(answer: Promise<unknown>): Promise<FlotillaError> {
 
 test('an app calls a service that another program runs, when a registry leads to it', async () => {
 	await using opened = new AsyncDisposableStack();
-	const { bottom } = await openTower(opened, { calls: 0, answer: Promise.resolve({ number: 1 }) });
-	const folder = await mkdtemp(join(tmpdir(), 'elsewhere-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const { bottom } = await openTower(opened, { calls: 0, respond: Promise.resolve({ number: 1 }) });
+	const directory = await mkdtemp(join(tmpdir(), 'elsewhere-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const other = app('other', [], { external: [Bottom] });
 	const registry = staticRegistry({ bottom: [bottom.address as never] });
 	const transport = { registry, token: rawToken };
-	const connected = opened.use(await run(other, { dataDir: join(folder, 'connected'), transport }));
+	const connected = opened.use(await run(other, { dataDir: join(directory, 'connected'), transport }));
 	assert.deepEqual(connected.contracts, [Bottom]);
 	assert.deepEqual(await connected.client(Bottom).wait(), { number: 1 });
-	const alone = opened.use(await run(other, { dataDir: join(folder, 'alone') }));
+	const alone = opened.use(await run(other, { dataDir: join(directory, 'alone') }));
 	assert.deepEqual(alone.contracts, []);
 	assert.equal((await failureOf(alone.client(Bottom).wait())).code, 'FLOTILLA_UNAVAILABLE');
 });
@@ -129,9 +129,9 @@ const never = new Promise<never>(() => {});
 
 test('a failed call is retried by its direct caller, not at each level above', async () => {
 	await using opened = new AsyncDisposableStack();
-	const below: Below = { calls: 0, answer: never };
+	const below: Below = { calls: 0, respond: never };
 	const { caller } = await openTower(opened, below);
-	const error = await failureOf(caller.client(Top).refuse());
+	const error = await failureOf(caller.client(Top).reject());
 	assert.equal(error.code, 'FLOTILLA_UNAVAILABLE');
 	assert.equal(below.calls, defaultLimits.callAttempts);
 });
@@ -139,20 +139,20 @@ test('a failed call is retried by its direct caller, not at each level above', a
 for (const how of ['cancel', 'deadline'] as const) {
 	test(`a ${how} above reaches the bottom`, async () => {
 		await using opened = new AsyncDisposableStack();
-		const below: Below = { calls: 0, answer: never };
+		const below: Below = { calls: 0, respond: never };
 		const { caller } = await openTower(opened, below);
 		const signalled = new Promise<AbortSignal>((resolve) => {
 			below.waiting = resolve;
 		});
 		const controller = new AbortController();
 		const options = how === 'deadline' ? { timeoutMs: 300 } : { signal: controller.signal };
-		const refused = failureOf(caller.client(Top).wait(undefined, options));
+		const rejected = failureOf(caller.client(Top).wait(undefined, options));
 		const signal = await signalled;
 		const aborted = new Promise<void>((resolve) => {
 			signal.addEventListener('abort', () => resolve());
 		});
 		if (how === 'cancel') controller.abort();
-		const { effect } = await refused;
+		const { effect } = await rejected;
 		assert.equal(effect, 'none');
 		await aborted;
 	});
@@ -160,7 +160,7 @@ for (const how of ['cancel', 'deadline'] as const) {
 
 test('a connection lost at the top cancels the calls at the bottom', async () => {
 	await using opened = new AsyncDisposableStack();
-	const below: Below = { calls: 0, answer: never };
+	const below: Below = { calls: 0, respond: never };
 	const { top } = await openTower(opened, below);
 	const signalled = new Promise<AbortSignal>((resolve) => {
 		below.waiting = resolve;
@@ -175,26 +175,26 @@ test('a connection lost at the top cancels the calls at the bottom', async () =>
 
 test('a stopping process finishes its calls and refuses new ones', async () => {
 	await using opened = new AsyncDisposableStack();
-	let answer: (value: { number: number }) => void = () => {};
+	let respond: (value: { number: number }) => void = () => {};
 	const below: Below = {
 		calls: 0,
-		answer: new Promise((resolve) => {
-			answer = resolve;
+		respond: new Promise((resolve) => {
+			respond = resolve;
 		}),
 	};
 	const start = await starter(opened, appOver(below));
 	const stopping = await start('bottom', {});
 	const caller = await start(undefined, { bottom: [stopping.address as never] });
-	const underWay = new Promise<AbortSignal>((resolve) => {
+	const inFlight = new Promise<AbortSignal>((resolve) => {
 		below.waiting = resolve;
 	});
 	const first = caller.client(Bottom).wait();
-	await underWay;
+	await inFlight;
 	const closed = stopping.close();
-	const refused = await failureOf(caller.client(Bottom).wait());
-	assert.equal(refused.code, 'FLOTILLA_UNAVAILABLE');
-	assert.equal(refused.effect, 'none');
-	answer({ number: 7 });
+	const rejected = await failureOf(caller.client(Bottom).wait());
+	assert.equal(rejected.code, 'FLOTILLA_UNAVAILABLE');
+	assert.equal(rejected.effect, 'none');
+	respond({ number: 7 });
 	assert.deepEqual(await first, { number: 7 });
 	await closed;
 });
@@ -204,19 +204,19 @@ async function openFalse(
 	opened: AsyncDisposableStack,
 ): Promise<{ caller: Fleet; listener: RawListener }> {
 	const listener = await listenRaw(opened);
-	const start = await starter(opened, appOver({ calls: 0, answer: never }));
+	const start = await starter(opened, appOver({ calls: 0, respond: never }));
 	return { caller: await start(undefined, { bottom: [listener] }), listener };
 }
 
 /** Answers every request on every connection. */
-async function answerAll(
+async function respondToAll(
 	listener: RawListener,
-	answer: (peer: RawPeer, exchange: number) => void,
+	result: (peer: RawPeer, exchange: number) => void,
 ): Promise<void> {
 	for (;;) {
 		const peer = await listener.admit('bottom@1');
 		for (let frame = await peer.next(); frame !== undefined; frame = await peer.next()) {
-			if (frame.kind === frameKind.request) answer(peer, frame.exchange);
+			if (frame.kind === frameKind.request) result(peer, frame.exchange);
 		}
 	}
 }
@@ -225,19 +225,19 @@ test('after a malformed answer, the effect of a command is unknown', async () =>
 	await using opened = new AsyncDisposableStack();
 	const { caller, listener } = await openFalse(opened);
 	const bodies = ['{', '{"number":', 'undefined'];
-	let answers = 0;
-	void answerAll(listener, (peer, exchange) => {
-		peer.send([frameKind.reply, exchange, bodies[answers++ % bodies.length]]);
+	let results = 0;
+	void respondToAll(listener, (peer, exchange) => {
+		peer.send([frameKind.reply, exchange, bodies[results++ % bodies.length]]);
 	});
 	const error = await failureOf(caller.client(Bottom).add(undefined, { timeoutMs: 500 }));
-	assert.ok(answers > 0);
+	assert.ok(results > 0);
 	assert.equal(error.effect, 'unknown', error.message);
 });
 
 test('after an answer of the wrong shape, the effect of a command is unknown', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { caller, listener } = await openFalse(opened);
-	void answerAll(listener, (peer, exchange) => {
+	void respondToAll(listener, (peer, exchange) => {
 		peer.send([frameKind.reply, exchange, { number: 'x' }]);
 	});
 	const error = await failureOf(caller.client(Bottom).add());
@@ -248,7 +248,7 @@ test('after an answer of the wrong shape, the effect of a command is unknown', a
 test('items that were not requested end a streaming result', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { caller, listener } = await openFalse(opened);
-	void answerAll(listener, (peer, exchange) => {
+	void respondToAll(listener, (peer, exchange) => {
 		for (let number = 0; number < 1_000; number++) {
 			peer.send([frameKind.item, exchange, { number }]);
 		}
@@ -275,7 +275,7 @@ test('a command that is cancelled before it was sent is not sent', async () => {
 	assert.equal((await adding).code, 'FLOTILLA_DEADLINE_EXCEEDED');
 	const peer = await admitted;
 	await admit(peer, 'bottom@1');
-	const asking = failureOf(caller.client(Bottom).refuse(undefined, { timeoutMs: 500 }));
+	const asking = failureOf(caller.client(Bottom).reject(undefined, { timeoutMs: 500 }));
 	const { kind, body } = (await peer.next()) ?? {};
 	assert.equal(kind, frameKind.request);
 	assert.match(body ?? '', /bottom@1\/refuse/);

@@ -79,11 +79,11 @@ class AdjustableClock implements Clock {
 }
 
 async function open() {
-	const folder = await mkdtemp(join(tmpdir(), 'flotilla-retention-'));
+	const directory = await mkdtemp(join(tmpdir(), 'flotilla-retention-'));
 	const clock = new AdjustableClock();
 	const host = { ...nodeHost(), clock };
 	const fleet = await run(app('retention', [counter]), {
-		dataDir: folder,
+		dataDir: directory,
 		host,
 		logLevel: 'error',
 	});
@@ -103,7 +103,7 @@ async function open() {
 		},
 		async [Symbol.asyncDispose]() {
 			await fleet.close();
-			await rm(folder, { recursive: true });
+			await rm(directory, { recursive: true });
 		},
 	};
 }

@@ -22,11 +22,11 @@ const token = 'a secret of the test';
 
 test('a rolling restart of two instances fails no call', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'rolling-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'rolling-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const start = (name: string, port: number): Promise<Fleet> =>
 		run(echo, {
-			dataDir: join(folder, name),
+			dataDir: join(directory, name),
 			logLevel: 'error',
 			transport: { registry: staticRegistry({}), listen: { host: '127.0.0.1', port }, token },
 		});
@@ -36,7 +36,7 @@ test('a rolling restart of two instances fails no call', async () => {
 	const addresses = running.map(({ address }) => address as Address);
 	const caller = opened.use(
 		await run(echo, {
-			dataDir: join(folder, 'caller'),
+			dataDir: join(directory, 'caller'),
 			logLevel: 'error',
 			serve: [],
 			transport: { registry: staticRegistry({ echo: addresses }), token },
@@ -45,11 +45,11 @@ test('a rolling restart of two instances fails no call', async () => {
 	const client = caller.client(Echo);
 	const failures: string[] = [];
 	let isOver = false;
-	let answers = 0;
+	let results = 0;
 	const callers = Array.from({ length: 20 }, async () => {
 		while (!isOver) {
 			await client.say({ text: 'hello' }).then(
-				() => answers++,
+				() => results++,
 				(error: FlotillaError) => failures.push(error.code),
 			);
 		}
@@ -58,8 +58,8 @@ test('a rolling restart of two instances fails no call', async () => {
 		for (const [index, name] of names.entries()) {
 			await running[index]?.close();
 			running[index] = await start(name, (addresses[index] as Address).port);
-			const enough = answers + 100;
-			while (answers < enough && failures.length === 0) await turn();
+			const enough = results + 100;
+			while (results < enough && failures.length === 0) await turn();
 		}
 	}
 	isOver = true;

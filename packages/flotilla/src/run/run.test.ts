@@ -118,13 +118,13 @@ const copies = service(
 
 const example = app('example', [notes, copies]);
 
-async function folder() {
+async function directory() {
 	const path = await mkdtemp(join(tmpdir(), 'flotilla-run-'));
 	return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
 }
 
 test('a command commits, its event is delivered, and a live query shows the result', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	await using fleet = await run(example, { dataDir: data.path, logLevel: 'error' });
 	const client = fleet.client(Notes);
 	const written = await client.write({ id: 'a', text: 'hello' });
@@ -135,7 +135,7 @@ test('a command commits, its event is delivered, and a live query shows the resu
 });
 
 test('declared errors are answers, and a repeated key gets the same one', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	await using fleet = await run(example, { dataDir: data.path, logLevel: 'error' });
 	const client = fleet.client(Notes);
 	const first = await client.try.write({ id: 'a', text: 'x' }, { idempotencyKey: 'k1' });
@@ -156,17 +156,17 @@ test('declared errors are answers, and a repeated key gets the same one', async 
 });
 
 test('concurrent commands with one key run once', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	await using fleet = await run(example, { dataDir: data.path, logLevel: 'error' });
 	const client = fleet.client(Notes);
-	const answers = await Promise.all(
+	const results = await Promise.all(
 		Array.from({ length: 20 }, () => client.write({ id: 'a', text: 'x' }, { idempotencyKey: 'k' })),
 	);
-	for (const answer of answers) assert.deepEqual(answer, answers[0]);
+	for (const result of results) assert.deepEqual(result, results[0]);
 });
 
 test('a second start on one folder is refused, and a third after the end is not', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const fleet = await run(example, { dataDir: data.path, logLevel: 'error' });
 	await assert.rejects(run(example, { dataDir: data.path }), (error) =>
 		isFlotillaError(error, 'FLOTILLA_LOCKED'),
@@ -178,7 +178,7 @@ test('a second start on one folder is refused, and a third after the end is not'
 });
 
 test('a folder of a newer version or of another app is refused and left as it is', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const file = join(data.path, 'flotilla.json');
 	for (const [text, code] of [
 		['{"format":99,"app":"example"}', 'FLOTILLA_DATA_NEWER'],
@@ -194,7 +194,7 @@ test('a folder of a newer version or of another app is refused and left as it is
 });
 
 test('a service that an app lacks is named before anything is made', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const dataDir = join(data.path, 'new');
 	await assert.rejects(
 		run(app('example', [notes]), { dataDir }),
@@ -215,7 +215,7 @@ const Plain = contract('plain', {
 });
 
 test('a service without a database answers, and has neither tables nor transactions', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	let wiped = 0;
 	const plain = service(Plain, ({ read, tx }) => ({
 		queries: { echo: (input) => input, read: () => read(() => {}) },
@@ -243,9 +243,9 @@ test('a service without a database answers, and has neither tables nor transacti
 });
 
 test('services that need a database and have none are refused, and so are half-made ones', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const Commanding = contract('commanding', { version: 1, commands: { act: {} } });
-	const refusals = [
+	const rejections = [
 		service(Commanding, () => ({ commands: { act: () => {} } })),
 		service(Copies, { needs: { notes: Notes } }, () => ({
 			queries: { texts: () => ({ texts: [] }) },
@@ -257,7 +257,7 @@ test('services that need a database and have none are refused, and so are half-m
 			throw new TypeError('a bug');
 		}),
 	];
-	for (const broken of refusals) {
+	for (const broken of rejections) {
 		const whole = app('example', [broken, ...(broken.contract === Copies ? [notes] : [])]);
 		await assert.rejects(run(whole, { dataDir: data.path, logLevel: 'error' }));
 	}
@@ -271,7 +271,7 @@ const plainly = () => ({
 });
 
 test('a second close waits for the first', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const fleet = await run(example, { dataDir: data.path, logLevel: 'error' });
 	const closing = fleet.close();
 	assert.equal(fleet.close(), closing);
@@ -282,7 +282,7 @@ test('a second close waits for the first', async () => {
 });
 
 test('closing waits for the calls in progress and those that they make, and accepts no others', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const Slow = contract('slow', {
 		version: 1,
 		commands: { write: { input: Id, output: Note } },
@@ -300,20 +300,20 @@ test('closing waits for the calls in progress and those that they make, and acce
 	}));
 	const whole = app('example', [notes, copies, slow]);
 	const fleet = await run(whole, { dataDir: data.path, logLevel: 'error' });
-	const answer = fleet.client(Slow).write({ id: 'a' });
+	const result = fleet.client(Slow).write({ id: 'a' });
 	await begun.promise;
 	const closed = fleet.close();
 	assert.equal((await fleet.health()).ready, false);
 	await assert.rejects(fleet.client(Notes).get({ id: 'a' }), { code: 'FLOTILLA_UNAVAILABLE' });
 	closing.resolve();
-	assert.equal((await answer).text, 'late');
+	assert.equal((await result).text, 'late');
 	await closed;
 	await using again = await run(whole, { dataDir: data.path, logLevel: 'error' });
 	for await (const { copies } of again.client(Notes).watch({ id: 'a' })) if (copies === 1) break;
 });
 
 test('events that were not delivered before the close are delivered after the next start', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	for (let life = 0; life < 5; life++) {
 		const fleet = await run(example, { dataDir: data.path, logLevel: 'error' });
 		const client = fleet.client(Notes);
@@ -333,7 +333,7 @@ test('events that were not delivered before the close are delivered after the ne
 });
 
 test('fleets in one process share nothing when their folders differ', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const [left, right] = await Promise.all(
 		['left', 'right'].map((name) =>
 			run(example, { dataDir: join(data.path, name), logLevel: 'error' }),
@@ -350,7 +350,7 @@ test('fleets in one process share nothing when their folders differ', async () =
 });
 
 test('a data folder may be given relative to where the process runs, and is made when missing', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const dataDir = relative(process.cwd(), join(data.path, 'one/two'));
 	await (await run(example, { dataDir, logLevel: 'error' })).close();
 	const files = await readdir(join(data.path, 'one/two'));
@@ -358,7 +358,7 @@ test('a data folder may be given relative to where the process runs, and is made
 });
 
 test('health tells which database does not answer', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const host = nodeHost();
 	let broken = '';
 	const databases: Databases = {
@@ -383,7 +383,7 @@ test('health tells which database does not answer', async () => {
 });
 
 test('a database that cannot be closed does not keep the folder locked', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const host = nodeHost();
 	const databases: Databases = {
 		open: async (name, options) => {
@@ -401,7 +401,7 @@ test('a database that cannot be closed does not keep the folder locked', async (
 });
 
 test('transactions that run twice on purpose have their effect once', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	let runs = 0;
 	const Twice = contract('twice', {
 		version: 1,
@@ -450,9 +450,9 @@ test('transactions that run twice on purpose have their effect once', async () =
 });
 
 test('a transaction that fails after the answer of its command is logged', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const Late = contract('late', { version: 1, commands: { leave: {} } });
-	const told = Promise.withResolvers<LogRecord>();
+	const reported = Promise.withResolvers<LogRecord>();
 	const late = service(
 		Late,
 		{ migrations: [{ name: '0001-rows', sql: 'create table rows (id text primary key)' }] },
@@ -467,7 +467,7 @@ test('a transaction that fails after the answer of its command is logged', async
 	);
 	const logs: LogSink = {
 		write: (record) => {
-			if (record.level === 'error') told.resolve(record);
+			if (record.level === 'error') reported.resolve(record);
 		},
 		flush: () => Promise.resolve(),
 	};
@@ -476,13 +476,13 @@ test('a transaction that fails after the answer of its command is logged', async
 		host: { ...nodeHost(), logs },
 	});
 	await fleet.client(Late).leave();
-	const { message, fields } = await told.promise;
+	const { message, fields } = await reported.promise;
 	assert.equal(message, 'a transaction failed after its command had been answered');
 	assert.match(String(fields.error), /FLOTILLA_TX_SECOND/);
 });
 
 test('the first try of a retried command logs no error when its transaction comes late', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const Slow = contract('slow', { version: 1, commands: { act: {} } });
 	const [retried, caller] = [Promise.withResolvers<void>(), new AbortController()];
 	let first: Promise<void> | undefined;
@@ -513,7 +513,7 @@ test('the first try of a retried command logs no error when its transaction come
 });
 
 test('an invalid share of transactions is refused', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	for (const rerunTransactions of [-0.1, 1.1, Number.NaN]) {
 		await assert.rejects(run(example, { dataDir: data.path, rerunTransactions }), {
 			code: 'FLOTILLA_CONFIGURATION',
@@ -553,7 +553,7 @@ test('a client calls on behalf of its principal', async () => {
 	const whoami = service(Whoami, () => ({
 		queries: { subject: (_, { principal }) => ({ subject: principal?.subject ?? 'nobody' }) },
 	}));
-	await using data = await folder();
+	await using data = await directory();
 	await using fleet = await run(app('who', [whoami]), { dataDir: data.path, logLevel: 'error' });
 	const principal = { subject: 'ada', issuer: 'test', scopes: [] };
 	assert.deepEqual(await fleet.client(Whoami, { principal }).subject(), { subject: 'ada' });
@@ -576,7 +576,7 @@ test('the stored data of a command and its events contains no key, no input and 
 				}),
 		},
 	}));
-	await using data = await folder();
+	await using data = await directory();
 	const fleet = await run(app('vault', [vault]), { dataDir: data.path, logLevel: 'error' });
 	const input = { id: 'a', secret: 'hunter2' };
 	await fleet.client(Vault).keep(input, { idempotencyKey: 'guessable-key' });
@@ -599,7 +599,7 @@ async function contentOf(path: string): Promise<Record<string, string>> {
 }
 
 test('a database that was made and is missing or empty now is refused', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	await (await run(example, { dataDir: data.path, logLevel: 'error' })).close();
 	const file = join(data.path, 'notes.sqlite');
 	const whole = await readFile(file);
@@ -616,8 +616,8 @@ test('a database that was made and is missing or empty now is refused', async ()
 });
 
 test('after a crash, a damaged database leaves the others and their logs as they are', async () => {
-	await using data = await folder();
-	await using crashed = await folder();
+	await using data = await directory();
+	await using crashed = await directory();
 	await using fleet = await run(example, { dataDir: data.path, logLevel: 'error' });
 	await fleet.client(Notes).write({ id: 'a', text: 'x' });
 	// Restores the state after a crash: database files with logs that were not merged.
@@ -635,7 +635,7 @@ test('after a crash, a damaged database leaves the others and their logs as they
 });
 
 test('databases without the description of their folder are refused, other files do no harm', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	await writeFile(join(data.path, 'out.log'), '');
 	await (await run(example, { dataDir: data.path, logLevel: 'error' })).close();
 	await rm(join(data.path, 'flotilla.json'));
@@ -645,7 +645,7 @@ test('databases without the description of their folder are refused, other files
 });
 
 test('only this user can read the created files', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const path = join(data.path, 'inner', 'data');
 	await using _ = await run(example, { dataDir: path, logLevel: 'error' });
 	assert.equal((await stat(path)).mode & 0o777, 0o700);
@@ -654,7 +654,7 @@ test('only this user can read the created files', async () => {
 });
 
 test('a data folder that existed becomes private, and so does its lock', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const path = join(data.path, 'data');
 	const modeOf = async (name: string) => (await stat(join(path, name))).mode & 0o777;
 	await mkdir(path);
@@ -667,7 +667,7 @@ test('a data folder that existed becomes private, and so does its lock', async (
 });
 
 test('a folder of other files that others can read is refused and keeps its mode', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	await writeFile(join(data.path, 'index.html'), '');
 	await chmod(data.path, 0o755);
 	await assert.rejects(
@@ -682,7 +682,7 @@ test('a folder of other files that others can read is refused and keeps its mode
 test('a folder in which another user has planted a description is refused and keeps its mode', {
 	skip: process.getuid?.() !== 0 && 'only root can make files of other users',
 }, async () => {
-	await using data = await folder();
+	await using data = await directory();
 	const planted = join(data.path, 'flotilla.json');
 	await writeFile(planted, JSON.stringify({ format: 1, app: example.name }));
 	await lchown(planted, 4_321, 4_321);
@@ -692,7 +692,7 @@ test('a folder in which another user has planted a description is refused and ke
 });
 
 test('a folder that cannot be made is an error at once', async () => {
-	await using data = await folder();
+	await using data = await directory();
 	await writeFile(join(data.path, 'file'), '');
 	for (const path of [
 		'/proc/flotilla',

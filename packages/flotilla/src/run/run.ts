@@ -56,7 +56,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		...(options.telemetry && { spanCapacity: telemetryLimits.exportedSpans }),
 	});
 	const storage = await Storage.find(app, { ...options, services, host });
-	const directory = await storage.openFolder();
+	const directory = await storage.openDirectory();
 	let close = (): Promise<void> => directory.release();
 	try {
 		const isEmbedded = options.databases === undefined;

@@ -27,7 +27,7 @@ import type { Policy } from '../transport/discovery/policy.ts';
 import { checkingPeer, type PeerHandler } from '../transport/handlers.ts';
 import { Quarantine } from '../work/quarantine.ts';
 import { UnitOfWork } from '../work/unit-of-work.ts';
-import type { DataFolder } from './data-folder.ts';
+import type { DataDirectory } from './data-directory.ts';
 import { createFeatures } from './features.ts';
 import type { CallOrigin, Fleet, Health } from './fleet.ts';
 import { HealthCheck } from './health.ts';
@@ -60,7 +60,7 @@ interface RunningFleetParts {
 	readonly policies: Readonly<Record<string, Partial<Policy>>>;
 	readonly host: Host;
 	readonly telemetry: Telemetry;
-	readonly directory: DataFolder;
+	readonly directory: DataDirectory;
 	readonly otherDirectories: readonly string[];
 	/** Databases by name of the service. */
 	readonly databases: ReadonlyMap<string, Database>;
@@ -74,7 +74,7 @@ export class RunningFleet implements Fleet {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
-	readonly #directory: DataFolder;
+	readonly #directory: DataDirectory;
 	readonly #databases: ReadonlyMap<string, Database>;
 	readonly #calls: CallPipeline;
 	readonly #peers: Peers;

@@ -13,25 +13,25 @@ import { service } from '../service/service.ts';
 import { run } from './run.ts';
 import type { RunOptions } from './run-options.ts';
 
-const Told = z.object({ smsKey: z.string(), perMail: z.int() });
-const Texts = contract('text-messages', { version: 1, queries: { tell: { output: Told } } });
+const Reported = z.object({ smsKey: z.string(), perMail: z.int() });
+const Texts = contract('text-messages', { version: 1, queries: { notify: { output: Reported } } });
 const Other = contract('other', { version: 1 });
 
 const settings = z.object({ smsKey: z.string().min(8), perMail: z.int().default(1) });
 const texts = service(Texts, { settings }, ({ settings }) => ({
-	queries: { tell: () => settings },
+	queries: { notify: () => settings },
 }));
 const other = service(Other, { settings: z.object({ url: z.url() }) }, () => ({}));
 const tested = app('tested', [texts, other]);
 
 /** Runs the text messages, and returns their settings. */
-async function tell(
+async function report(
 	environment: Readonly<Record<string, string>>,
 	given?: RunOptions['settings'],
 	serve: readonly string[] = ['text-messages'],
 ): Promise<unknown> {
-	const folder = await mkdtemp(join(tmpdir(), 'settings-'));
-	const dataDir = join(folder, 'data');
+	const directory = await mkdtemp(join(tmpdir(), 'settings-'));
+	const dataDir = join(directory, 'data');
 	const host = { ...nodeHost(), environment };
 	const options = {
 		dataDir,
@@ -42,31 +42,31 @@ async function tell(
 	} as const;
 	try {
 		await using fleet = await run(tested, options);
-		return await fleet.client(Texts).tell();
+		return await fleet.client(Texts).notify();
 	} catch (error) {
 		assert.equal(existsSync(dataDir), false, 'nothing was opened');
 		throw error;
 	} finally {
-		await rm(folder, { recursive: true, force: true });
+		await rm(directory, { recursive: true, force: true });
 	}
 }
 
 test('a service has its own settings, from the program or the environment', async () => {
 	const given = { 'text-messages': { smsKey: 'from the program' } };
-	assert.deepEqual(await tell({}, given), { smsKey: 'from the program', perMail: 1 });
+	assert.deepEqual(await report({}, given), { smsKey: 'from the program', perMail: 1 });
 	const environment = {
 		TEXT_MESSAGES_SMS_KEY: 'from outside',
 		TEXT_MESSAGES_PER_MAIL: '3',
 		// Kubernetes makes such variables for each service.
 		TEXT_MESSAGES_PORT: 'tcp://10.0.0.1:80',
 	};
-	assert.deepEqual(await tell(environment, given), { smsKey: 'from outside', perMail: 3 });
+	assert.deepEqual(await report(environment, given), { smsKey: 'from outside', perMail: 3 });
 });
 
 test('all wrong settings are told before the start, by their variables and without their values', async () => {
 	const environment = { TEXT_MESSAGES_SMS_KEY: 'secret' };
 	const given = { 'text-messages': { perMial: 2 }, 'text-message': {} };
-	await assert.rejects(tell(environment, given, ['text-messages', 'other']), (error) => {
+	await assert.rejects(report(environment, given, ['text-messages', 'other']), (error) => {
 		const { code, message, details } = error as FlotillaError;
 		assert.equal(code, 'FLOTILLA_CONFIGURATION');
 		assert.doesNotMatch(message, /secret/);

@@ -4,7 +4,7 @@ import { databaseLimits } from '../database/limits.ts';
 import { sql } from '../database/sql.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { FollowedLog } from '../features/event-streaming/followed-log.ts';
-import { retryWhileAway } from '../features/event-streaming/insist.ts';
+import { retryWhileUnavailable } from '../features/event-streaming/retry-while-unavailable.ts';
 import type { FeatureInstance, FeatureParts } from '../service/feature.ts';
 
 /** Tells of accidents that happened while no process ran. Each has a harmless cause too, so the process goes on. */
@@ -63,7 +63,7 @@ async function checkSubscriber(
 	// The cursor of a new subscription begins behind events that it never got.
 	if (!found?.rows.length) return;
 	const log = new FollowedLog({ reader: service, emitter, peers, clock });
-	const key = await retryWhileAway({ clock, cancellation }, () => log.lastDelivered(event));
+	const key = await retryWhileUnavailable({ clock, cancellation }, () => log.lastDelivered(event));
 	if (key === undefined || (await unit?.find({ scope, key, untilSwept: true }))) return;
 	telemetry.log('error', 'a subscriber lacks an event that it got before', {
 		service,

@@ -17,11 +17,11 @@ import {
 } from './data-description.ts';
 import { type Directories, findDirectories, isNamedLikeProcess } from './data-directories.ts';
 import {
-	type DataFolder,
+	type DataDirectory,
 	describe,
-	openDataFolder,
-	refuseUnknownDatabases,
-} from './data-folder.ts';
+	openDataDirectory,
+	rejectUnknownDatabases,
+} from './data-directory.ts';
 import { ignoredData, orphans, type Start, type Target } from './ignored-data.ts';
 import {
 	hasSqliteFile,
@@ -108,16 +108,16 @@ export class Storage {
 	}
 
 	/** Opens and locks the directory of this process. */
-	openFolder(): Promise<DataFolder> {
+	openDirectory(): Promise<DataDirectory> {
 		const { host, dataDir } = this.#options;
-		return openDataFolder(host, dataDir, { app: this.#app, appDir: this.#appDir });
+		return openDataDirectory(host, dataDir, { app: this.#app, appDir: this.#appDir });
 	}
 
 	/** Creates the directory that this process shares with others, if it is missing. */
 	async createAppDirectory(): Promise<void> {
 		const { own, main } = this.#start.directories;
 		if (main === own || main.description !== undefined) return;
-		refuseUnknownDatabases(main.path, main.names);
+		rejectUnknownDatabases(main.path, main.names);
 		await this.#options.host.disk.makeDirectory(main.path);
 		const description = { format: 1, app: this.#app, databases: [], appDir: '.' };
 		await this.#writeShared(main.path, DESCRIPTION_FILE, `${JSON.stringify(description)}\n`);
@@ -147,7 +147,7 @@ export class Storage {
 	}
 
 	/** Records where the databases are, once they are migrated and before they take writes. */
-	async record(directory: DataFolder): Promise<void> {
+	async record(directory: DataDirectory): Promise<void> {
 		for (const [service, target] of this.#start.served) {
 			const record = target && (await this.#recordOf(service, target));
 			if (record === undefined) continue;

@@ -26,7 +26,7 @@ const tooNew = /schema version 2, but this code reads only up to version 1/;
 
 /** Processes of one fleet on real files and sockets, with a broker in memory. */
 async function openFleet() {
-	const folder = await mkdtempDisposable(join(tmpdir(), 'upcasting-'));
+	const directory = await mkdtempDisposable(join(tmpdir(), 'upcasting-'));
 	const running = new Map<string, Awaited<ReturnType<typeof run>>>();
 	const lines: string[] = [];
 	const news = new EventEmitter();
@@ -56,12 +56,12 @@ async function openFleet() {
 		lines,
 		note,
 		stop,
-		file: (name: string) => join(folder.path, name, `${name}.sqlite`),
+		file: (name: string) => join(directory.path, name, `${name}.sqlite`),
 		/** Starts the process of one service, or replaces it. */
 		start: async (name: string, services: readonly Service[]) => {
 			await stop(name);
 			const fleet = await run(app('shop', services), {
-				dataDir: join(folder.path, name),
+				dataDir: join(directory.path, name),
 				serve: [name],
 				host: { ...nodeHost(), logs },
 				broker: { open: () => ({ publish, follow, close: async () => {} }) },
@@ -82,7 +82,7 @@ async function openFleet() {
 		},
 		async [Symbol.asyncDispose]() {
 			for (const name of [...running.keys()].reverse()) await stop(name);
-			await folder.remove();
+			await directory.remove();
 		},
 	};
 }

@@ -20,12 +20,12 @@ const sql = `
 	insert into stock values ('tea', 0, 1), ('coffee', 0, 1);`;
 
 async function inTransaction(work: (t: Writer) => Promise<void>): Promise<void> {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'rows-'));
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'rows-'));
 	const warehouse = service(Warehouse, { migrations: [{ name: '0001-stock', sql }] }, ({ tx }) => ({
 		commands: { work: () => tx(work) },
 	}));
 	await using fleet = await run(app('tested', [warehouse]), {
-		dataDir: folder.path,
+		dataDir: directory.path,
 		logLevel: 'error',
 	});
 	await fleet.client(Warehouse).work();

@@ -34,23 +34,23 @@ export function app(
 	services: readonly (Service | OlderVersion)[],
 	{ external = [], features = [] }: Partial<Pick<App, 'external' | 'features'>> = {},
 ): App {
-	const refuse = (reason: string): never => {
+	const reject = (reason: string): never => {
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', reason);
 	};
 	if (!/^[a-z][a-z0-9-]{0,39}$/.test(name)) {
-		refuse(`The app name '${name}' must be 1 to 40 of a-z, 0-9 and -, starting with a letter.`);
+		reject(`The app name '${name}' must be 1 to 40 of a-z, 0-9 and -, starting with a letter.`);
 	}
 	const stray = services.findIndex(
 		(one) => one?.['~flotilla'] !== 'service' && one?.['~flotilla'] !== 'older-version',
 	);
 	if (stray !== -1) {
-		refuse(`Entry ${stray + 1} of the app '${name}' is no service: list the results of service().`);
+		reject(`Entry ${stray + 1} of the app '${name}' is no service: list the results of service().`);
 	}
 	const own = services.filter((one) => one['~flotilla'] === 'service');
 	const older = services.filter((one) => one['~flotilla'] === 'older-version');
 	for (const { contract, current } of older) {
 		if (own.some((one) => one.contract === current)) continue;
-		refuse(
+		reject(
 			`The app '${name}' lacks the service of ${addressOf(current)}, which serves ${addressOf(contract)}.`,
 		);
 	}
@@ -61,18 +61,18 @@ export function app(
 	});
 	const twice = firstTwice(own.map(({ contract }) => contract.name));
 	if (twice !== undefined) {
-		refuse(
+		reject(
 			`The app '${name}' has two services named '${twice}'. One service can serve older versions: see olderVersion().`,
 		);
 	}
 	const addresses = contractsOf({ services: all, external }).map(addressOf);
 	const same = firstTwice(addresses);
-	if (same !== undefined) refuse(`The app '${name}' has ${same} twice.`);
+	if (same !== undefined) reject(`The app '${name}' has ${same} twice.`);
 	checkFeatures(`\`features\` of the app '${name}'`, features);
 	const used = new Set([...features, ...own.flatMap(({ uses }) => uses)]);
 	const ambiguous = firstTwice([...used].map((one) => one.name));
 	if (ambiguous !== undefined) {
-		refuse(
+		reject(
 			`The app '${name}' has two different features named '${ambiguous}'. Share one value, or rename one.`,
 		);
 	}

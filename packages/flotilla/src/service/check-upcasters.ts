@@ -1,5 +1,5 @@
 import type { Contract } from '../contract/contract.ts';
-import { refuseContract } from '../contract/refusal.ts';
+import { throwInvalidContract } from '../contract/invalid-contract.ts';
 import { problemOfUpcasters } from '../contract/upcast.ts';
 
 /** Rejects a contract whose upcasters a service cannot run. */
@@ -10,6 +10,6 @@ export function checkUpcasters({ events, operations }: Contract): void {
 			lacksInput && member.upcasters.length > 0
 				? 'it has `from` but no input'
 				: problemOfUpcasters(member);
-		if (problem !== undefined) refuseContract(`${member.address} is invalid: ${problem}.`);
+		if (problem !== undefined) throwInvalidContract(`${member.address} is invalid: ${problem}.`);
 	}
 }

@@ -25,7 +25,7 @@ const migrations = [
 ];
 
 /** Keeps the rates in memory while it runs. */
-function ratesThat(told: string[], start: () => void = () => {}) {
+function ratesThat(reported: string[], start: () => void = () => {}) {
 	return service(Rates, { migrations }, ({ read }) => {
 		const rates = new Map<string, number>();
 		return {
@@ -34,44 +34,44 @@ function ratesThat(told: string[], start: () => void = () => {}) {
 				start();
 				const rows = await read((t) => t.all(Row)`select currency, rate from rates`);
 				for (const { currency, rate } of rows) rates.set(currency, rate);
-				told.push('started');
+				reported.push('started');
 			},
 			stop: async () => {
 				await read((t) => t.all(Row)`select currency, rate from rates`);
-				told.push('stopped');
+				reported.push('stopped');
 			},
 		};
 	});
 }
 
-async function inFolder(work: (dataDir: string) => Promise<void>): Promise<void> {
-	const folder = await mkdtemp(join(tmpdir(), 'lifecycle-'));
+async function inDirectory(work: (dataDir: string) => Promise<void>): Promise<void> {
+	const directory = await mkdtemp(join(tmpdir(), 'lifecycle-'));
 	try {
-		await work(join(folder, 'data'));
+		await work(join(directory, 'data'));
 	} finally {
-		await rm(folder, { recursive: true, force: true });
+		await rm(directory, { recursive: true, force: true });
 	}
 }
 
 test('a service starts before its first call, and stops while its database is open', async () => {
-	await inFolder(async (dataDir) => {
-		const told: string[] = [];
-		const fleet = await run(app('tested', [ratesThat(told)]), { dataDir, logLevel: 'error' });
+	await inDirectory(async (dataDir) => {
+		const reported: string[] = [];
+		const fleet = await run(app('tested', [ratesThat(reported)]), { dataDir, logLevel: 'error' });
 		assert.deepEqual(await fleet.client(Rates).of({ currency: 'EUR' }), { rate: 100 });
-		assert.deepEqual(told, ['started']);
+		assert.deepEqual(reported, ['started']);
 		await fleet.close();
-		assert.deepEqual(told, ['started', 'stopped']);
+		assert.deepEqual(reported, ['started', 'stopped']);
 	});
 });
 
 test('a service that cannot start ends the process, and is not told to stop', async () => {
-	await inFolder(async (dataDir) => {
-		const told: string[] = [];
-		const fails = ratesThat(told, () => {
+	await inDirectory(async (dataDir) => {
+		const reported: string[] = [];
+		const fails = ratesThat(reported, () => {
 			throw new Error('the printer is off');
 		});
 		const starting = run(app('tested', [fails]), { dataDir, logLevel: 'error' });
 		await assert.rejects(starting, /the printer is off/);
-		assert.deepEqual(told, []);
+		assert.deepEqual(reported, []);
 	});
 });

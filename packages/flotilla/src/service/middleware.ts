@@ -23,20 +23,20 @@ export function applyMiddleware(
 function wrap(feature: FeatureInstance, operation: Operation, inner: Run): Run {
 	const run = operation.streaming ? streamingInContext(inner) : inner;
 	return async (input, call: CallContext) => {
-		let answer: Promise<unknown> | undefined;
+		let result: Promise<unknown> | undefined;
 		const next = (): Promise<unknown> => {
-			answer ??= Promise.try(run, input, call as never);
+			result ??= Promise.try(run, input, call as never);
 			// The feature may ignore a failure.
-			answer.catch(() => {});
-			return answer;
+			result.catch(() => {});
+			return result;
 		};
 		try {
 			// A scope of its own, so that `enterWith` does not change the context of the caller.
 			const given = await captureAsyncContext()(() => feature.middleware?.(call, next));
 			if (operation.kind === 'query') return given;
-			if (answer !== undefined) return await answer;
+			if (result !== undefined) return await result;
 		} catch (error) {
-			throw answer === undefined ? refusalOf(operation, error) : error;
+			throw result === undefined ? rejectionOf(operation, error) : error;
 		}
 		const { address } = operation;
 		throw new TypeError(
@@ -51,7 +51,7 @@ function streamingInContext(run: Run): Run {
 }
 
 /** An error of the platform, in the name of the operation, which has not run. Without that it would count as a bug. */
-function refusalOf({ address }: Operation, error: unknown): unknown {
+function rejectionOf({ address }: Operation, error: unknown): unknown {
 	if (!isFlotillaError(error) || error.details.operation !== undefined) return error;
 	const details = { ...error.details, operation: address };
 	return new FlotillaError(error.code, bareMessage(error), { details, cause: error });

@@ -46,16 +46,16 @@ export function olderVersion<Old extends Contract, Current extends Contract>(
 	current: Current,
 	conversions: Conversions<OperationsOf<Old>, OperationsOf<Current>>,
 ): OlderVersion {
-	const refuse = (reason: string): never => {
+	const reject = (reason: string): never => {
 		const message = `${old.name}@${old.version} cannot be served by ${current.name}@${current.version}: ${reason}.`;
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 	};
-	if (old.name !== current.name) refuse('they are versions of different contracts');
-	if (old.version >= current.version) refuse('it is no older version');
+	if (old.name !== current.name) reject('they are versions of different contracts');
+	if (old.version >= current.version) reject('it is no older version');
 	for (const { name, kind, streaming } of old.operations.values()) {
 		const target = current.operations.get(name);
 		if (target?.kind !== kind || target.streaming !== streaming) {
-			refuse(`the latter has no such ${streaming ? 'stream' : kind} '${name}'`);
+			reject(`the latter has no such ${streaming ? 'stream' : kind} '${name}'`);
 		}
 	}
 	return { '~flotilla': 'older-version', contract: old, current, conversions };

@@ -62,7 +62,7 @@ export function startService(parts: StartServiceParts): void {
 			!operation.idempotent &&
 			!service.isMachine
 		) {
-			refuse(`the command ${operation.address} needs a database or \`idempotent: true\``);
+			reject(`the command ${operation.address} needs a database or \`idempotent: true\``);
 		}
 		const run = operation.kind === 'command' && commands ? commands.idempotent(handler) : handler;
 		const counted = countedIfDeprecated(
@@ -153,29 +153,29 @@ function checkMembers(
 	if (stray === undefined || outbound !== undefined) return;
 	const feature = optionalMembers('implementation').get(stray);
 	if (feature !== undefined) throw missingFeature(contract.name, stray, feature);
-	refuse(`'${contract.name}' returns the unknown member '${stray}'; known are ${known.join(', ')}`);
+	reject(`'${contract.name}' returns the unknown member '${stray}'; known are ${known.join(', ')}`);
 }
 
 /** Finds missing handlers in plain JavaScript, where the compiler does not. */
 function checkComplete({ contract, needs }: Service, implementation: AnyImplementation): void {
 	for (const { kind, name, address } of contract.operations.values()) {
 		const handlers = kind === 'query' ? implementation.queries : implementation.commands;
-		if (typeof handlers?.[name] !== 'function') refuse(`${address} has no handler`);
+		if (typeof handlers?.[name] !== 'function') reject(`${address} has no handler`);
 	}
 	for (const kind of ['queries', 'commands'] as const) {
 		for (const name of Object.keys(implementation[kind] ?? {})) {
 			if (!contract.operations.has(name)) {
-				refuse(`'${contract.name}' has a handler for '${name}', which its contract lacks`);
+				reject(`'${contract.name}' has a handler for '${name}', which its contract lacks`);
 			}
 		}
 	}
 	for (const [need, subscribers] of Object.entries(implementation.on ?? {})) {
 		const emitter = needs[need];
 		if (emitter === undefined)
-			refuse(`'${contract.name}' subscribes to '${need}', which is missing from its needs`);
+			reject(`'${contract.name}' subscribes to '${need}', which is missing from its needs`);
 		for (const event of Object.keys(subscribers ?? {})) {
 			if (!emitter.events.has(event)) {
-				refuse(
+				reject(
 					`'${contract.name}' subscribes to '${event}' of '${emitter.name}', which has no such event`,
 				);
 			}
@@ -196,6 +196,6 @@ export function loggerOf(telemetry: Telemetry, service: string): Logger {
 	};
 }
 
-function refuse(reason: string): never {
+function reject(reason: string): never {
 	throw new FlotillaError('FLOTILLA_SERVICE_INVALID', `The service is invalid: ${reason}.`);
 }

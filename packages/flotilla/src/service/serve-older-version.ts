@@ -24,7 +24,7 @@ export function serveOlderVersion(
 	for (const operation of contract.operations.values()) {
 		const target = current.operations.get(operation.name) as Operation;
 		const route = { operation, target, conversion: conversions[operation.name] ?? {}, calls };
-		const run = operation.streaming ? streamBy(route) : answerBy(route);
+		const run = operation.streaming ? streamBy(route) : respondBy(route);
 		calls.register({ operation, run: countedIfDeprecated(operation, run, telemetry), logger });
 	}
 }
@@ -38,7 +38,7 @@ interface Route {
 
 const same = (value: never): unknown => value;
 
-function answerBy({ operation, target, conversion, calls }: Route) {
+function respondBy({ operation, target, conversion, calls }: Route) {
 	const { input: toCurrent = same, output: toOld = same } = conversion;
 	return async (input: never, call: CallContext): Promise<unknown> => {
 		const { command, isExternal, onlyRecorded, consistency } = call;
@@ -52,15 +52,15 @@ function answerBy({ operation, target, conversion, calls }: Route) {
 			},
 		};
 		try {
-			const answer = toOld(
+			const result = toOld(
 				(await calls.invoke(target, converted, { isExternal, consistency, ...own })) as never,
 			);
-			if (command === undefined || !isReplay) return answer;
+			if (command === undefined || !isReplay) return result;
 			command.source = 'record';
 			// Nobody checks replayed answers, and this one is made anew.
-			const checked = await operation.output?.check(answer);
-			if (operation.output === undefined || checked?.issues !== undefined) return answer;
-			return wireForm(operation.output, answer, checked?.value);
+			const checked = await operation.output?.check(result);
+			if (operation.output === undefined || checked?.issues !== undefined) return result;
+			return wireForm(operation.output, result, checked?.value);
 		} catch (error) {
 			throw convertedError(error, operation, conversion);
 		}

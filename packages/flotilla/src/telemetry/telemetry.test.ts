@@ -139,13 +139,13 @@ test('a span keeps its place in the trace', () => {
 	for (const trace of traces) {
 		ring.add(shapeNamed('x'), trace, 2, 1);
 	}
-	const told = ({ traceparent, parentSpanId, sampled, state }: TraceContext) => [
+	const describe = ({ traceparent, parentSpanId, sampled, state }: TraceContext) => [
 		[traceparent, parentSpanId],
 		[sampled, state],
 	];
 	assert.deepEqual(
-		ring.list().map(({ trace }) => told(trace)),
-		traces.map(told),
+		ring.list().map(({ trace }) => describe(trace)),
+		traces.map(describe),
 	);
 });
 

@@ -148,10 +148,10 @@ export class Activity {
 	}
 
 	#shapeAfter(outcome: string, error: unknown): SpanShape {
-		const told = typeof error === 'string' && {
+		const reported = typeof error === 'string' && {
 			'error.message': error.slice(0, telemetryLimits.spanErrorLength),
 		};
-		return { ...this.#shape, outcome, attributes: { ...this.#shape.attributes, ...told } };
+		return { ...this.#shape, outcome, attributes: { ...this.#shape.attributes, ...reported } };
 	}
 
 	#histogram(outcome: string): Histogram {

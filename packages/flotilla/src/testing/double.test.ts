@@ -36,7 +36,7 @@ const Products = contract('products', {
 const Orders = contract('orders', {
 	version: 1,
 	queries: { soldOut: { output: z.array(z.string()) } },
-	commands: { place: { input: Lines, output: Placed, errors: { refused: Sku } } },
+	commands: { place: { input: Lines, output: Placed, errors: { rejected: Sku } } },
 	events: { placed: { data: Sku, key: 'sku' } },
 });
 
@@ -56,7 +56,7 @@ const orders = service(
 		commands: {
 			place: async (lines, { id, errors }) => {
 				const reserved = await call.products.try.reserve(lines, { idempotencyKey: 'r' });
-				if (!reserved.ok) throw errors.refused({ sku: lines.sku });
+				if (!reserved.ok) throw errors.rejected({ sku: lines.sku });
 				return tx((t) => {
 					t.emit.placed({ sku: lines.sku });
 					return { id, reservation: reserved.value.reservation };
@@ -69,14 +69,14 @@ const orders = service(
 	}),
 );
 
-const folders: string[] = [];
+const directories: string[] = [];
 after(async () => {
-	for (const folder of folders) await rm(folder, { recursive: true });
+	for (const directory of directories) await rm(directory, { recursive: true });
 });
 
 async function started(...services: readonly Service[]) {
 	const dataDir = await mkdtemp(join(tmpdir(), 'double-'));
-	folders.push(dataDir);
+	directories.push(dataDir);
 	return run(app('test', services), { dataDir, logLevel: 'error' });
 }
 
@@ -103,8 +103,8 @@ test('a double throws the errors of its contract, and a repeated command gets it
 	const first = await reserve({ sku: 'tea', quantity: 1 }, { idempotencyKey: 'k' });
 	const second = await reserve({ sku: 'tea', quantity: 1 }, { idempotencyKey: 'k' });
 	assert.deepEqual([first, second], [{ ok: true, value: { reservation: 'r1' } }, first]);
-	const refused = await reserve({ sku: 'tea', quantity: 9 });
-	assert.equal(!refused.ok && refused.error.code, 'outOfStock');
+	const rejected = await reserve({ sku: 'tea', quantity: 9 });
+	assert.equal(!rejected.ok && rejected.error.code, 'outOfStock');
 	assert.equal(products.calls.reserve.length, 2);
 });
 

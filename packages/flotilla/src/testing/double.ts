@@ -80,10 +80,10 @@ export function double<
 	checkFeatures(`\`uses\` of the double '${contract.name}'`, uses);
 	const calls: Record<string, unknown[]> = {};
 	for (const name of contract.operations.keys()) calls[name] = [];
-	if (typeof operations !== 'function') refuseUnknown(contract, operations);
+	if (typeof operations !== 'function') rejectUnknown(contract, operations);
 	const implement = (environment: never): AnyImplementation => {
 		const given = typeof operations === 'function' ? operations(environment) : operations;
-		refuseUnknown(contract, given);
+		rejectUnknown(contract, given);
 		return {
 			...handlersOf(contract, given as Readonly<Record<string, AnyHandler>>, calls),
 			...(on !== undefined && { on: on as NonNullable<AnyImplementation['on']> }),
@@ -137,7 +137,7 @@ function missing(contract: Contract, { name, address }: Operation): AnyHandler {
 	};
 }
 
-function refuseUnknown({ name, operations }: Contract, given: object): void {
+function rejectUnknown({ name, operations }: Contract, given: object): void {
 	const unknown = Object.keys(given).find((key) => !operations.has(key));
 	if (unknown === undefined) return;
 	const known = [...operations.keys()].join(', ');

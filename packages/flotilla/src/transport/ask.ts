@@ -32,10 +32,10 @@ export function ask(
 			);
 		};
 		const number = connection.request(name, body, {
-			frame: (kind, answer) => {
+			frame: (kind, response) => {
 				// The body is a view of a buffer that the stream may reuse.
-				if (kind === frameKind.reply) resolve(answer.slice());
-				else if (kind === frameKind.error) reject(decodeError(answer));
+				if (kind === frameKind.reply) resolve(response.slice());
+				else if (kind === frameKind.error) reject(decodeError(response));
 				else throw malformed(`its kind ${kind} is not an answer to '${name}'`);
 				timer.cancel();
 			},

@@ -156,7 +156,7 @@ test('answers to unknown requests are ignored', async () => {
 	const connecting = ClientConnection.connect(partsFor(listener));
 	const peer = await listener.admit();
 	const connection = await connecting;
-	const answered = new Promise<string>((resolve, reject) => {
+	const responded = new Promise<string>((resolve, reject) => {
 		connection.request('call', '{}', {
 			frame: (_kind, body) => resolve(textOf(body)),
 			lost: () => reject(new Error('lost')),
@@ -164,7 +164,7 @@ test('answers to unknown requests are ignored', async () => {
 	});
 	const { exchange = 0 } = (await peer.next()) ?? {};
 	peer.send([frameKind.reply, 77, '1'], [frameKind.end, 78, ''], [frameKind.reply, exchange, '2']);
-	assert.equal(await answered, '2');
+	assert.equal(await responded, '2');
 	connection.close();
 });
 

@@ -62,7 +62,7 @@ interface Opening {
 const lastFrames: ReadonlySet<FrameKind> = new Set<FrameKind>([
 	frameKind.reply,
 	frameKind.replay,
-	frameKind.refusal,
+	frameKind.rejection,
 	frameKind.error,
 	frameKind.end,
 ]);
@@ -133,7 +133,7 @@ export class ClientConnection {
 	}
 
 	/** The number of requests in progress. */
-	get underWay(): number {
+	get inFlight(): number {
 		return this.#exchanges.size;
 	}
 
@@ -154,7 +154,7 @@ export class ClientConnection {
 	}
 
 	/** Sends a message that gets no answer. Throws like `request`. */
-	tell(handler: string, body: Body): void {
+	notify(handler: string, body: Body): void {
 		this.#checkRoom();
 		this.#outgoing.send(frameKind.message, 0, body, handler);
 	}
@@ -220,7 +220,7 @@ export class ClientConnection {
 	): void {
 		const timer = this.#parts.host.clock.setTimer(transportLimits.connectTimeoutMs, () => {
 			const message = `${this.#where} did not complete the handshake in time.`;
-			this.#refuse(new FlotillaError('FLOTILLA_CONNECTION_FAILED', message));
+			this.#reject(new FlotillaError('FLOTILLA_CONNECTION_FAILED', message));
 		});
 		this.#opening = { resolve, reject, timer, expectedProof: undefined, greeted: false };
 		// Frames for others must not arrive in the context of the call that happens to connect.
@@ -232,7 +232,7 @@ export class ClientConnection {
 			data: (bytes) => this.#parts.host.clock.detach(() => this.#data(bytes)),
 			drain: () => this.#outgoing.drained(),
 			closed: () => {
-				this.#refuse(
+				this.#reject(
 					new FlotillaError('FLOTILLA_CONNECTION_FAILED', `${this.#where} closed the connection.`),
 				);
 				this.#fail();
@@ -247,7 +247,7 @@ export class ClientConnection {
 		try {
 			this.#reader.read(bytes, (kind, number, body) => this.#take(kind, number, body));
 		} catch (error) {
-			this.#refuse(error as FlotillaError);
+			this.#reject(error as FlotillaError);
 			this.#fail(error as FlotillaError);
 		}
 	}
@@ -269,7 +269,7 @@ export class ClientConnection {
 				return;
 			case frameKind.reply:
 			case frameKind.replay:
-			case frameKind.refusal:
+			case frameKind.rejection:
 			case frameKind.error:
 			case frameKind.item:
 			case frameKind.seen:
@@ -293,12 +293,12 @@ export class ClientConnection {
 
 	#greet(opening: Opening, kind: FrameKind, body: Uint8Array): void {
 		if (kind === frameKind.closing) throw decodeError(body);
-		if (kind === frameKind.greeting && !opening.greeted) this.#answerGreeting(opening, body);
+		if (kind === frameKind.greeting && !opening.greeted) this.#respondToGreeting(opening, body);
 		else if (kind === frameKind.welcome && opening.greeted) this.#enter(opening, body);
 		else throw malformed(`its kind ${kind} is not expected now`);
 	}
 
-	#answerGreeting(opening: Opening, body: Uint8Array): void {
+	#respondToGreeting(opening: Opening, body: Uint8Array): void {
 		const { host, token, instance, serves } = this.#parts;
 		const greeting = decodeGreeting(body);
 		const wire = agreedVersion(greeting);
@@ -337,7 +337,7 @@ export class ClientConnection {
 	}
 
 	/** Ends a connection whose handshake has failed. */
-	#refuse(error: FlotillaError): void {
+	#reject(error: FlotillaError): void {
 		const opening = this.#opening;
 		if (opening === undefined) return;
 		this.#opening = undefined;

@@ -15,7 +15,7 @@ test('a description has the kind of each frame and the number of its exchange', 
 	const bytes = bytesOf((writer) => {
 		writer.add(frameKind.request, 3, request, 'call');
 		writer.add(frameKind.reply, 3, '{"id":"o1"}');
-		writer.add(frameKind.refusal, 4, '{"code":"outOfStock","data":{"sku":"tea"}}');
+		writer.add(frameKind.rejection, 4, '{"code":"outOfStock","data":{"sku":"tea"}}');
 		writer.add(frameKind.ping, 0, '');
 		writer.add(frameKind.message, 0, Uint8Array.of(0x61, 0x62), 'raft');
 		writer.add(frameKind.reply, 5, Uint8Array.of(0xff, 0, 7));
@@ -23,7 +23,7 @@ test('a description has the kind of each frame and the number of its exchange', 
 	});
 	assert.equal(
 		describeFrames(bytes),
-		'call #3 orders@1/place {"sku":"tea"}, reply #3 {"id":"o1"}, refusal #4 outOfStock {"sku":"tea"}, ' +
+		'call #3 orders@1/place {"sku":"tea"}, reply #3 {"id":"o1"}, rejection #4 outOfStock {"sku":"tea"}, ' +
 			'ping, raft ab, reply #5 3 bytes, reply #6 7',
 	);
 });

@@ -15,7 +15,7 @@ export const frameKind = {
 	credit: 18,
 	message: 19,
 	reply: 32,
-	refusal: 33,
+	rejection: 33,
 	error: 34,
 	item: 35,
 	end: 36,

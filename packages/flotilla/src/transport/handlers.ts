@@ -34,7 +34,7 @@ export function checkingPeer<Handler extends PeerHandler | RequestHandler>(
  *
  * @param failed Called with an error that is not the platform's, which the answer does not explain.
  */
-export function answering(handle: PeerHandler, failed: (error: unknown) => void): RequestHandler {
+export function responding(handle: PeerHandler, failed: (error: unknown) => void): RequestHandler {
 	const handler: RequestHandler = async (body, request) => {
 		try {
 			request.reply(await handle(body, request.peer));

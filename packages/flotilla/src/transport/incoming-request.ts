@@ -16,7 +16,7 @@ export interface Peer {
 export interface ResponseSink {
 	readonly peer: Peer;
 	readonly isHeld: boolean;
-	answer(request: IncomingRequest, kind: FrameKind, body: Body): void;
+	respond(request: IncomingRequest, kind: FrameKind, body: Body): void;
 	/** Sends a frame that does not end the exchange. */
 	item(request: IncomingRequest, kind: FrameKind, body: Body): void;
 }
@@ -54,12 +54,12 @@ export class IncomingRequest {
 
 	/** @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the request still needs an answer. */
 	reply(body: Body): void {
-		this.#sink.answer(this, frameKind.reply, body);
+		this.#sink.respond(this, frameKind.reply, body);
 	}
 
 	/** Replies with what an earlier request got, perhaps from another version of the handler. Throws like `reply`. */
 	replay(body: Body): void {
-		this.#sink.answer(this, frameKind.replay, body);
+		this.#sink.respond(this, frameKind.replay, body);
 	}
 
 	/**
@@ -67,17 +67,17 @@ export class IncomingRequest {
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the request still needs an answer.
 	 */
-	refuse(body: Body): void {
-		this.#sink.answer(this, frameKind.refusal, body);
+	reject(body: Body): void {
+		this.#sink.respond(this, frameKind.rejection, body);
 	}
 
 	error(error: FlotillaError): void {
-		this.#sink.answer(this, frameKind.error, encodeError(error));
+		this.#sink.respond(this, frameKind.error, encodeError(error));
 	}
 
 	/** Ends a streaming answer. */
 	end(): void {
-		this.#sink.answer(this, frameKind.end, '');
+		this.#sink.respond(this, frameKind.end, '');
 	}
 
 	/** @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`: the item was not sent. */

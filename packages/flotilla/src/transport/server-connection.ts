@@ -31,7 +31,7 @@ export interface ServerParts extends HandlersOfInstance {
 	/** Called once, after everything else. */
 	readonly ended: (connection: ServerConnection) => void;
 	/** Called with the reason when this side refuses or ends a connection. */
-	readonly refused: (error: FlotillaError, remote: string) => void;
+	readonly rejected: (error: FlotillaError, remote: string) => void;
 }
 
 /** A connection on which another instance sends requests to this one. */
@@ -114,7 +114,7 @@ export class ServerConnection implements ResponseSink {
 		return this.#paused;
 	}
 
-	answer(request: IncomingRequest, kind: FrameKind, body: Body): void {
+	respond(request: IncomingRequest, kind: FrameKind, body: Body): void {
 		if (!this.#awaits(request)) return;
 		const isReply = kind === frameKind.reply || kind === frameKind.replay;
 		if (isReply && this.#parts.host.faults?.strikes('point.reply-lost') === true) {
@@ -140,7 +140,7 @@ export class ServerConnection implements ResponseSink {
 		this.#outgoing.send(kind, number, body);
 		const { waitingBytes } = this.#outgoing;
 		if (waitingBytes > transportLimits.sendBufferBytes) {
-			this.#refused(new FlotillaError('FLOTILLA_OVERLOADED', 'It does not read its answers.'));
+			this.#rejected(new FlotillaError('FLOTILLA_OVERLOADED', 'It does not read its answers.'));
 			this.#fail();
 		} else if (!this.#paused && waitingBytes > hostLimits.writeBufferBytes) {
 			this.#paused = true;
@@ -170,14 +170,14 @@ export class ServerConnection implements ResponseSink {
 	/** Sends the reason and ends: after a malformed frame the rest has no meaning. */
 	#breakOff(thrown: unknown): void {
 		const error = isFlotillaError(thrown) ? thrown : malformed(String(thrown));
-		this.#refused(error);
+		this.#rejected(error);
 		this.#outgoing.send(frameKind.closing, 0, encodeError(error));
 		this.close();
 	}
 
-	#refused(error: FlotillaError): void {
+	#rejected(error: FlotillaError): void {
 		const { host, port } = this.#stream.remote;
-		this.#parts.refused(error, `${host}:${port}`);
+		this.#parts.rejected(error, `${host}:${port}`);
 	}
 
 	#take(kind: FrameKind, number: number, body: Uint8Array): void {

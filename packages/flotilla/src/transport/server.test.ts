@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { ManualClock } from '../call/testing-manual-clock.ts';
-import { meanwhile } from '../call/testing-meanwhile.ts';
+import { advancing } from '../call/testing-advancing.ts';
 import { formatLimits } from '../host/format-limits.ts';
 import { hostLimits } from '../host/limits.ts';
 import { nodeHost } from '../node/node-host.ts';
@@ -32,9 +32,9 @@ interface Taken {
 async function openServer(
 	opened: AsyncDisposableStack,
 	parts: Partial<TransportServerParts> = {},
-): Promise<{ server: TransportServer; taken: Taken[]; refusals: string[] }> {
+): Promise<{ server: TransportServer; taken: Taken[]; rejections: string[] }> {
 	const taken: Taken[] = [];
-	const refusals: string[] = [];
+	const rejections: string[] = [];
 	const take = (body: Uint8Array, request: IncomingRequest): void =>
 		void taken.push({ body: parseBody(body), request });
 	const server = await TransportServer.listen({
@@ -45,14 +45,14 @@ async function openServer(
 		token: rawToken,
 		tls: undefined,
 		handlers: new Map([['call', take]]),
-		refused: ({ code }) => refusals.push(code),
+		rejected: ({ code }) => rejections.push(code),
 		...parts,
 	});
 	opened.defer(async () => {
 		await server.drain();
 		server.close();
 	});
-	return { server, taken, refusals };
+	return { server, taken, rejections };
 }
 
 const request = { to: 'orders@1/place', traceparent: '', depth: 0 };
@@ -65,7 +65,7 @@ async function settled(peer: RawPeer): Promise<void> {
 
 test('a peer that does not start with a hello gets the reason and is disconnected', async () => {
 	await using opened = new AsyncDisposableStack();
-	const { server, refusals } = await openServer(opened);
+	const { server, rejections } = await openServer(opened);
 	const hello = { wire: 1, instance: 'raw', nonce: rawNonce() };
 	const cases: readonly (readonly [string, RawSaid | Uint8Array])[] = [
 		['a call before the hello', [frameKind.request, 1, request]],
@@ -90,13 +90,13 @@ test('a peer that does not start with a hello gets the reason and is disconnecte
 		assert.equal((await peer.next())?.kind, frameKind.closing, name);
 		assert.equal(await peer.next(), undefined, name);
 	}
-	assert.equal(refusals.length, cases.length);
-	assert.ok(refusals.every((code) => /^FLOTILLA_(FRAME_MALFORMED|CONNECTION_FAILED)$/.test(code)));
+	assert.equal(rejections.length, cases.length);
+	assert.ok(rejections.every((code) => /^FLOTILLA_(FRAME_MALFORMED|CONNECTION_FAILED)$/.test(code)));
 });
 
 test('only a new proof proves the token; an old one is refused', async () => {
 	await using opened = new AsyncDisposableStack();
-	const { server, refusals } = await openServer(opened, { token });
+	const { server, rejections } = await openServer(opened, { token });
 	const { crypto } = nodeHost();
 	const client = rawNonce();
 	const hello = { wire: 1, instance: 'raw', nonce: client };
@@ -136,7 +136,7 @@ test('only a new proof proves the token; an old one is refused', async () => {
 		assert.match(body ?? '', /FLOTILLA_UNAUTHENTICATED/);
 		assert.equal(await peer.next(), undefined);
 	}
-	assert.equal(refusals.length, 4);
+	assert.equal(rejections.length, 4);
 });
 
 test('a peer that does not finish the handshake in time is disconnected, even if it keeps sending', async () => {
@@ -159,16 +159,16 @@ test('strangers that hold many connections make room, and no instance does', asy
 	await using opened = new AsyncDisposableStack();
 	const clock = new ManualClock();
 	const { server } = await openServer(opened, { host: { ...nodeHost(), clock } });
-	const enter = async () => opened.use(await meanwhile(clock, enterRaw(server.address)));
+	const enter = async () => opened.use(await advancing(clock, enterRaw(server.address)));
 	const instance = await enter();
 	const strangers: RawPeer[] = [];
 	for (let count = 0; count <= hostLimits.pendingHandshakes; count++) {
 		strangers.push(opened.use(await connectRaw(server.address)));
 	}
 	await strangers[0]?.closed;
-	await meanwhile(clock, settled(await enter()));
+	await advancing(clock, settled(await enter()));
 	await strangers[1]?.closed;
-	await meanwhile(clock, settled(instance));
+	await advancing(clock, settled(instance));
 	assert.equal(strangers.at(-1)?.socket.destroyed, false);
 });
 
@@ -279,17 +279,17 @@ test('no requests are read from a peer that does not read its answers', async ()
 
 test('a peer that does not read its answers is disconnected before they fill the memory', async () => {
 	await using opened = new AsyncDisposableStack();
-	const { server, taken, refusals } = await openServer(opened);
+	const { server, taken, rejections } = await openServer(opened);
 	using peer = await enterRaw(server.address);
 	for (let number = 1; number <= 8; number++) peer.send([frameKind.request, number, request]);
 	await settled(peer);
 	peer.socket.pause();
 	let cancelled = 0;
 	for (const { request } of taken) request.onCancel = () => cancelled++;
-	const answer = `"${'x'.repeat(formatLimits.frameBytes - 100)}"`;
-	for (const { request } of taken) request.reply(answer);
-	assert.deepEqual(refusals, ['FLOTILLA_OVERLOADED']);
-	assert.equal(cancelled, 8 - Math.ceil(transportLimits.sendBufferBytes / answer.length) + 1);
+	const response = `"${'x'.repeat(formatLimits.frameBytes - 100)}"`;
+	for (const { request } of taken) request.reply(response);
+	assert.deepEqual(rejections, ['FLOTILLA_OVERLOADED']);
+	assert.equal(cancelled, 8 - Math.ceil(transportLimits.sendBufferBytes / response.length) + 1);
 	peer.socket.resume();
 	await peer.closed;
 });

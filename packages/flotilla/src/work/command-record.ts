@@ -12,7 +12,7 @@ import {
 	signedIn,
 	wasErased,
 } from './idempotency-store.ts';
-import { compensated } from './later-answers.ts';
+import { compensated } from './deferred-results.ts';
 
 /** The stored outcome of a command that returned a result. */
 export const succeeded = 'answer';

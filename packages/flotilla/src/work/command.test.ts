@@ -60,9 +60,9 @@ test('a repeated key gets the first answer, and its command runs once', async ()
 		return insert(input, environment, call);
 	});
 	const again = () => book.write({ id: 'a' }, { idempotencyKey: 'k' });
-	const answers = await Promise.all([again(), again(), again()]);
+	const results = await Promise.all([again(), again(), again()]);
 	await book.write({ id: 'b' });
-	assert.deepEqual([...answers, await again()], Array(4).fill({ count: 1 }));
+	assert.deepEqual([...results, await again()], Array(4).fill({ count: 1 }));
 	assert.equal(runs, 2);
 	const other = codeOf(book.write({ id: 'c' }, { idempotencyKey: 'k' }));
 	assert.equal(await other, 'FLOTILLA_IDEMPOTENCY_KEY_REUSED none');
@@ -79,8 +79,8 @@ test('a declared error is an answer too, and its transaction leaves nothing', as
 		});
 	});
 	for (let time = 0; time < 2; time++) {
-		const refused = book.write({ id: 'a' }, { idempotencyKey: 'k' });
-		await assert.rejects(refused, (error: FlotillaError) => String(error.code) === 'full');
+		const rejected = book.write({ id: 'a' }, { idempotencyKey: 'k' });
+		await assert.rejects(rejected, (error: FlotillaError) => String(error.code) === 'full');
 	}
 	assert.equal(runs, 1);
 	assert.deepEqual(await book.entries(), { count: 0 });
@@ -111,11 +111,11 @@ test('a key belongs to the command that takes effect, not to the one that came f
 	for (const fails of [true, false]) {
 		await using opened = new AsyncDisposableStack();
 		const entered = Promise.withResolvers<void>();
-		const goesOn = Promise.withResolvers<void>();
+		const resumed = Promise.withResolvers<void>();
 		const book = await openBook(opened, async (input, environment, call) => {
 			if (input.id === 'first') {
 				entered.resolve();
-				await goesOn.promise;
+				await resumed.promise;
 				if (fails) throw new Error('It fails before its transaction.');
 			}
 			return insert(input, environment, call);
@@ -124,7 +124,7 @@ test('a key belongs to the command that takes effect, not to the one that came f
 		const first = write('first');
 		await entered.promise;
 		const second = write('second');
-		goesOn.resolve();
+		resumed.resolve();
 		const reused = 'FLOTILLA_IDEMPOTENCY_KEY_REUSED none';
 		const expected = fails ? ['FLOTILLA_HANDLER_FAILED none', 'answered'] : ['answered', reused];
 		assert.deepEqual(await Promise.all([first, second]), expected);

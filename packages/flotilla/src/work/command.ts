@@ -17,7 +17,7 @@ import { checkMayBegin, checkSameResult, type Handler, runHandler } from './comm
 import { commandKey, keptUntilMs } from './idempotency-key.ts';
 import type { IdempotencyRecord, RecordKey } from './idempotency-store.ts';
 import { ended, follow, type InFlightCommand, isCancelled } from './in-flight-command.ts';
-import { answeredLater, LaterAnswers } from './later-answers.ts';
+import { resultDeferred, DeferredResults } from './deferred-results.ts';
 import type { Ending, Idempotency, UnitOfWork } from './unit-of-work.ts';
 
 /** The idempotency data of one run of a command. */
@@ -41,12 +41,12 @@ export class CommandRunner {
 	readonly #inFlight = new Map<string, InFlightCommand>();
 	readonly #runs = new WeakMap<CallContext, CommandRun>();
 	/** The responses of delegated commands. */
-	readonly laterAnswers: LaterAnswers;
+	readonly deferredResults: DeferredResults;
 
 	constructor(unit: UnitOfWork, host: Host) {
 		this.#unit = unit;
 		this.#host = host;
-		this.laterAnswers = new LaterAnswers(host.clock, unit.database.shared, (key) => unit.find(key));
+		this.deferredResults = new DeferredResults(host.clock, unit.database.shared, (key) => unit.find(key));
 	}
 
 	/** Wraps a handler so that it takes effect once for each idempotency key. */
@@ -74,7 +74,7 @@ export class CommandRunner {
 	 */
 	async delegate(call: CallContext, work: (t: Writer) => Promise<void>): Promise<void> {
 		const run = this.#runs.get(call) as CommandRun;
-		const placeholder = { inputDigest: run.inputDigest, outcome: answeredLater, value: undefined };
+		const placeholder = { inputDigest: run.inputDigest, outcome: resultDeferred, value: undefined };
 		await this.#transact(call, recording(run, placeholder), work, {});
 		run.recorded = placeholder;
 		call.command?.on('delegate');
@@ -211,13 +211,13 @@ export class CommandRunner {
 	/** Returns the recorded result, or throws the recorded error. Waits if the command was delegated. */
 	async #replay(call: CallContext, run: CommandRun, recorded: IdempotencyRecord): Promise<unknown> {
 		checkSameInput(call, recorded, run.inputDigest);
-		if (recorded.outcome !== answeredLater) return responseOf(call, recorded, 'record');
+		if (recorded.outcome !== resultDeferred) return responseOf(call, recorded, 'record');
 		// A job needs no response.
 		if (call.idempotencyKey.startsWith(madeKeys.job)) {
 			return responseOf(call, { ...recorded, outcome: succeeded }, 'record');
 		}
 		const source = call.command?.state === 'delegated' ? 'saga' : 'record';
-		const final = await this.laterAnswers.wait(run.key, call);
+		const final = await this.deferredResults.wait(run.key, call);
 		checkSameInput(call, final, run.inputDigest);
 		return responseOf(call, final, source);
 	}

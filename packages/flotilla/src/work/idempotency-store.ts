@@ -225,7 +225,7 @@ export async function sweepRecords(session: SqlSession, nowMs: number): Promise<
  *
  * @param keys Selects their scopes and keys.
  */
-export async function eraseAnswers(session: SqlSession, keys: Sql): Promise<void> {
+export async function eraseResults(session: SqlSession, keys: Sql): Promise<void> {
 	await session.query(sql`
 		update flotilla_once
 		set outcome = ${wasErased}, value = case when outcome = 'answer' then '"done"' else '"none"' end

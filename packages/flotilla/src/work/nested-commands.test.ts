@@ -54,11 +54,11 @@ async function openShop(opened: AsyncDisposableStack, buy: Buy) {
 
 test('a command that is tried again charges once for each of its charges', async () => {
 	await using opened = new AsyncDisposableStack();
-	let tries = 0;
+	let attempts = 0;
 	const { buy, charges } = await openShop(opened, async ({ call }, { commandId }) => {
 		await call.bank.charge({ id: commandId, amountMinor: 10 });
 		await call.bank.charge({ id: `${commandId} shipping`, amountMinor: 2 });
-		if (++tries < 3) throw new Error('the process ends here, say');
+		if (++attempts < 3) throw new Error('the process ends here, say');
 		return commandId;
 	});
 	const failed = { code: 'FLOTILLA_HANDLER_FAILED', effect: 'unknown' };

@@ -50,8 +50,8 @@ async function livingOf(
 	const living = [...byService].map(async ([service, ofService]) => {
 		try {
 			const body = JSON.stringify({ service, sagas: ofService });
-			const answer = await peers.request({ service }, livingSagasHandler, body);
-			return JSON.parse(new TextDecoder().decode(answer)) as readonly string[];
+			const response = await peers.request({ service }, livingSagasHandler, body);
+			return JSON.parse(new TextDecoder().decode(response)) as readonly string[];
 		} catch {
 			return ofService;
 		}

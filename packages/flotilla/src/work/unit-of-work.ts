@@ -124,10 +124,10 @@ export class UnitOfWork {
 		return this.#recorded(context, this.#writes, async () => {
 			let parts: readonly TransactionRun[] = [];
 			const run = async (session: SqlSession): Promise<Outcome<T>> => {
-				refuseCancelled(context);
+				rejectCancelled(context);
 				const ran = await this.#run(session, context, once, work);
 				// Without its caller it could only be aborted, and would lock its rows until then.
-				if (branch !== undefined) refuseCancelled(context);
+				if (branch !== undefined) rejectCancelled(context);
 				parts = ran.parts;
 				return ran.outcome;
 			};
@@ -167,7 +167,7 @@ export class UnitOfWork {
 		return this.#recorded(context, this.#reads, () =>
 			this.snapshot(
 				async (session) => {
-					refuseCancelled(context);
+					rejectCancelled(context);
 					const t = reader(session, this.limits);
 					for (const feature of this.#features) Object.assign(t, feature.read?.(context, session));
 					return runInContext(within, work, t, undefined);
@@ -181,7 +181,7 @@ export class UnitOfWork {
 	find(key: RecordKey, context?: Context): Promise<IdempotencyRecord | undefined> {
 		const nowMs = this.expiry.nowMs();
 		return singleStatement(this.database, 'snapshot', async (session) => {
-			if (context !== undefined) refuseCancelled(context);
+			if (context !== undefined) rejectCancelled(context);
 			return findRecord(session, key, nowMs);
 		});
 	}
@@ -256,7 +256,7 @@ export class UnitOfWork {
  * Checks for cancellation once a connection or a row is free. A slow database must not work for callers that have
  * left, or every retry would lengthen its queue.
  */
-function refuseCancelled({ cancellation: { reason } }: Context): void {
+function rejectCancelled({ cancellation: { reason } }: Context): void {
 	if (reason === undefined) return;
 	const message = 'The call was cancelled while it waited for its database.';
 	throw new FlotillaError(reason.code, message, { effect: 'none', cause: reason });

@@ -1,6 +1,6 @@
 import type { TLSSocket } from 'node:tls';
 import { alternativeNames } from 'flotilla/engine';
-import { refuseOptions } from '../refusals.ts';
+import { throwInvalidOptions } from '../rejections.ts';
 import type { CertifiedClient, Verifier } from './verifier.ts';
 
 /** The clients that have certificates. */
@@ -29,7 +29,7 @@ export function clientCertificates(options: ClientCertificatesOptions): Verifier
 	const tenants = new Map(Object.entries(options.tenants ?? {}));
 	const unknown = tenants.keys().find((name) => !Object.hasOwn(scopes, name));
 	if (unknown !== undefined) {
-		refuseOptions(`clientCertificates() has a tenant for '${unknown}', but no scopes`);
+		throwInvalidOptions(`clientCertificates() has a tenant for '${unknown}', but no scopes`);
 	}
 	const known = new WeakMap<TLSSocket, CertifiedClient | undefined>();
 	const clientOf = (socket: TLSSocket): CertifiedClient | undefined => {

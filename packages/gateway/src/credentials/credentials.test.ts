@@ -93,10 +93,10 @@ test('an API key is as good as a token, if it is the only credential and in its 
 		[get(`x-api-key: ${key}\r\nX-Api-Key: ${key}\r\n`), 400, /twice/],
 	] as const) {
 		connection.write(request);
-		const answer = await connection.answer();
-		assert.equal(answer.status, status, request);
-		if (reason !== undefined) assert.match(answer.body, reason);
-		assert.ok(!answer.body.includes(key));
+		const response = await connection.response();
+		assert.equal(response.status, status, request);
+		if (reason !== undefined) assert.match(response.body, reason);
+		assert.ok(!response.body.includes(key));
 		// A malformed head ends the connection, so it comes last.
 	}
 	assert.ok(gateway.logs.every((record) => !JSON.stringify(record).includes(key)));

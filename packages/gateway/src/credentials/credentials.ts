@@ -4,9 +4,9 @@ import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { FlotillaError, isFlotillaError, type Principal } from 'flotilla';
 import { identityOf, isTenant, tenantLengthMax } from 'flotilla/gateway';
-import { type CrossOrigin, refuseForged } from '../cross-origin.ts';
+import { type CrossOrigin, rejectForged } from '../cross-origin.ts';
 import { fixedLimits } from '../limits.ts';
-import { unauthenticated } from '../refusals.ts';
+import { unauthenticated } from '../rejections.ts';
 import type { Verified, Verifier } from './verifier.ts';
 
 /** The credentials of a request, as its protocol transports them. */
@@ -88,7 +88,7 @@ export class Credentials {
 				unauthenticated('The certificate of the client is not accepted.');
 			// A browser shows its certificate for the forms and scripts of every page. Links name no origin.
 			if (headers.origin !== undefined)
-				refuseForged({ headers }, 'the gateway with a certificate', this.#given.crossOrigin);
+				rejectForged({ headers }, 'the gateway with a certificate', this.#given.crossOrigin);
 			return senderOf(principal, {});
 		}
 		if (hasToken) return senderOfToken(authorization, verify);

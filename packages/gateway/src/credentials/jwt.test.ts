@@ -29,12 +29,12 @@ class TestClock {
 
 let keys: { privateKey: CryptoKey; publicKey: CryptoKey };
 let ecKeys: { privateKey: CryptoKey; publicKey: CryptoKey };
-let foreign: { privateKey: CryptoKey; publicKey: CryptoKey };
+let unrelated: { privateKey: CryptoKey; publicKey: CryptoKey };
 
 before(async () => {
 	keys = await generateKeyPair('EdDSA', { extractable: true });
 	ecKeys = await generateKeyPair('ES256', { extractable: true });
-	foreign = await generateKeyPair('EdDSA', { extractable: true });
+	unrelated = await generateKeyPair('EdDSA', { extractable: true });
 });
 
 async function keySet(entries: readonly (readonly [string, CryptoKey])[]): Promise<JSONWebKeySet> {
@@ -147,7 +147,7 @@ for (const [what, make] of [
 	['one without subject', () => token({ sub: undefined })],
 	['one with an empty subject', () => token({ sub: '' })],
 	['one with a subject of 256 characters', () => token({ sub: 'a'.repeat(256) })],
-	['one signed by somebody else', () => token({}, {}, foreign.privateKey)],
+	['one signed by somebody else', () => token({}, {}, unrelated.privateKey)],
 	['one with another key of the issuer', () => token({}, { kid: 'ec' })],
 	['one with an unknown key', () => token({}, { kid: 'z' })],
 	['one for another purpose', () => token({}, { typ: 'logout+jwt' })],
@@ -180,7 +180,7 @@ for (const [what, make] of [
 	],
 	[
 		'one that brings its own key',
-		async () => token({}, { jwk: await exportJWK(foreign.publicKey) }, foreign.privateKey),
+		async () => token({}, { jwk: await exportJWK(unrelated.publicKey) }, unrelated.privateKey),
 	],
 	[
 		'one that brings the right key',
@@ -244,7 +244,7 @@ test('an expired token still tells its holder; one with another fault tells nobo
 		token({ exp, aud: 'bank' }),
 		token({ exp, iss: 'https://other.example' }),
 		token({ exp, sub: '' }),
-		token({ exp }, {}, foreign.privateKey),
+		token({ exp }, {}, unrelated.privateKey),
 		token({ exp }, { jwk: await exportJWK(keys.publicKey) }),
 	];
 	for (const other of others) assert.equal(await expired?.(await other), undefined);
@@ -282,9 +282,9 @@ test('a new key of the issuer is found, and a withdrawn one is forgotten after t
 	const verify = jwt({ issuer, keys: () => keySet(current), clock });
 	const old = await token({ exp: nowSeconds + 10_000 });
 	assert.ok(await verify(old));
-	current = [['b', foreign.publicKey]];
+	current = [['b', unrelated.publicKey]];
 	clock.passedMs = 31_000;
-	const fresh = await token({ exp: nowSeconds + 10_000 }, { kid: 'b' }, foreign.privateKey);
+	const fresh = await token({ exp: nowSeconds + 10_000 }, { kid: 'b' }, unrelated.privateKey);
 	assert.ok(await verify(fresh));
 	clock.passedMs = 700_000;
 	assert.equal(await verify(old), undefined);
@@ -322,8 +322,8 @@ test('a flood of invented keys makes one fetch in five seconds, and a new key is
 	await Promise.all(invented.map(verify));
 	assert.equal(fetches, 2);
 	assert.ok(await verify(await token()), 'known keys go on working');
-	current = () => keySet([['b', foreign.publicKey]]);
-	const rotated = await token({}, { kid: 'b' }, foreign.privateKey);
+	current = () => keySet([['b', unrelated.publicKey]]);
+	const rotated = await token({}, { kid: 'b' }, unrelated.privateKey);
 	assert.equal(await verify(rotated), undefined);
 	clock.passedMs = 35_000;
 	await Promise.all(invented.map(verify));
@@ -342,8 +342,8 @@ test('callers at the same time share the first fetch', async () => {
 		},
 	});
 	const signed = await token();
-	const answers = await Promise.all(Array.from({ length: 20 }, () => verify(signed)));
-	assert.ok(answers.every((principal) => principal?.subject === 'u1'));
+	const responses = await Promise.all(Array.from({ length: 20 }, () => verify(signed)));
+	assert.ok(responses.every((principal) => principal?.subject === 'u1'));
 	assert.equal(fetches, 1);
 });
 
@@ -386,12 +386,12 @@ test('an issuer that does not answer locks nobody out', async () => {
 	assert.ok(await verify(first));
 	current = () => never;
 	clock.passedMs = 700_000;
-	const answers = await Promise.all(others.map(verify));
-	assert.ok(answers.every((principal) => principal?.subject === 'u1'));
-	const rotated = await token({ exp: nowSeconds + 10_000 }, { kid: 'b' }, foreign.privateKey);
+	const responses = await Promise.all(others.map(verify));
+	assert.ok(responses.every((principal) => principal?.subject === 'u1'));
+	const rotated = await token({ exp: nowSeconds + 10_000 }, { kid: 'b' }, unrelated.privateKey);
 	// The key cannot be fetched, so the validity of this token is unknown.
 	await assert.rejects(verify(rotated), { code: 'FLOTILLA_UNAVAILABLE' });
-	current = () => keySet([['b', foreign.publicKey]]);
+	current = () => keySet([['b', unrelated.publicKey]]);
 	clock.passedMs = 706_000;
 	assert.ok(await verify(rotated));
 });

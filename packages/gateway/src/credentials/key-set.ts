@@ -17,9 +17,9 @@ const fetchMs = 5_000;
 /** How long tokens wait for newer keys while older ones are usable, from the start of the fetch. */
 const patienceMs = 1_000;
 /** Pause between fetches for unknown keys, so that invented keys cannot flood the issuer. */
-const unknownKeyPauseMs = 5_000;
+const unknownKeyCooldownMs = 5_000;
 /** Pause between other fetches while they fail. */
-const failurePauseMs = 1_000;
+const failureBackoffMs = 1_000;
 
 /**
  * The keys of an issuer, fetched on demand and refreshed in the background. While the issuer does not
@@ -47,7 +47,7 @@ export class KeySet {
 	readonly find: JWTVerifyGetKey = async (header, token) => {
 		const ageMs = this.#ageMs();
 		if (ageMs >= refreshMs) {
-			const refreshed = this.#refresh(failurePauseMs);
+			const refreshed = this.#refresh(failureBackoffMs);
 			if (ageMs >= usableMs) await refreshed;
 			else if (ageMs >= freshMs) await this.#briefly(refreshed);
 		}
@@ -56,7 +56,7 @@ export class KeySet {
 			return await this.#find(header, token);
 		} catch (error) {
 			if (!(error instanceof errors.JWKSNoMatchingKey)) throw error;
-			await this.#refresh(unknownKeyPauseMs);
+			await this.#refresh(unknownKeyCooldownMs);
 			// The issuer may have a new key that nobody could fetch.
 			if (this.#failure !== undefined) throw this.#unavailable();
 			return await this.#find(header, token);
@@ -67,10 +67,10 @@ export class KeySet {
 		return this.#clock.monotonicMs() - this.#fetchedMs;
 	}
 
-	/** Fetches the keys, one fetch at a time, unless the last one began less than `pauseMs` ago. Never rejects. */
-	#refresh(pauseMs: number): Promise<void> {
+	/** Fetches the keys, one fetch at a time, unless the last one began less than `delayMs` ago. Never rejects. */
+	#refresh(delayMs: number): Promise<void> {
 		const nowMs = this.#clock.monotonicMs();
-		if (this.#fetching === undefined && nowMs - this.#attemptedMs >= pauseMs) {
+		if (this.#fetching === undefined && nowMs - this.#attemptedMs >= delayMs) {
 			this.#attemptedMs = nowMs;
 			this.#fetching = this.#load().finally(() => {
 				this.#fetching = undefined;

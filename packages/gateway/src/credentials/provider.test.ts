@@ -96,7 +96,7 @@ async function signIn(login: string): Promise<{ access_token: string; id_token: 
 	const form = await follow(start);
 	const consent = await follow(form, { prompt: 'login', login, password: 'x' });
 	const end = await follow(consent, { prompt: 'consent' });
-	const answer = await fetch(`${provider.url}/token`, {
+	const reply = await fetch(`${provider.url}/token`, {
 		method: 'POST',
 		body: new URLSearchParams({
 			grant_type: 'authorization_code',
@@ -106,7 +106,7 @@ async function signIn(login: string): Promise<{ access_token: string; id_token: 
 			code_verifier: verifier,
 		}),
 	});
-	return (await answer.json()) as { access_token: string; id_token: string };
+	return (await reply.json()) as { access_token: string; id_token: string };
 }
 
 test('users of an OpenID Connect provider call operations with its access tokens', async () => {
@@ -115,9 +115,9 @@ test('users of an OpenID Connect provider call operations with its access tokens
 	const ask = (token: string) =>
 		gateway.fetch('/v1/member', { headers: { authorization: `Bearer ${token}` } });
 	const { access_token: access, id_token: identity } = await signIn('ada');
-	const answer = await ask(access);
-	assert.equal(answer.status, 200);
-	assert.equal(((await answer.json()) as { subject: string }).subject, 'ada');
+	const response = await ask(access);
+	assert.equal(response.status, 200);
+	assert.equal(((await response.json()) as { subject: string }).subject, 'ada');
 	// The identity token tells the page who its user is, and is for nobody else.
 	assert.equal((await ask(identity)).status, 401);
 	const elsewhere = jwt({ issuer: provider.url, audience: 'https://other.example' });

@@ -48,7 +48,7 @@ export function tokenChecker(
 }
 
 /** Header members that would let the token choose its key or change its meaning. */
-const refusedMembers = ['jwk', 'jku', 'x5u', 'x5c', 'crit', 'b64', 'zip'] as const;
+const forbiddenMembers = ['jwk', 'jku', 'x5u', 'x5c', 'crit', 'b64', 'zip'] as const;
 const acceptedTypes = new Set<unknown>([undefined, 'jwt', 'at+jwt', 'application/at+jwt']);
 
 /** Whether the header has only expected members, and every part is canonical base64url. */
@@ -58,7 +58,7 @@ function hasPlainHeader(token: string): boolean {
 	try {
 		const header = JSON.parse(Buffer.from(parts[0] ?? '', 'base64url').toString('utf8'));
 		if (typeof header !== 'object' || header === null) return false;
-		if (refusedMembers.some((member) => Object.hasOwn(header, member))) return false;
+		if (forbiddenMembers.some((member) => Object.hasOwn(header, member))) return false;
 		// Tokens of the same issuer for other purposes have another type (RFC 8725, section 3.11).
 		return acceptedTypes.has(
 			typeof header.typ === 'string' ? header.typ.toLowerCase() : header.typ,

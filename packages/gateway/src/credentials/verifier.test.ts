@@ -21,9 +21,9 @@ test('a token is known by itself or by its digest', async () => {
 });
 
 test('a token that can be guessed is refused, and so is a digest that is none', () => {
-	const refused = { code: 'FLOTILLA_CONFIGURATION' };
-	assert.throws(() => bearerToken({ token: 'short', principal: operator }), refused);
-	assert.throws(() => bearerToken({ digest: 'abcd', principal: operator }), refused);
+	const rejected = { code: 'FLOTILLA_CONFIGURATION' };
+	assert.throws(() => bearerToken({ token: 'short', principal: operator }), rejected);
+	assert.throws(() => bearerToken({ digest: 'abcd', principal: operator }), rejected);
 });
 
 test('combined verifiers accept a token that one of them accepts, even if others fail', async () => {

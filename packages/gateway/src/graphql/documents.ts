@@ -1,6 +1,6 @@
 import { type DocumentNode, GraphQLError, type GraphQLSchema, parse, validate } from 'graphql';
 import { fixedLimits } from '../limits.ts';
-import { refuseLarge, refuseLong } from './query-size.ts';
+import { rejectLarge, rejectLong } from './query-size.ts';
 
 /** A document that can be executed, or what is wrong with it. */
 export type Prepared =
@@ -31,9 +31,9 @@ export class Documents {
 
 	#validated(text: string): Prepared {
 		try {
-			refuseLong(text);
+			rejectLong(text);
 			const document = parse(text);
-			refuseLarge(document);
+			rejectLarge(document);
 			const errors = validate(this.#schema, document, undefined, { maxErrors: 10 });
 			return errors.length > 0 ? { errors } : { document };
 		} catch (error) {

@@ -102,8 +102,8 @@ test('each mutation of a request has its own idempotency key', async () => {
 	const ran = gateway.handlers.ran.filter((name) => name === 'start').length;
 	const second = await post(gateway, { query: document }, headers);
 	assert.equal(second.headers.get('idempotency-replayed'), 'true');
-	const answer = { data: { a: { id: 'k1' }, b: { id: 'k2' } } };
-	assert.deepEqual([await first.json(), await second.json()], [answer, answer]);
+	const response = { data: { a: { id: 'k1' }, b: { id: 'k2' } } };
+	assert.deepEqual([await first.json(), await second.json()], [response, response]);
 	assert.equal(gateway.handlers.ran.filter((name) => name === 'start').length, ran);
 	const other = await ask(gateway, document.replace('k1', 'k3'), headers);
 	assert.equal(other.errors?.[0]?.extensions.code, 'FLOTILLA_IDEMPOTENCY_KEY_REUSED');
@@ -164,9 +164,9 @@ test('documents that call nothing count for their address too', async () => {
 	await using limited = await openTestGateway({ graphql: true, rates });
 	assert.equal((await ask(limited, '{ __schema { types { name } } }')).errors, undefined);
 	assert.equal((await ask(limited, '{ nothing }')).errors?.length, 1);
-	const refused = await post(limited, { query: '{ __typename }' });
-	assert.equal(refused.status, 429);
-	assert.ok(refused.headers.has('retry-after'));
+	const rejected = await post(limited, { query: '{ __typename }' });
+	assert.equal(rejected.status, 429);
+	assert.ok(rejected.headers.has('retry-after'));
 });
 
 test('only POST with JSON changes anything', async () => {

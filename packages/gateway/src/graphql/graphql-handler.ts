@@ -25,7 +25,7 @@ import { rateHeaders } from '../rates/rates.ts';
 import type { RequestContext } from '../request-context.ts';
 import { checkContent } from '../request-head.ts';
 import { parseStrictJson } from '../strict-json.ts';
-import { countFields } from './answer-size.ts';
+import { countFields } from './response-size.ts';
 import { Documents } from './documents.ts';
 import {
 	type GraphqlRequest,
@@ -33,7 +33,7 @@ import {
 	requestOfQuery,
 	responseTypeFor,
 } from './graphql-request.ts';
-import { refuseCopies } from './query-size.ts';
+import { rejectCopies } from './query-size.ts';
 import { RequestCalls } from './request-calls.ts';
 
 type Responses = AsyncGenerator<ExecutionResult>;
@@ -73,11 +73,11 @@ export class GraphqlHandler {
 		}
 		const type = responseTypeFor(request.headers.accept);
 		// Clients of the older media type expect errors of the document with the status 200.
-		const isRefused = !('data' in result) && type === 'application/graphql-response+json';
+		const isRejected = !('data' in result) && type === 'application/graphql-response+json';
 		if (context.rates !== undefined) reply.headers(rateHeaders(context.rates));
 		if (context.isReplay) reply.header('idempotency-replayed', 'true');
 		reply
-			.code(isRefused ? 400 : 200)
+			.code(isRejected ? 400 : 200)
 			.header('cache-control', 'no-store')
 			.type(`${type}; charset=utf-8`);
 		const json = JSON.stringify(this.#shown(result, context));
@@ -105,7 +105,7 @@ export class GraphqlHandler {
 		const { document } = prepared;
 		const definition = getOperationAST(document, operationName);
 		try {
-			if (definition) refuseCopies(document, definition, variables);
+			if (definition) rejectCopies(document, definition, variables);
 		} catch (error) {
 			return { result: { errors: [locatedError(error, definition)] }, isQuery: false };
 		}
@@ -191,6 +191,6 @@ async function subscribe(args: ExecutionArgs): Promise<ExecutionResult | Respons
 	if (!(Symbol.asyncIterator in source)) return source;
 	const calls = args.contextValue as RequestCalls;
 	return mapSourceToResponseEvent(valid, source, (event) =>
-		executeSubscriptionEvent({ ...event, contextValue: calls.anew() }),
+		executeSubscriptionEvent({ ...event, contextValue: calls.fresh() }),
 	);
 }

@@ -8,7 +8,7 @@ import {
 	isListType,
 	isNonNullType,
 } from 'graphql';
-import { refuseUnknownFields } from '../request-input.ts';
+import { rejectUnknownFields } from '../request-input.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -22,7 +22,7 @@ export function inputOf(operation: Operation, given: Values, info: GraphQLResolv
 	if (operation.input === undefined) return undefined;
 	const field = info.parentType.getFields()[info.fieldName];
 	const input = read(field?.args ?? [], given);
-	refuseUnknownFields(operation, input);
+	rejectUnknownFields(operation, input);
 	return input;
 }
 

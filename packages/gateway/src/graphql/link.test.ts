@@ -180,14 +180,14 @@ test('lists, aliases and links cannot multiply an answer beyond its limit', asyn
 			'unknown',
 		],
 	] as const) {
-		const answer = await ask(library.gateway, query);
-		const refusals = answer.errors?.filter(({ message }) => /more than 5000 values/.test(message));
+		const response = await ask(library.gateway, query);
+		const rejections = response.errors?.filter(({ message }) => /more than 5000 values/.test(message));
 		assert.deepEqual(
-			refusals?.map(({ extensions }) => extensions),
+			rejections?.map(({ extensions }) => extensions),
 			[{ code: 'FLOTILLA_QUERY_TOO_LARGE', effect }],
 			query.slice(0, 60),
 		);
-		assert.ok(JSON.stringify(answer).length < 550_000);
+		assert.ok(JSON.stringify(response).length < 550_000);
 	}
 });
 

@@ -32,7 +32,7 @@ const nothing: Size = { fields: 0, aliases: 0, levels: 0, selections: 0 };
  * @throws {FlotillaError} `FLOTILLA_QUERY_TOO_LARGE`
  * @throws {GraphQLError} The text has a character that no document may have.
  */
-export function refuseLong(text: string): void {
+export function rejectLong(text: string): void {
 	check('characters', text.length, fixedLimits.graphqlLength);
 	const lexer = new Lexer(new Source(text));
 	let depth = 0;
@@ -60,7 +60,7 @@ const nesting: ReadonlyMap<TokenKind, number> = new Map([
  *
  * @throws {FlotillaError} `FLOTILLA_QUERY_TOO_LARGE`
  */
-export function refuseLarge({ definitions }: DocumentNode): void {
+export function rejectLarge({ definitions }: DocumentNode): void {
 	const fragments = definitions.filter((one) => one.kind === Kind.FRAGMENT_DEFINITION);
 	const sizes = new Sizes(fragments);
 	let selections = 0;
@@ -82,7 +82,7 @@ export function refuseLarge({ definitions }: DocumentNode): void {
  *
  * @throws {FlotillaError} `FLOTILLA_QUERY_TOO_LARGE`
  */
-export function refuseCopies(
+export function rejectCopies(
 	document: DocumentNode,
 	operation: OperationDefinitionNode,
 	variables: Readonly<Record<string, unknown>> = {},

@@ -6,22 +6,22 @@ import type {
 	GatewayRequest,
 	OperationPipeline,
 } from '../pipeline/operation-pipeline.ts';
-import { AnswerSize } from './answer-size.ts';
+import { ResponseSize } from './response-size.ts';
 
 /** The calls that one request of GraphQL makes. */
 export class RequestCalls {
-	readonly size: AnswerSize;
+	readonly size: ResponseSize;
 	readonly #valuesMax: number;
 	readonly #pipeline: OperationPipeline;
 	readonly #request: GatewayRequest;
 	/** The answers of queries, by address and input. */
-	readonly #answers = new Map<string, Promise<unknown>>();
+	readonly #responses = new Map<string, Promise<unknown>>();
 	/** The permissions to ask the queries of links. */
 	readonly #admissions = new Map<Operation, Promise<Admission>>();
 	#linked = 0;
 
 	constructor(pipeline: OperationPipeline, request: GatewayRequest, valuesMax: number) {
-		this.size = new AnswerSize(valuesMax);
+		this.size = new ResponseSize(valuesMax);
 		this.#valuesMax = valuesMax;
 		this.#pipeline = pipeline;
 		this.#request = request;
@@ -58,7 +58,7 @@ export class RequestCalls {
 	 */
 	async command(operation: Operation, input: unknown, name: string): Promise<unknown> {
 		// Queries below its answer must see what it has changed.
-		this.#answers.clear();
+		this.#responses.clear();
 		const { idempotencyKey: key } = this.#request;
 		const request = { ...this.#request, idempotencyKey: key && `${key}/${name}` };
 		const admission = await this.#pipeline.admit(operation, request);
@@ -72,17 +72,17 @@ export class RequestCalls {
 	}
 
 	/** The calls for the next event of a subscription, which asks everything anew. */
-	anew(): RequestCalls {
+	fresh(): RequestCalls {
 		return new RequestCalls(this.#pipeline, this.#request, this.#valuesMax);
 	}
 
 	#once({ address }: Operation, input: unknown, ask: () => Promise<unknown>): Promise<unknown> {
 		const question = `${address} ${JSON.stringify(input)}`;
-		let answer = this.#answers.get(question);
-		if (answer === undefined) {
-			answer = ask();
-			this.#answers.set(question, answer);
+		let response = this.#responses.get(question);
+		if (response === undefined) {
+			response = ask();
+			this.#responses.set(question, response);
 		}
-		return answer;
+		return response;
 	}
 }

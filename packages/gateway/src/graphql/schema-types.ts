@@ -25,7 +25,7 @@ import {
 	GraphQLUnionType,
 	specifiedScalarTypes,
 } from 'graphql';
-import { refuseOptions } from '../refusals.ts';
+import { throwInvalidOptions } from '../rejections.ts';
 import type { RequestCalls } from './request-calls.ts';
 import { Json, SafeInt } from './scalars.ts';
 
@@ -201,7 +201,7 @@ export class SchemaTypes {
 			this.#known.set(json, type);
 			return type;
 		}
-		refuseOptions(
+		throwInvalidOptions(
 			`two different schemas have the name '${name}' in GraphQL. Give one of them another name with .meta({ id })`,
 		);
 	}

@@ -21,7 +21,7 @@ function typesOf(contracts: readonly Contract[], ...links: readonly Link[]) {
 	);
 }
 
-function answering(output: Schema): Contract {
+function returning(output: Schema): Contract {
 	return contract('things', { version: 1, queries: { get: { output, auth } } });
 }
 
@@ -48,7 +48,7 @@ test('the operations that callers from outside can reach are fields of the roots
 
 test('values have the closest type that GraphQL has, and else JSON', () => {
 	const types = typesOf([
-		answering(
+		returning(
 			z.object({
 				text: z.string(),
 				patterns: z.string().regex(/a/).regex(/b/),
@@ -92,7 +92,7 @@ test('alternatives that a field tells apart are a union in answers, and JSON in 
 	assert.equal(types.get('PayGet'), 'by: PayGetBy!');
 	assert.equal(types.get('PayGetBy'), 'PayGetByCard | GraphqlCash');
 	const either = z.union([z.object({ a: z.int() }), z.object({ b: z.int() })]);
-	assert.equal(typesOf([answering(z.object({ either }))]).get('ThingsGet'), 'either: JSON!');
+	assert.equal(typesOf([returning(z.object({ either }))]).get('ThingsGet'), 'either: JSON!');
 });
 
 test('a recursive schema is a recursive type', () => {
@@ -102,7 +102,7 @@ test('a recursive schema is a recursive type', () => {
 			return z.array(Tree);
 		},
 	});
-	const types = typesOf([answering(Tree)]);
+	const types = typesOf([returning(Tree)]);
 	assert.equal(types.get('ThingsGet'), 'name: String! children: [ThingsGet!]!');
 });
 
@@ -127,7 +127,7 @@ test('a link adds a field, and one that leads nowhere is refused', () => {
 			secret: { input: Line },
 		},
 	});
-	const contracts = [Goods, answering(z.object({ lines: z.array(Line) }))];
+	const contracts = [Goods, returning(z.object({ lines: z.array(Line) }))];
 	const same = ({ sku }: z.infer<typeof Line>) => ({ sku });
 	const types = typesOf(contracts, link('GraphqlLine.goods', Goods, 'get', same));
 	assert.equal(types.get('GraphqlLine'), 'sku: String! goods: GoodsGet');

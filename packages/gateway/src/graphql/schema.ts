@@ -13,7 +13,7 @@ import {
 import { deprecationInWords } from '../deprecation.ts';
 import type { Link } from '../graphql-link.ts';
 import { reachableOperations } from '../pipeline/operation-pipeline.ts';
-import { refuseOptions } from '../refusals.ts';
+import { throwInvalidOptions } from '../rejections.ts';
 import { inputOf } from './input.ts';
 import type { RequestCalls } from './request-calls.ts';
 import { capitalised, SchemaTypes, type TypedValue } from './schema-types.ts';
@@ -51,10 +51,10 @@ export function graphqlSchema(
 			: new GraphQLObjectType({ name, fields }),
 	);
 	const schema = buildSchema({ query, mutation, subscription });
-	linkFields.refuseUnused();
+	linkFields.rejectUnused();
 	const [problem] = validateSchema(schema);
 	if (problem !== undefined)
-		refuseOptions(`its contracts make no GraphQL schema: ${problem.message}`);
+		throwInvalidOptions(`its contracts make no GraphQL schema: ${problem.message}`);
 	return schema;
 }
 
@@ -64,7 +64,7 @@ function buildSchema(config: GraphQLSchemaConfig): GraphQLSchema {
 		return new GraphQLSchema(config);
 	} catch (error) {
 		if (!(error instanceof GraphQLError)) throw error;
-		return refuseOptions(`its contracts make no GraphQL schema: ${error.message}`);
+		return throwInvalidOptions(`its contracts make no GraphQL schema: ${error.message}`);
 	}
 }
 
@@ -78,7 +78,7 @@ function fieldOf(operation: Operation, types: SchemaTypes): Field {
 	const { description, input, kind, streaming } = operation;
 	const args = input === undefined ? {} : types.inputFields(wholeOf(operation, input.json, true));
 	const deprecationReason = operation.deprecated && deprecationInWords(operation.deprecated);
-	const common = { description, deprecationReason, args, type: answerOf(operation, types) };
+	const common = { description, deprecationReason, args, type: resultKindOf(operation, types) };
 	if (streaming) {
 		return {
 			...common,
@@ -97,14 +97,14 @@ function fieldOf(operation: Operation, types: SchemaTypes): Field {
 		...common,
 		resolve: async (_, given, calls, info) => {
 			const input = inputOf(operation, given, info);
-			const answer = await calls.command(operation, input, String(info.path.key));
-			return operation.output === undefined ? true : answer;
+			const response = await calls.command(operation, input, String(info.path.key));
+			return operation.output === undefined ? true : response;
 		},
 	};
 }
 
 /** The type of an answer. It may be `null`, so that the failure of one field leaves the others. */
-function answerOf(operation: Operation, types: SchemaTypes): Field['type'] {
+function resultKindOf(operation: Operation, types: SchemaTypes): Field['type'] {
 	const { output } = operation;
 	return output === undefined
 		? GraphQLBoolean
@@ -134,11 +134,11 @@ class LinkFields {
 			const [owner, name = ''] = link.field.split('.');
 			if (owner !== type) continue;
 			this.#unused.delete(link);
-			if (name in own) refuseOptions(`the type of the link ${link.field} has this field already`);
+			if (name in own) throwInvalidOptions(`the type of the link ${link.field} has this field already`);
 			const operation = this.#operationOf(link);
 			fields[name] = {
 				description: operation.description,
-				type: answerOf(operation, types),
+				type: resultKindOf(operation, types),
 				resolve: (parent, _, calls) => {
 					const input = link.inputOf(parent as never);
 					return input === undefined ? undefined : calls.linked(operation, input);
@@ -148,10 +148,10 @@ class LinkFields {
 		return fields;
 	}
 
-	refuseUnused(): void {
+	rejectUnused(): void {
 		const [unused] = this.#unused;
 		if (unused === undefined) return;
-		refuseOptions(`the link ${unused.field} names no object type of the answers`);
+		throwInvalidOptions(`the link ${unused.field} names no object type of the answers`);
 	}
 
 	#operationOf({ field, contract: { name, version }, query }: Link): Operation {
@@ -159,7 +159,7 @@ class LinkFields {
 		const operation = contract && reachableOperations(contract).find((one) => one.name === query);
 		return (
 			operation ??
-			refuseOptions(
+			throwInvalidOptions(
 				`the link ${field} leads to ${name}@${version}/${query}, which callers from outside cannot reach`,
 			)
 		);

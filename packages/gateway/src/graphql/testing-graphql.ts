@@ -1,7 +1,7 @@
 import type { TestGateway } from '../testing-gateway.ts';
 
 /** A response of GraphQL. */
-export interface GraphqlAnswer {
+export interface GraphqlResponse {
 	readonly data?: Readonly<Record<string, never>> | null;
 	readonly errors?: readonly {
 		readonly message: string;
@@ -21,9 +21,9 @@ export async function ask(
 	gateway: Pick<TestGateway, 'fetch'>,
 	query: string,
 	{ variables, ...headers }: Readonly<Record<string, unknown>> = {},
-): Promise<GraphqlAnswer> {
+): Promise<GraphqlResponse> {
 	const response = await post(gateway, { query, variables }, headers as Record<string, string>);
-	return (await response.json()) as GraphqlAnswer;
+	return (await response.json()) as GraphqlResponse;
 }
 
 export function post(

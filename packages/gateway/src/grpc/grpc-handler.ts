@@ -10,18 +10,18 @@ import { FlotillaError, isDeclaredError, isFlotillaError } from 'flotilla';
 import type { ContractsLock, Operation } from 'flotilla/gateway';
 import type { LastingParts } from '../handler-parts.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
-import { type Admission, recordsAnswers } from '../pipeline/operation-pipeline.ts';
+import { type Admission, recordsResults } from '../pipeline/operation-pipeline.ts';
 import { preferredWaitMs } from '../prefer.ts';
 import type { HttpRequest, RequestContext } from '../request-context.ts';
 import { checkContent } from '../request-head.ts';
-import { refuseUnknownFields } from '../request-input.ts';
+import { rejectUnknownFields } from '../request-input.ts';
 import { parseStrictJson } from '../strict-json.ts';
 import type { SchemaMessage } from './contract-messages.ts';
 import { type GrpcMethod, type GrpcServices, grpcServices } from './grpc-methods.ts';
 import { describeHealth, GrpcHealth, healthService } from './health.ts';
 import { statusOf } from './problem-status.ts';
 import { Reflection, reflectionPaths } from './reflection.ts';
-import { endWithJson, grpcCallOf, refuseWithJson } from './responses.ts';
+import { endWithJson, grpcCallOf, rejectWithJson } from './responses.ts';
 
 /** The largest request of health and reflection. */
 const OWN_REQUEST_BYTES = 4_096;
@@ -70,7 +70,7 @@ export class GrpcHandler {
 		} catch (error) {
 			const status = this.#statusOf(error, context, method);
 			if (call) call.end(status);
-			else refuseWithJson(context, status);
+			else rejectWithJson(context, status);
 		}
 	}
 
@@ -118,8 +118,8 @@ export class GrpcHandler {
 		checkContent(context.request);
 		const body = await this.#receive(context, Math.min(size.bytes, this.#parts.limits.bodyBytes));
 		const input = inputOf(method, messageOfJson(request.type, parseStrictJson(body, size), size));
-		const answer = await this.#parts.pipeline.invoke(operation, input, admission);
-		endWithJson(context, wrapped(response, answer));
+		const reply = await this.#parts.pipeline.invoke(operation, input, admission);
+		endWithJson(context, wrapped(response, reply));
 	}
 
 	#admit(
@@ -129,7 +129,7 @@ export class GrpcHandler {
 	): Promise<Admission> {
 		context.operation = operation;
 		const { prefer, 'idempotency-key': key } = context.request.headers;
-		const idempotencyKey = recordsAnswers(operation) ? idempotencyKeyOf(key as string) : undefined;
+		const idempotencyKey = recordsResults(operation) ? idempotencyKeyOf(key as string) : undefined;
 		const waitMs = preferredWaitMs(prefer as string | undefined);
 		const request = context.gatewayRequest({ idempotencyKey, timeoutMs, waitMs });
 		return this.#parts.pipeline.admit(operation, request);
@@ -154,7 +154,7 @@ export class GrpcHandler {
 			return true;
 		}
 		for await (const message of call.messages(OWN_REQUEST_BYTES)) {
-			if (!(await this.#write(call, this.#reflection.answer(message)))) break;
+			if (!(await this.#write(call, this.#reflection.respond(message)))) break;
 		}
 		return true;
 	}
@@ -173,7 +173,7 @@ function inputOf({ operation, request }: GrpcMethod, message: unknown): unknown 
 		? (message as { readonly value?: unknown } | null)?.value
 		: message;
 	// A `google.protobuf.Value` takes any fields.
-	refuseUnknownFields(operation, input);
+	rejectUnknownFields(operation, input);
 	return input;
 }
 

@@ -70,20 +70,20 @@ export class GrpcHealth {
 			throw new FlotillaError('FLOTILLA_OVERLOADED', 'Too many clients watch the health.');
 		}
 		const ended = Promise.withResolvers<unknown>();
-		let told: number | undefined;
-		const tell = (health: Health): void => {
+		let reported: number | undefined;
+		const report = (health: Health): void => {
 			const status = this.#statusOf(service, health);
-			if (status !== told) send(encodeMessage(response, { status }));
-			told = status;
+			if (status !== reported) send(encodeMessage(response, { status }));
+			reported = status;
 			if (this.#isClosing)
 				ended.reject(new FlotillaError('FLOTILLA_UNAVAILABLE', 'The gateway is closing.'));
 		};
 		signal.addEventListener('abort', ended.resolve);
-		this.#watchers.add(tell);
-		tell(first);
+		this.#watchers.add(report);
+		report(first);
 		this.#poll.wakeIn(fixedLimits.healthWatchMs);
 		await ended.promise.finally(() => {
-			this.#watchers.delete(tell);
+			this.#watchers.delete(report);
 			this.#ofAddresses.release(address);
 		});
 	}
@@ -92,7 +92,7 @@ export class GrpcHealth {
 	beginClosing(): void {
 		this.#isClosing = true;
 		this.#poll.stop();
-		for (const tell of this.#watchers) tell(closing);
+		for (const report of this.#watchers) report(closing);
 	}
 
 	async #notifyWatchers(): Promise<void> {

@@ -66,7 +66,7 @@ export class Reflection {
 	}
 
 	/** Answers one message with another. */
-	answer(message: Uint8Array): Uint8Array {
+	respond(message: Uint8Array): Uint8Array {
 		const asked = decodeMessage(request, message, REQUEST_SIZE) as Readonly<Record<string, string>>;
 		return encodeMessage(response, {
 			host: asked.host ?? '',

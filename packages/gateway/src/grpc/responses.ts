@@ -23,7 +23,7 @@ export function endWithJson(context: RequestContext, body: unknown, httpStatus =
 }
 
 /** Reports a problem as Connect does. */
-export function refuseWithJson(context: RequestContext, status: GrpcStatus): void {
+export function rejectWithJson(context: RequestContext, status: GrpcStatus): void {
 	const { response } = context;
 	if (response.destroyed) return;
 	if (status.retryAfterMs !== undefined)

@@ -24,7 +24,7 @@ function open(url = gateway.gateway.url): ClientHttp2Session {
 	return session;
 }
 
-async function answerOf(stream: ClientHttp2Stream): Promise<[number, { code?: string }]> {
+async function resultKindOf(stream: ClientHttp2Stream): Promise<[number, { code?: string }]> {
 	const [headers] = await once(stream, 'response');
 	const text = Buffer.concat(await stream.toArray()).toString();
 	return [headers[':status'], JSON.parse(text)];
@@ -32,7 +32,7 @@ async function answerOf(stream: ClientHttp2Stream): Promise<[number, { code?: st
 
 test('a host that differs from that of the request is refused', async () => {
 	const session = open();
-	const [status] = await answerOf(
+	const [status] = await resultKindOf(
 		session.request({ ':path': '/v1/probe/a', ':authority': 'gateway', host: 'other' }),
 	);
 	assert.equal(status, 400);
@@ -47,10 +47,10 @@ test('a body that arrives too slowly is refused, and others on its connection ar
 		'content-type': 'application/json',
 	});
 	slow.write('{');
-	const refused = answerOf(slow);
-	assert.equal((await answerOf(session.request({ ':path': '/v1/probe/a' })))[0], 200);
+	const rejected = resultKindOf(slow);
+	assert.equal((await resultKindOf(session.request({ ':path': '/v1/probe/a' })))[0], 200);
 	assert.deepEqual(
-		(await refused).map((part) => (part as { code?: string }).code ?? part),
+		(await rejected).map((part) => (part as { code?: string }).code ?? part),
 		[408, 'FLOTILLA_REQUEST_TIMEOUT'],
 	);
 	session.close();
@@ -133,7 +133,7 @@ test('a request that is cancelled before the gateway sees it gets no answer, not
 test('a closing gateway answers what is in progress, and leaves no connection', async () => {
 	await using closing = await openTestGateway();
 	const session = open(closing.gateway.url);
-	const held = answerOf(session.request({ ':path': '/v1/held/last' }));
+	const held = resultKindOf(session.request({ ':path': '/v1/held/last' }));
 	await closing.handlers.begun('last');
 	const left = once(session, 'close');
 	const closed = closing.gateway.close();
@@ -186,9 +186,9 @@ test('the 101st request at once on a connection is refused', async () => {
 test('an address has a limited number of requests on all its connections together', async () => {
 	await using own = await openTestGateway({ limits: { requestsPerAddress: 2 } });
 	const [first, second] = [open(own.gateway.url), open(own.gateway.url)];
-	const held = ['a', 'b'].map((name) => answerOf(first.request({ ':path': `/v1/held/${name}` })));
+	const held = ['a', 'b'].map((name) => resultKindOf(first.request({ ':path': `/v1/held/${name}` })));
 	await own.handlers.begun('b');
-	const find = () => answerOf(second.request({ ':path': '/v1/probe/a' }));
+	const find = () => resultKindOf(second.request({ ':path': '/v1/probe/a' }));
 	await assert.rejects(find(), /NGHTTP2_REFUSED_STREAM/);
 	for (const name of ['a', 'b']) own.handlers.release(name);
 	await Promise.all(held);

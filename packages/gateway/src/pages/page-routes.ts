@@ -1,9 +1,9 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { refuseOptions } from '../refusals.ts';
+import { throwInvalidOptions } from '../rejections.ts';
 import { contextOf, type RequestContext } from '../request-context.ts';
 import type { AllowedMethods } from '../routes.ts';
 import type { PageFile } from './page-file.ts';
-import type { LoadedPages } from './page-folder.ts';
+import type { LoadedPages } from './page-directory.ts';
 
 /** The content of a path: a file, or a redirect into a folder. */
 type Place = Served | { readonly directory: string; readonly route: string };
@@ -74,7 +74,7 @@ export class PageRoutes {
 
 	#put(path: string, place: Place, taken: AllowedMethods): void {
 		const isTaken = this.#places.has(path) || taken.of(path) !== undefined;
-		if (isTaken) refuseOptions(`the path ${path} of the pages is already in use`);
+		if (isTaken) throwInvalidOptions(`the path ${path} of the pages is already in use`);
 		this.#places.set(path, place);
 	}
 }

@@ -8,16 +8,16 @@ import { pathToFileURL } from 'node:url';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import type { GatewayOptions } from '../gateway.ts';
 import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
-import { type TestFolder, testFolder } from './testing-folder.ts';
+import { type TestDirectory, testDirectory } from './testing-directory.ts';
 
 const SCRIPT = `export const words = '${'ahoy '.repeat(1_000)}';`;
 const HTML =
 	'<!doctype html><link rel="stylesheet" href="./assets/index-BcdEf_1-.css"><h1>Shop</h1>';
 
-let directory: TestFolder;
+let directory: TestDirectory;
 let gateway: TestGateway;
 before(async () => {
-	directory = await testFolder({
+	directory = await testDirectory({
 		'index.html': HTML,
 		'assets/index-BcdEf_1-.css': 'p { color: red }',
 		'assets/index-DkS3aQz0.js': SCRIPT,
@@ -42,14 +42,14 @@ after(async () => {
 	await directory[Symbol.asyncDispose]();
 });
 
-interface Answer {
+interface Reply {
 	readonly status: number;
 	readonly headers: Readonly<Record<string, string | string[] | undefined>>;
 	readonly body: Buffer;
 }
 
 /** Requests a path without the decompression that `fetch` does. */
-function ask(path: string, headers: Record<string, string> = {}, method = 'GET'): Promise<Answer> {
+function ask(path: string, headers: Record<string, string> = {}, method = 'GET'): Promise<Reply> {
 	return new Promise((resolve, reject) => {
 		const sent = request(
 			`${gateway.gateway.url}`,
@@ -280,14 +280,14 @@ test('the API page is at /docs unless it is switched off', async () => {
 });
 
 test('pages that cannot be served keep the gateway from starting, and say what to do', async () => {
-	await using odd = await testFolder({ 'index.html': HTML, 'what is this.txt': '' });
-	await using own = await testFolder({ 'index.html': HTML, 'openapi.json': '{}' });
-	await using parameter = await testFolder({ 'v1/probe/page.html': HTML });
-	await using large = await testFolder({ 'index.html': HTML, 'film.mp4': '' });
+	await using odd = await testDirectory({ 'index.html': HTML, 'what is this.txt': '' });
+	await using own = await testDirectory({ 'index.html': HTML, 'openapi.json': '{}' });
+	await using parameter = await testDirectory({ 'v1/probe/page.html': HTML });
+	await using large = await testDirectory({ 'index.html': HTML, 'film.mp4': '' });
 	await truncate(join(large.path, 'film.mp4'), 67_108_865);
-	await using many = await testFolder({ 'index.html': HTML });
+	await using many = await testDirectory({ 'index.html': HTML });
 	for (let file = 0; file < 2_000; file++) await writeFile(join(many.path, `${file}.txt`), '');
-	await using empty = await testFolder({ '.hidden': '' });
+	await using empty = await testDirectory({ '.hidden': '' });
 	const at = '/';
 	const attempts: readonly [GatewayOptions['pages'], RegExp][] = [
 		[

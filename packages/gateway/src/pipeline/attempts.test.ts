@@ -36,8 +36,8 @@ test('guesses for an account are limited, wherever they come from, and do not re
 	}
 	assert.deepEqual(statuses, [401, 401, 401, 429, 429]);
 	assert.equal(server.handlers.ran.length, 3);
-	const refused = await enter(server, 'ada', 'right');
-	const seconds = Number(refused.headers.get('retry-after'));
+	const rejected = await enter(server, 'ada', 'right');
+	const seconds = Number(rejected.headers.get('retry-after'));
 	assert.ok(seconds > 0 && seconds <= 20, `${seconds}`);
 	assert.equal((await enter(server, 'bob', 'right')).status, 204);
 });
@@ -55,7 +55,7 @@ test('an account of the same name, in another service or in another case, gains 
 	const desk = (name: string, own: string) => {
 		const enter = {
 			input: z.object({ name: z.string() }),
-			errors: { refused: z.object({}) },
+			errors: { rejected: z.object({}) },
 			http: { route: `POST /${name}`, limitAttemptsBy: 'name' },
 			auth: 'public',
 			idempotent: true,
@@ -63,7 +63,7 @@ test('an account of the same name, in another service or in another case, gains 
 		return service(contract(name, { version: 1, commands: { enter } }), () => ({
 			commands: {
 				enter: (input, { errors }) => {
-					if (input.name !== own) throw errors.refused({});
+					if (input.name !== own) throw errors.rejected({});
 				},
 			},
 		}));
@@ -99,8 +99,8 @@ test('strangers at one address are refused, and others are not', async () => {
 	await using server = await openTestGateway({ limits, trustedProxies });
 	assert.equal((await enter(server, 'ada', 'right')).status, 204);
 	const strangers = Array.from({ length: 100 }, (_, index) => enter(server, `${index}`, 'guess'));
-	const refused = (await Promise.all(strangers)).filter(({ status }) => status === 429);
-	assert.equal(refused.length, 100 - (limits.attemptsPerAddress - 1));
+	const rejected = (await Promise.all(strangers)).filter(({ status }) => status === 429);
+	assert.equal(rejected.length, 100 - (limits.attemptsPerAddress - 1));
 	assert.equal((await enter(server, 'bob', 'right', '192.0.2.2')).status, 204);
 	// Ada has signed in before.
 	assert.equal((await enter(server, 'ada', 'right')).status, 204);
@@ -160,8 +160,8 @@ test('an address with many accounts of its own does not keep others from signing
 		for (const release of held.splice(0)) release();
 		await new Promise(setImmediate);
 	}
-	const refused = (await crowd).filter(({ status }) => status === 'rejected');
-	assert.equal(refused.length, accounts.length - 8 - 128);
+	const rejected = (await crowd).filter(({ status }) => status === 'rejected');
+	assert.equal(rejected.length, accounts.length - 8 - 128);
 });
 
 test('the log tells the address and a digest of the account', async () => {

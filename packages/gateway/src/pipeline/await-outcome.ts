@@ -37,16 +37,16 @@ export function outcomeWaitsOf(
 export async function awaitOutcome(
 	fleet: Fleet,
 	{ condition, watch }: OutcomeWait,
-	answer: unknown,
+	response: unknown,
 	caller: CallOrigin,
 	waitMs: number,
 ): Promise<unknown> {
 	const { clock } = fleet.host;
-	let latest = answer;
+	let latest = response;
 	if (!isPending(latest, condition.while)) return latest;
 	const endMs = clock.monotonicMs() + waitMs;
 	try {
-		const values = fleet.stream(watch, inputOf(watch, answer), caller)[Symbol.asyncIterator]();
+		const values = fleet.stream(watch, inputOf(watch, response), caller)[Symbol.asyncIterator]();
 		try {
 			let leftMs = Math.max(waitMs, fixedLimits.presentStateMs);
 			do {
@@ -66,17 +66,17 @@ export async function awaitOutcome(
 	return latest;
 }
 
-function isPending(answer: unknown, pattern: OutcomeWait['condition']['while']): boolean {
-	if (typeof answer !== 'object' || answer === null) return false;
+function isPending(response: unknown, pattern: OutcomeWait['condition']['while']): boolean {
+	if (typeof response !== 'object' || response === null) return false;
 	return Object.entries(pattern).every(
-		([field, value]) => (answer as Record<string, unknown>)[field] === value,
+		([field, value]) => (response as Record<string, unknown>)[field] === value,
 	);
 }
 
 /** The fields of the answer that the streaming query has as input. */
-function inputOf(watch: Operation, answer: unknown): unknown {
+function inputOf(watch: Operation, response: unknown): unknown {
 	if (watch.input === undefined) return undefined;
-	const given = answer as Record<string, unknown>;
+	const given = response as Record<string, unknown>;
 	const names = [...knownFields(watch.input.json).keys()].filter((name) => name in given);
 	return Object.fromEntries(names.map((name) => [name, given[name]]));
 }

@@ -59,8 +59,8 @@ test('a client can shorten the time of an operation, but not extend it', async (
 	] as const) {
 		const called = operation(name);
 		const admission = await pipeline.admit(called, guest({ timeoutMs }));
-		const answer = pipeline.invoke(called, { name: 'ada' }, admission);
-		await assert.rejects(answer, { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
+		const response = pipeline.invoke(called, { name: 'ada' }, admission);
+		await assert.rejects(response, { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
 		gateway.handlers.release(name === 'held' ? 'held' : 'ada');
 	}
 });

@@ -7,7 +7,7 @@ import type { Verifier } from '../credentials/verifier.ts';
 import type { GatewayLimits } from '../limits.ts';
 import type { RateRecord, Rates } from '../rates/rates.ts';
 import type { Reachable } from '../reachable.ts';
-import { unauthenticated } from '../refusals.ts';
+import { unauthenticated } from '../rejections.ts';
 import { type Attempt, Attempts, accountDigest } from './attempts.ts';
 import { awaitOutcome, type OutcomeWait, outcomeWaitsOf } from './await-outcome.ts';
 import { type OpenStream, OpenStreams, type StreamReader } from './open-streams.ts';
@@ -101,7 +101,7 @@ export class OperationPipeline {
 		checkScope(auth, sender);
 		const { principal, expiresAtMs = Infinity, hasExpired = false } = sender ?? {};
 		// Only a command with a key can have been answered before its token expired.
-		const mayRepeat = recordsAnswers(operation) && request.idempotencyKey !== undefined;
+		const mayRepeat = recordsResults(operation) && request.idempotencyKey !== undefined;
 		if (hasExpired && !mayRepeat) unauthenticated('The bearer token has expired.');
 		// After the checks, so that strangers cannot use up the rate of an operation that they may not call.
 		await rates.countCaller(operation, sender, request.record);
@@ -128,13 +128,13 @@ export class OperationPipeline {
 		const caller = callerOf(operation, admission, this.#fleet.limits);
 		const call = (): Promise<unknown> => this.#fleet.invoke(operation, input, caller);
 		const accountField = operation.http?.limitAttemptsBy;
-		const answer = await (accountField === undefined
+		const response = await (accountField === undefined
 			? call()
 			: this.#attempt(operation, await accountIn(input, operation, accountField), admission, call));
 		const wait = this.#outcomeWaits.get(operation);
-		if (wait === undefined || admission.hasExpired) return answer;
+		if (wait === undefined || admission.hasExpired) return response;
 		const { waitMs = wait.condition.waitMs } = admission.request;
-		return awaitOutcome(this.#fleet, wait, answer, caller, waitMs);
+		return awaitOutcome(this.#fleet, wait, response, caller, waitMs);
 	}
 
 	#attempt<T>(
@@ -207,7 +207,7 @@ export function reachableOperations({ operations }: Contract): readonly Operatio
 }
 
 /** Whether the answers of an operation are recorded under idempotency keys. */
-export function recordsAnswers({ kind, idempotent }: Reachable): boolean {
+export function recordsResults({ kind, idempotent }: Reachable): boolean {
 	return kind === 'command' && !idempotent;
 }
 
@@ -239,7 +239,7 @@ function callerOf(
 		trace,
 		signal,
 		timeoutMs: timeoutMs && Math.min(timeoutMs, operation.timeoutMs ?? callTimeoutMs),
-		idempotencyKey: recordsAnswers(operation) ? idempotencyKey : undefined,
+		idempotencyKey: recordsResults(operation) ? idempotencyKey : undefined,
 		onlyRecorded: hasExpired,
 		consistency: operation.kind === 'query' ? request.consistency : undefined,
 		seen: request.seen,

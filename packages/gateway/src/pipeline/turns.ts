@@ -3,7 +3,7 @@ import { fixedLimits } from '../limits.ts';
 
 /** Lets a few attempts run at once. The others wait, and each address has its turn. */
 export class Turns {
-	#underWay = 0;
+	#inFlight = 0;
 	/** Those that wait for their turn, by address. */
 	readonly #waiting = new Map<string, (() => void)[]>();
 	#waitingCount = 0;
@@ -14,8 +14,8 @@ export class Turns {
 	 * @throws {FlotillaError} `FLOTILLA_OVERLOADED`: too many wait already, in all or from this address.
 	 */
 	async enter(address: string): Promise<void> {
-		if (this.#underWay < fixedLimits.attemptsInFlight) {
-			this.#underWay++;
+		if (this.#inFlight < fixedLimits.attemptsInFlight) {
+			this.#inFlight++;
 			return;
 		}
 		const others = this.#waiting.get(address) ?? [];
@@ -33,7 +33,7 @@ export class Turns {
 	leave(): void {
 		const [next] = this.#waiting;
 		if (next === undefined) {
-			this.#underWay--;
+			this.#inFlight--;
 			return;
 		}
 		const [address, [proceed, ...others]] = next;

@@ -116,6 +116,6 @@ test('a request with a body that may have arrived is not repeated', async () => 
 	connection.write(
 		'GET /a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n',
 	);
-	assert.notEqual((await connection.answer()).status, 200);
+	assert.notEqual((await connection.response()).status, 200);
 	assert.equal(live.requests.length, 0);
 });

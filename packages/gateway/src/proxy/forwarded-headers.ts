@@ -29,7 +29,7 @@ export function requestHeaders(
 	);
 	delete headers.host;
 	if (typeof headers.cookie === 'string' && ownCookies.size > 0) {
-		headers.cookie = foreignCookies(headers.cookie.split(/; */), ownCookies).join('; ');
+		headers.cookie = otherCookies(headers.cookie.split(/; */), ownCookies).join('; ');
 		if (headers.cookie === '') delete headers.cookie;
 	}
 	if (principal !== undefined) {
@@ -54,7 +54,7 @@ export function requestHeaders(
 }
 
 /** Leaves out the cookies of operations, which a foreign service may neither read nor set. */
-export function foreignCookies(cookies: readonly string[], own: ReadonlySet<string>): string[] {
+export function otherCookies(cookies: readonly string[], own: ReadonlySet<string>): string[] {
 	return cookies.filter((cookie) => !own.has(cookie.split('=', 1)[0]?.trim() ?? ''));
 }
 

@@ -27,7 +27,7 @@ test('no header that claims an identity passes, in any protocol, nor as a traile
 	]) {
 		using connection = await gateway.connect();
 		connection.write(request);
-		assert.equal((await connection.answer()).status, 200);
+		assert.equal((await connection.response()).status, 200);
 	}
 	const forged = Object.fromEntries(forgedNames.map((name) => [name, 'forged']));
 	const session = connect(gateway.gateway.url);

@@ -12,7 +12,7 @@ interface MirrorParts extends LastingParts {
 /** Sends copies of requests to another service and drops its responses. Callers never notice how it fares. */
 export class Mirror {
 	readonly #parts: MirrorParts;
-	#underWay = 0;
+	#inFlight = 0;
 
 	constructor(parts: MirrorParts) {
 		this.#parts = parts;
@@ -21,11 +21,11 @@ export class Mirror {
 	/** Sends a copy of a request. */
 	copy(request: ForwardedRequest, body?: Buffer): void {
 		const isTooLarge = (body?.length ?? 0) > fixedLimits.mirroredBytes;
-		if (isTooLarge || this.#underWay >= fixedLimits.mirroredRequests) {
+		if (isTooLarge || this.#inFlight >= fixedLimits.mirroredRequests) {
 			this.#count('dropped');
 			return;
 		}
-		this.#underWay++;
+		this.#inFlight++;
 		const { forwarder, origin, route } = this.#parts;
 		forwarder
 			.copy({ ...request, origin, body: body ?? null }, route.timeoutMs)
@@ -34,7 +34,7 @@ export class Mirror {
 				() => this.#count('failed'),
 			)
 			.finally(() => {
-				this.#underWay--;
+				this.#inFlight--;
 			});
 	}
 

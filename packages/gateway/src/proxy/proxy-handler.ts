@@ -2,14 +2,14 @@ import type { IncomingMessage } from 'node:http';
 import { type HeaderFields, hasBody, tooLarge } from '@flotilla/http';
 import { type ForwardedRequest, type Forwarder, isUpstreamFailure } from '@flotilla/http/proxy';
 import type { FastifyReply } from 'fastify';
-import { refuseForged } from '../cross-origin.ts';
+import { rejectForged } from '../cross-origin.ts';
 import type { HandlerParts } from '../handler-parts.ts';
 import { holdEvents, holdResponse } from '../held-response.ts';
 import { cookieNames } from '../operation-cookie.ts';
 import type { ProxyRoute } from '../proxy-route.ts';
 import type { RequestContext } from '../request-context.ts';
 import { responseHeaders } from '../response-headers.ts';
-import { foreignCookies, requestHeaders } from './forwarded-headers.ts';
+import { otherCookies, requestHeaders } from './forwarded-headers.ts';
 import { Mirror } from './mirror.ts';
 import { TargetTurns } from './target-turns.ts';
 
@@ -88,7 +88,7 @@ export class ProxyHandler {
 	async #admitWebSocket(context: RequestContext): Promise<void> {
 		const { crossOrigin, pipeline } = this.#parts;
 		// Browsers let every page open WebSockets, with the cookies of the user.
-		refuseForged(context.request, this.#route.address, crossOrigin);
+		rejectForged(context.request, this.#route.address, crossOrigin);
 		await holdResponse(context, pipeline);
 	}
 
@@ -112,7 +112,7 @@ export class ProxyHandler {
 	#responseHeaders(given: HeaderFields, origin: string, context: RequestContext): HeaderFields {
 		const locationOf = (location: string): string => this.#locationOf(location, origin);
 		const headers = responseHeaders(given, context.headers, locationOf);
-		headers['set-cookie'] &&= foreignCookies([headers['set-cookie']].flat(), this.#ownCookies);
+		headers['set-cookie'] &&= otherCookies([headers['set-cookie']].flat(), this.#ownCookies);
 		if (context.admission?.principal !== undefined) {
 			// The service varies by X-Forwarded-User or -Tenant, which no cache in front of the gateway sees.
 			headers.vary = [headers.vary ?? [], 'authorization', 'x-api-key'].flat().join(', ');

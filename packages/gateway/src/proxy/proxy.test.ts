@@ -94,9 +94,9 @@ test('credentials, scopes and rates count for a proxy route as for operations', 
 	});
 	const get = (headers: Record<string, string>) => gateway.fetch('/erp/a', { headers });
 	assert.equal((await get({})).status, 401);
-	const refused = await get({ authorization: 'Bearer guest-token-bob' });
-	assert.equal(refused.status, 403);
-	assert.match(refused.headers.get('www-authenticate') ?? '', /scope="user"/);
+	const rejected = await get({ authorization: 'Bearer guest-token-bob' });
+	assert.equal(rejected.status, 403);
+	assert.match(rejected.headers.get('www-authenticate') ?? '', /scope="user"/);
 	assert.equal((await get(user)).status, 200);
 	const last = await get(user);
 	assert.match(last.headers.get('ratelimit') ?? '', /^"principal";a=0;/);
@@ -125,7 +125,7 @@ test('a path that two servers may read differently gets 400 and reaches nobody',
 	]) {
 		using connection = await gateway.connect();
 		connection.write(`GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`);
-		assert.equal((await connection.answer()).status, 400, path);
+		assert.equal((await connection.response()).status, 400, path);
 	}
 	assert.equal(erp.requests.length, 0);
 	assert.equal((await gateway.fetch('/erp/a..b/...?c=../d')).status, 200);
@@ -181,17 +181,17 @@ test('a service without a connection gives 502 and no effect, one that breaks of
 });
 
 test('a response that is no valid HTTP gives 502', async () => {
-	const answers = [
+	const responses = [
 		'nonsense\r\n\r\n',
 		'HTTP/1.1 200 OK\r\nX-A: a\x7fb\r\nContent-Length: 0\r\n\r\n',
 	];
 	await using odd = await Upstream.open((request) => {
-		request.socket.end(answers[Number(request.url?.slice('/odd/'.length))] ?? '');
+		request.socket.end(responses[Number(request.url?.slice('/odd/'.length))] ?? '');
 	});
 	await using gateway = await openTestGateway({
 		routes: [proxy('/odd/*', { to: odd.origin, auth: 'public' })],
 	});
-	for (const index of answers.keys()) {
+	for (const index of responses.keys()) {
 		const response = await gateway.fetch(`/odd/${index}`);
 		assert.equal(response.status, 502);
 		assert.equal(response.headers.get('content-type'), 'application/problem+json');
@@ -411,7 +411,7 @@ test('forwarded, identity and hop-by-hop headers of a client never reach the ser
 		connection.write(
 			`GET /erp/a HTTP/1.1\r\nHost: a\r\nConnection: X-Hop, X-Forwarded-For\r\nX-Forwarded-For: 6.6.6.6, 1.2.3.4\r\nX-Forwarded-For: 10.0.0.1\r\n${lines}\r\n`,
 		);
-		assert.equal((await connection.answer()).status, 200);
+		assert.equal((await connection.response()).status, 200);
 		return erp.requests.at(-1) ?? assert.fail();
 	};
 	const { rawHeaders, headers } = await send(forged.join(''));

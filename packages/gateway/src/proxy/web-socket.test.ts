@@ -48,7 +48,7 @@ async function openChat(options: GatewayOptions = {}) {
 	const send = async (bytes: string) => {
 		const connection = opened.use(await gateway.connect());
 		connection.write(bytes);
-		return { connection, ...(await connection.answer()) };
+		return { connection, ...(await connection.response()) };
 	};
 	return { ...gateway, service, sockets, send, [Symbol.asyncDispose]: () => opened.disposeAsync() };
 }
@@ -118,7 +118,7 @@ test('no tunnel opens without a complete handshake, so no request gets past the 
 test('a handshake waits for the earlier response on its connection', async () => {
 	await using chat = await openChat();
 	const { status, connection } = await chat.send(smuggled + handshake('/chat/a'));
-	assert.deepEqual([status, (await connection.answer()).status], [200, 101]);
+	assert.deepEqual([status, (await connection.response()).status], [200, 101]);
 });
 
 test('WebSockets count as streams, and a client that leaves frees its place and the service', async () => {

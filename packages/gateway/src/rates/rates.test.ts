@@ -36,11 +36,11 @@ test('a refused request took no effect, and learns when to come again', async ()
 	assert.equal(first.headers.get('ratelimit'), '"address";a=1;w=30');
 	assert.equal(first.headers.get('retry-after'), null);
 	await gateway.fetch('/v1/probe/a');
-	const refused = await gateway.fetch('/v1/probe/a');
-	assert.equal(refused.status, 429);
-	assert.equal(refused.headers.get('ratelimit'), '"address";a=0;w=30');
-	assert.equal(refused.headers.get('retry-after'), '30');
-	const { code, effect, detail } = (await refused.json()) as Record<string, string>;
+	const rejected = await gateway.fetch('/v1/probe/a');
+	assert.equal(rejected.status, 429);
+	assert.equal(rejected.headers.get('ratelimit'), '"address";a=0;w=30');
+	assert.equal(rejected.headers.get('retry-after'), '30');
+	const { code, effect, detail } = (await rejected.json()) as Record<string, string>;
 	assert.deepEqual([code, effect], ['FLOTILLA_RATE_LIMITED', 'none']);
 	assert.match(
 		detail ?? '',

@@ -1,7 +1,7 @@
 import type { Contract } from 'flotilla';
 import type { Rate } from 'flotilla/gateway';
 import type { Reachable } from '../reachable.ts';
-import { refuseOptions } from '../refusals.ts';
+import { throwInvalidOptions } from '../rejections.ts';
 
 /** How often operations may be called, by whatever protocol. */
 export interface RequestRate {
@@ -44,7 +44,7 @@ export function countedRates(
 	}
 	return rates.map(({ by, requests, perSeconds, operations }, index) => {
 		if (!['address', 'principal', 'apiKey', 'operation'].includes(by))
-			refuseOptions(`a rate counts by '${by}'`);
+			throwInvalidOptions(`a rate counts by '${by}'`);
 		checkRange('requests', requests, 1_000_000);
 		checkRange('perSeconds', perSeconds, 86_400);
 		const earlier = rates.slice(0, index).filter((other) => other.by === by).length;
@@ -68,11 +68,11 @@ function operationsNamed(
 	all: ReadonlyMap<string, readonly Reachable[]>,
 ): readonly Reachable[] {
 	return (
-		all.get(wanted) ?? refuseOptions(`a rate names the operation '${wanted}', which does not exist`)
+		all.get(wanted) ?? throwInvalidOptions(`a rate names the operation '${wanted}', which does not exist`)
 	);
 }
 
 function checkRange(name: string, value: number, max: number): void {
 	if (Number.isInteger(value) && value >= 1 && value <= max) return;
-	refuseOptions(`${name} of a rate is ${value}, but must be 1 to ${max}`);
+	throwInvalidOptions(`${name} of a rate is ${value}, but must be 1 to ${max}`);
 }

@@ -27,7 +27,7 @@ export class SharedRateCounter implements RateCounter {
 	readonly #shared: SharedRates;
 	readonly #alone: LocalRateCounter;
 	readonly #warnings = new RateLimiter({ count: 1, periodMs: 60_000 });
-	#isAway = true;
+	#isUnavailable = true;
 	#isClosed = false;
 	readonly #maintenance: BackgroundTask;
 	#waiting = new Map<string, Waiting>();
@@ -60,7 +60,7 @@ export class SharedRateCounter implements RateCounter {
 	}
 
 	take(rate: CountedRate, client: string): RateUse | Promise<RateUse> {
-		if (this.#isAway) return this.#alone.take(rate, client);
+		if (this.#isUnavailable) return this.#alone.take(rate, client);
 		const { name, count, periodMs } = rate;
 		const key = createHash('sha256')
 			.update(`${name} ${count}/${periodMs} ${client}`)
@@ -74,7 +74,7 @@ export class SharedRateCounter implements RateCounter {
 
 	async close(): Promise<void> {
 		this.#isClosed = true;
-		this.#isAway = true;
+		this.#isUnavailable = true;
 		this.#maintenance.stop();
 		// A server that hangs must not hold up the end of the process.
 		await withTimeout(this.#clock, fixedLimits.rateStoreMs, this.#shared.close());
@@ -86,7 +86,7 @@ export class SharedRateCounter implements RateCounter {
 			const batch = this.#waiting;
 			this.#waiting = new Map();
 			try {
-				if (this.#isAway) throw new Error('the server is away');
+				if (this.#isUnavailable) throw new Error('the server is away');
 				const claims = [...batch].map(([key, { rate, settle }]) => ({
 					key,
 					wanted: settle.length,
@@ -113,11 +113,11 @@ export class SharedRateCounter implements RateCounter {
 	/** Deletes clients that have their whole rate again. If that succeeds, the store counts from then on. */
 	async #maintain(): Promise<void> {
 		await this.#shared.maintain();
-		this.#isAway = this.#isClosed;
+		this.#isUnavailable = this.#isClosed;
 	}
 
 	#leave(error: unknown): void {
-		this.#isAway = true;
+		this.#isUnavailable = true;
 		this.#maintenance.wakeIn(fixedLimits.rateStoreMs);
 		if (this.#isClosed || this.#warnings.take('', this.#clock.monotonicMs()) > 0) return;
 		this.#fleet.telemetry.log('warn', 'the rate store is away, so this gateway counts alone', {

@@ -111,7 +111,7 @@ test('beyond the limit of compressions, answers are sent as they are', async () 
 	while (connections.length <= fixedLimits.compressions) {
 		const connection = await RawConnection.open(server.port);
 		connection.write('GET /v1/notes/1 HTTP/1.1\r\nHost: a\r\n\r\n');
-		await connection.answer();
+		await connection.response();
 		connections.push(connection);
 	}
 	// The gateway has accepted all connections, so it reads their requests in one turn.
@@ -126,7 +126,7 @@ test('beyond the limit of compressions, answers are sent as they are', async () 
 const Envelope = z.object({ data: z.object({ body: z.string() }), requestId: z.string() });
 const enveloped = transform(Notes, 'versioned', {
 	output: Envelope,
-	map: (answer, { requestId }) => ({ data: { ...answer, body: answer.text }, requestId }),
+	map: (response, { requestId }) => ({ data: { ...response, body: response.text }, requestId }),
 });
 
 test('a transform renames, drops, adds and wraps, and OpenAPI describes the result', async () => {
@@ -149,7 +149,7 @@ test('a transform that fails gives 500, which tells whether the call took effect
 	await using server = await openNotes({
 		transforms: [
 			// @ts-expect-error The result does not match the output.
-			transform(Notes, 'get', { output: Envelope, map: (answer) => answer }),
+			transform(Notes, 'get', { output: Envelope, map: (response) => response }),
 			transform(Notes, 'write', { output: Envelope, map: () => assert.fail('a secret') }),
 		],
 	});

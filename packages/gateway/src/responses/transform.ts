@@ -14,7 +14,7 @@ export interface Transform {
 	/** The operation: `orders@1/get`. */
 	readonly address: string;
 	readonly output: NonNullable<Operation['output']>;
-	readonly map: (answer: never, call: TransformCall) => unknown;
+	readonly map: (response: never, call: TransformCall) => unknown;
 }
 
 /** The answers of those operations that have a route and one answer, by name. */
@@ -51,12 +51,12 @@ export function transform<
 	name: Name,
 	form: {
 		readonly output: Output;
-		readonly map: (answer: Responses<C>[Name], call: TransformCall) => InputOf<Output>;
+		readonly map: (response: Responses<C>[Name], call: TransformCall) => InputOf<Output>;
 	},
 ): Transform {
 	const operation = contract.operations.get(name);
 	if (operation?.http === undefined || operation.output === undefined || operation.streaming) {
-		refuse(
+		reject(
 			`${contract.name}.${name}`,
 			'it needs an operation with `http` and an `output` that is no stream',
 		);
@@ -76,7 +76,7 @@ export function transformedContracts(
 	const unused = Map.groupBy(transforms, ({ address }) => address);
 	const described = (operation: Operation): Operation => {
 		const [first, second] = unused.get(operation.address) ?? [];
-		if (second !== undefined) refuse(operation.address, 'the operation has another one');
+		if (second !== undefined) reject(operation.address, 'the operation has another one');
 		unused.delete(operation.address);
 		return first === undefined ? operation : { ...operation, output: first.output };
 	};
@@ -84,17 +84,17 @@ export function transformedContracts(
 		...contract,
 		operations: new Map([...contract.operations].map(([name, one]) => [name, described(one)])),
 	}));
-	for (const address of unused.keys()) refuse(address, 'the app has no such operation');
+	for (const address of unused.keys()) reject(address, 'the app has no such operation');
 	return all;
 }
 
 /** Returns the new form of an answer as JSON. Rejects if the function throws, or its result does not match. */
 export async function transformed(
 	{ address, output, map }: Transform,
-	answer: unknown,
+	response: unknown,
 	call: TransformCall,
 ): Promise<unknown> {
-	const result = map(answer as never, call);
+	const result = map(response as never, call);
 	const checked = await output.check(result);
 	if (checked.issues === undefined) return wireForm(output, result, checked.value);
 	const [issue] = checked.issues;
@@ -103,7 +103,7 @@ export async function transformed(
 	);
 }
 
-function refuse(operation: string, reason: string): never {
+function reject(operation: string, reason: string): never {
 	throw new FlotillaError(
 		'FLOTILLA_CONFIGURATION',
 		`The transform of ${operation} is invalid: ${reason}.`,

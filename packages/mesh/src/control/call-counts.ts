@@ -37,6 +37,6 @@ export function toWireCount({ denied, wouldDeny, ...rest }: CallCount): WireCall
 	return { ...rest, refused: denied, wouldRefuse: wouldDeny };
 }
 
-export function fromWireCount({ refused, wouldRefuse, ...rest }: WireCallCount): CallCount {
-	return { ...rest, denied: refused, wouldDeny: wouldRefuse };
+export function fromWireCount({ refused: rejected, wouldRefuse, ...rest }: WireCallCount): CallCount {
+	return { ...rest, denied: rejected, wouldDeny: wouldRefuse };
 }

@@ -25,26 +25,26 @@ export function controlService(
 		queries: {
 			async *follow(_, call) {
 				for await (const change of snapshots.follow(call.signal)) {
-					await answer('follow', () => state.checkJoined(processOf(call)));
+					await respond('follow', () => state.checkJoined(processOf(call)));
 					yield change as never;
 				}
 			},
 			status: (_, call) =>
-				answer('status', () => {
+				respond('status', () => {
 					state.checkJoined(processOf(call));
 					return state.status as never;
 				}),
 		},
 		commands: {
 			join: ({ token, publicKey }) =>
-				answer('join', async () => {
+				respond('join', async () => {
 					const certificate = await store.saved(await join(token, publicKey));
 					return { certificate, snapshot: snapshots.latest as never };
 				}),
 			renew: ({ publicKey }, call) =>
-				answer('renew', () => ({ certificate: state.renew(processOf(call), publicKey) })),
+				respond('renew', () => ({ certificate: state.renew(processOf(call), publicKey) })),
 			report: (report, call) =>
-				answer('report', () => {
+				respond('report', () => {
 					const isKnown = isDeepStrictEqual(state.instanceOf(processOf(call)), report.instance);
 					const result = state.report(processOf(call), {
 						...report,
@@ -62,7 +62,7 @@ function processOf({ principal }: Pick<Call, 'principal'>): string {
 }
 
 /** Gives a refusal the name of its operation. Without it, the caller would only learn that a handler failed. */
-async function answer<T>(name: string, work: () => T | Promise<T>): Promise<T> {
+async function respond<T>(name: string, work: () => T | Promise<T>): Promise<T> {
 	try {
 		return await work();
 	} catch (error) {

@@ -21,7 +21,7 @@ import {
 	controlPlaneName,
 	type MeshStatus,
 	type Report,
-	type ReportAnswer,
+	type ReportResponse,
 	type Snapshot,
 	settleMs,
 } from './messages.ts';
@@ -161,9 +161,9 @@ export class ControlState {
 		const digest = hash('sha256', text);
 		const token = this.#tokens.get(digest);
 		if (token === undefined || this.#wallMs >= token.expiresAtMs)
-			throw refusedToken('is unknown, or older than 10 minutes');
+			throw rejectedToken('is unknown, or older than 10 minutes');
 		if (token.used?.publicKey === publicKey) return token.used.certificate;
-		if (token.used !== undefined) throw refusedToken('was used by another process');
+		if (token.used !== undefined) throw rejectedToken('was used by another process');
 		const certificate = this.admit(token.services, publicKey);
 		this.#tokens.set(digest, { ...token, used: { publicKey, certificate } });
 		return certificate;
@@ -212,7 +212,7 @@ export class ControlState {
 		return this.#sign(this.#roster.get(name), publicKey);
 	}
 
-	report(name: string, { calls, meshTimeMs, ...report }: Report): ReportAnswer {
+	report(name: string, { calls, meshTimeMs, ...report }: Report): ReportResponse {
 		const { services } = this.#roster.get(name);
 		this.#roster.heard({ ...report, name, services }, this.#nowMs);
 		this.#calls.add(
@@ -315,7 +315,7 @@ function invalid(message: string): never {
 	throw new FlotillaError('FLOTILLA_INPUT_INVALID', message);
 }
 
-function refusedToken(reason: string): FlotillaError {
+function rejectedToken(reason: string): FlotillaError {
 	const message = `The join token ${reason}. Make a new one with \`flotilla mesh token\`.`;
 	return new FlotillaError('FLOTILLA_UNAUTHENTICATED', message);
 }

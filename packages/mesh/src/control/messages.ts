@@ -43,7 +43,7 @@ export interface Report {
 	readonly expiresAtMs: number;
 	/** `null` while it serves nothing. */
 	readonly instance: MeshInstance | null;
-	/** Its estimate: see `ReportAnswer`. */
+	/** Its estimate: see `ReportResponse`. */
 	readonly meshTimeMs: number;
 	/** Since its last report. */
 	readonly calls: readonly CallCount[];
@@ -51,7 +51,7 @@ export interface Report {
 	readonly nack: string | null;
 }
 
-export interface ReportAnswer {
+export interface ReportResponse {
 	readonly mustRenew: boolean;
 	/**
 	 * The time by which tokens of principals expire. It does not jump with a wall clock, nor with a restart of the control
@@ -97,7 +97,7 @@ export interface ControlClient {
 		publicKey: string;
 	}): Promise<{ certificate: string; snapshot: Snapshot }>;
 	renew(input: { publicKey: string }): Promise<{ certificate: string }>;
-	report(report: Report): Promise<ReportAnswer>;
+	report(report: Report): Promise<ReportResponse>;
 	/** Yields a whole snapshot, then the parts that change. */
 	follow(): AsyncIterable<Partial<Snapshot>>;
 	status(): Promise<MeshStatus>;

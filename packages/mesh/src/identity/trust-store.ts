@@ -35,15 +35,15 @@ export class TrustStore {
 
 	/** @throws {FlotillaError} `FLOTILLA_UNAUTHENTICATED`, `FLOTILLA_IDENTITY_EXPIRED` */
 	identify(pem: string | undefined): Leaf {
-		if (pem === undefined) throw refused('it is missing');
+		if (pem === undefined) throw rejected('it is missing');
 		const certificate = new X509Certificate(pem);
 		const [authority] =
 			[...this.#authorities].find(([, one]) => certificate.verify(one.publicKey)) ?? [];
 		if (authority === undefined || certificate.ca)
-			throw refused('it is no leaf of a trusted authority');
+			throw rejected('it is no leaf of a trusted authority');
 		const validFromMs = certificate.validFromDate.getTime();
 		if (this.#clock.wallMs() < validFromMs)
-			throw refused('it is not valid yet, so a clock is wrong');
+			throw rejected('it is not valid yet, so a clock is wrong');
 		const leaf: Leaf = {
 			...namesOf(certificate, this.#domain),
 			authority,
@@ -57,7 +57,7 @@ export class TrustStore {
 	}
 
 	#lapseOf({ uri, authority, expiresAtMs }: Leaf): FlotillaError | undefined {
-		if (!this.#authorities.has(authority)) return refused(`the authority of ${uri} was replaced`);
+		if (!this.#authorities.has(authority)) return rejected(`the authority of ${uri} was replaced`);
 		if (this.#clock.wallMs() < expiresAtMs) return undefined;
 		const message = `The certificate of ${uri} expired at ${new Date(expiresAtMs).toISOString()}.`;
 		return new FlotillaError('FLOTILLA_IDENTITY_EXPIRED', message, { details: { process: uri } });
@@ -78,21 +78,21 @@ function namesOf(
 ): Pick<Leaf, 'uri' | 'name' | 'services'> {
 	const names = alternativeNames(certificate.subjectAltName);
 	const uris = names.filter((name) => name.startsWith('URI:'));
-	if (uris.length !== 1) throw refused(`it has ${uris.length} URIs instead of one`);
+	if (uris.length !== 1) throw rejected(`it has ${uris.length} URIs instead of one`);
 	const uri = uris.join().slice('URI:'.length);
 	const root = `spiffe://${domain}/`;
-	if (!uri.startsWith(root)) throw refused(`${uri} is outside of ${domain}`);
+	if (!uri.startsWith(root)) throw rejected(`${uri} is outside of ${domain}`);
 	const services = names
 		.filter((name) => !uris.includes(name))
 		.map((name) => {
 			const service = name.slice('DNS:'.length, name.indexOf('.'));
 			if (name === `DNS:${service}.${domain}` && ServiceName.safeParse(service).success)
 				return service;
-			throw refused(`${name} is outside of ${domain}`);
+			throw rejected(`${name} is outside of ${domain}`);
 		});
 	return { uri, name: uri.slice(root.length), services };
 }
 
-function refused(reason: string): FlotillaError {
+function rejected(reason: string): FlotillaError {
 	return new FlotillaError('FLOTILLA_UNAUTHENTICATED', `A certificate is refused: ${reason}.`);
 }

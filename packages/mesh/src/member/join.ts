@@ -77,7 +77,7 @@ async function openPlane(
 		if (options.token === undefined) throw error;
 		unusable = error;
 	}
-	if (kept && (options.token === undefined || !(await isRefused(options.url, kept)))) return kept;
+	if (kept && (options.token === undefined || !(await isRejected(options.url, kept)))) return kept;
 	let joined: StoredMember;
 	try {
 		joined = await join(options);
@@ -91,13 +91,13 @@ async function openPlane(
 }
 
 /** Whether a request with the stored certificate fails, as after a removal or under another authority. Silence is no refusal. */
-async function isRefused(url: string, { tls }: DataPlane): Promise<boolean> {
+async function isRejected(url: string, { tls }: DataPlane): Promise<boolean> {
 	const client = controlClient(url, tls);
-	const refused = client.status().then(
+	const rejected = client.status().then(
 		() => false,
 		(error) => !isFlotillaError(error, 'FLOTILLA_DEADLINE_EXCEEDED'),
 	);
-	return refused.finally(client.close);
+	return rejected.finally(client.close);
 }
 
 /**

@@ -6,7 +6,7 @@ import type {
 	ControlClient,
 	MeshInstance,
 	MeshStatus,
-	ReportAnswer,
+	ReportResponse,
 	Snapshot,
 } from '../control/messages.ts';
 import {
@@ -154,7 +154,7 @@ export class Member implements AsyncDisposable {
 		this.plane.renew({ certificate, privateKey });
 	}
 
-	async #report(): Promise<ReportAnswer> {
+	async #report(): Promise<ReportResponse> {
 		const { plane } = this;
 		const { clock } = this.#parts.host;
 		const { authority, issuedAtMs, expiresAtMs } = plane.self;
@@ -166,7 +166,7 @@ export class Member implements AsyncDisposable {
 		plane.calls = new CallCounts();
 		const sentAtMs = clock.monotonicMs();
 		try {
-			const answer = await client.report({
+			const response = await client.report({
 				revision,
 				trusts: authorities.map(authorityId),
 				authority,
@@ -177,9 +177,9 @@ export class Member implements AsyncDisposable {
 				nack: this.#nack,
 				meshTimeMs: plane.meshTimeMs,
 			});
-			if (answer.meshTimeMs !== null && clock.monotonicMs() - sentAtMs < patienceMs)
-				plane.meshTimeMs = answer.meshTimeMs;
-			return answer;
+			if (response.meshTimeMs !== null && clock.monotonicMs() - sentAtMs < patienceMs)
+				plane.meshTimeMs = response.meshTimeMs;
+			return response;
 		} catch (error) {
 			plane.calls.add(calls);
 			throw error;

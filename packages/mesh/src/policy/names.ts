@@ -4,7 +4,7 @@ import {
 	gatewayName,
 	type MeshPolicy,
 	mesh,
-	mistakesTold,
+	mistakesReported,
 	policyError,
 	unknownName,
 } from './policy.ts';
@@ -21,7 +21,7 @@ export function checkedServices(policy: MeshPolicy, contracts: readonly Contract
 	for (const { name, operations: own } of contracts) {
 		operations.set(name, [...(operations.get(name) ?? []), ...own.keys()]);
 	}
-	const mistakes = mistakesIn(policy, operations).take(mistakesTold).toArray();
+	const mistakes = mistakesIn(policy, operations).take(mistakesReported).toArray();
 	if (mistakes.length > 0) throw policyError(mistakes);
 	return [gatewayName, ...[...operations.keys()].sort()];
 }

@@ -63,10 +63,10 @@ export function unknownName(kind: string, name: string, known: readonly string[]
 }
 
 /** The most mistakes that an error lists. */
-export const mistakesTold = 10;
+export const mistakesReported = 10;
 
 export function policyError(mistakes: readonly string[]): FlotillaError {
-	const list = mistakes.slice(0, mistakesTold).join('\n  ');
+	const list = mistakes.slice(0, mistakesReported).join('\n  ');
 	const message = `The policy of the mesh is refused as a whole:\n  ${list}`;
 	return new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }

@@ -6,7 +6,7 @@ import { Subscriptions } from './subscriptions.ts';
 const request = { typeUrl: typeUrlOf(assignment), names: ['products'] };
 
 /** A client that has accepted port 1 and refused port 2. */
-function refusing() {
+function rejecting() {
 	const client = new Subscriptions();
 	const send = (port: number): string | undefined => {
 		const endpoints = new Map([['products', [{ host: '::1', port }]]]);
@@ -20,7 +20,7 @@ function refusing() {
 }
 
 test('a refused resource is not sent again, and the reason stays until the client accepts another', () => {
-	const { client, send, version } = refusing();
+	const { client, send, version } = rejecting();
 	assert.equal(send(2), undefined);
 	client.take({ ...request, version });
 	assert.equal(client.nack, 'ClusterLoadAssignment: no');
@@ -29,7 +29,7 @@ test('a refused resource is not sent again, and the reason stays until the clien
 });
 
 test('the reason ends when the client no longer wants the resource', () => {
-	const { client, version } = refusing();
+	const { client, version } = rejecting();
 	client.take({ ...request, names: [], version });
 	assert.equal(client.nack, undefined);
 });

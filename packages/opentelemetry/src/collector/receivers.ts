@@ -40,7 +40,7 @@ export function receivers(thread: StoreThread, token: string | undefined): Recei
 			connectionsCheckingInterval: 1_000,
 			keepAliveTimeout: idleMs,
 		},
-		(request, response) => void answerHttp(intake, request, response),
+		(request, response) => void handleHttp(intake, request, response),
 	);
 	// Starts the timeouts of node:http.
 	http.emit('listening');
@@ -64,7 +64,7 @@ export function receivers(thread: StoreThread, token: string | undefined): Recei
 	};
 }
 
-async function answerHttp(
+async function handleHttp(
 	intake: Intake,
 	request: IncomingMessage,
 	response: ServerResponse,
@@ -77,7 +77,7 @@ async function answerHttp(
 	}
 	const signal = httpPaths.get(url.split('?')[0]);
 	const format = formats.get(headers['content-type']?.split(';')[0]?.trim().toLowerCase());
-	const refusal =
+	const rejection =
 		signal === undefined
 			? unknownPath()
 			: format === undefined
@@ -87,8 +87,8 @@ async function answerHttp(
 					)
 				: await intake.take({ signal, format, request });
 	request.resume();
-	const status = { message: refusal?.message };
-	response.statusCode = refusal === undefined ? 200 : errorTable[refusal.code].status;
+	const status = { message: rejection?.message };
+	response.statusCode = rejection === undefined ? 200 : errorTable[rejection.code].status;
 	response.setHeader(
 		'content-type',
 		format === 'protobuf' ? 'application/x-protobuf' : 'application/json',

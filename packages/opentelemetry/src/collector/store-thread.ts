@@ -81,10 +81,10 @@ export class StoreThread implements AsyncDisposable {
 	): Promise<unknown> {
 		if (this.#isClosed) throw this.#unavailable('it is closed');
 		this.#worker ??= this.#start();
-		const answer = Promise.withResolvers();
+		const result = Promise.withResolvers();
 		this.#worker.postMessage([++this.#lastId, method, values]);
-		this.#waiting.set(this.#lastId, answer);
-		return answer.promise;
+		this.#waiting.set(this.#lastId, result);
+		return result.promise;
 	}
 
 	async [Symbol.asyncDispose](): Promise<void> {
@@ -129,12 +129,12 @@ export class StoreThread implements AsyncDisposable {
 			this.#warn?.(reply.warning);
 			return;
 		}
-		const answer = this.#waiting.get(reply.id);
+		const result = this.#waiting.get(reply.id);
 		this.#waiting.delete(reply.id);
-		if ('value' in reply) answer?.resolve(reply.value);
+		if ('value' in reply) result?.resolve(reply.value);
 		else {
 			const code = String(reply.code);
-			answer?.reject(
+			result?.reject(
 				new FlotillaError(isErrorCode(code) ? code : 'FLOTILLA_HANDLER_FAILED', reply.error),
 			);
 		}

@@ -4,7 +4,7 @@ import { times } from '../store/testing-store.ts';
 import { ExportQueue } from './export-queue.ts';
 
 test('while the collector is away, the newest 32 MiB wait, the rest is counted, and it warns once', async () => {
-	const seen = { nowMs: 0, isAway: true, dropped: 0, warnings: 0, sent: [] as number[][] };
+	const seen = { nowMs: 0, isUnavailable: true, dropped: 0, warnings: 0, sent: [] as number[][] };
 	const queue = new ExportQueue({
 		clock: { monotonicMs: () => seen.nowMs },
 		dropped: (_, count) => {
@@ -14,14 +14,14 @@ test('while the collector is away, the newest 32 MiB wait, the rest is counted, 
 	});
 	for (const number of times(40, Number)) {
 		const send = async (waitedMs: number): Promise<undefined> => {
-			if (seen.isAway) throw new Error('away');
+			if (seen.isUnavailable) throw new Error('away');
 			seen.sent.push([number, waitedMs]);
 		};
 		queue.add({ sizeBytes: 1024 * 1024, count: 10, send });
 		await queue.send();
 		seen.nowMs += 10_000;
 	}
-	seen.isAway = false;
+	seen.isUnavailable = false;
 	await queue.close();
 	assert.deepEqual(
 		seen.sent,

@@ -18,7 +18,7 @@ interface QueueParts {
 	readonly warn: (error: string) => void;
 }
 
-const pauseMaxMs = 5_000;
+const backoffMaxMs = 5_000;
 const warnEveryMs = 60_000;
 
 /** Sends parcels in order, and keeps the newest ones while the collector is away. */
@@ -29,7 +29,7 @@ export class ExportQueue {
 	#sizeBytes = 0;
 	#sending: Promise<void> | undefined;
 	#failures = 0;
-	#pausedUntilMs = 0;
+	#backoffUntilMs = 0;
 	#warnedAtMs = Number.NEGATIVE_INFINITY;
 
 	constructor(parts: QueueParts) {
@@ -48,7 +48,7 @@ export class ExportQueue {
 
 	/** Sends until nothing waits or an attempt fails, unless a failure has paused it. Never rejects. */
 	async send(): Promise<void> {
-		if (this.#parts.clock.monotonicMs() < this.#pausedUntilMs) return;
+		if (this.#parts.clock.monotonicMs() < this.#backoffUntilMs) return;
 		this.#sending ??= this.#sendAll().finally(() => {
 			this.#sending = undefined;
 		});
@@ -57,7 +57,7 @@ export class ExportQueue {
 
 	/** Makes a last attempt of limited length. */
 	async close(): Promise<void> {
-		this.#pausedUntilMs = 0;
+		this.#backoffUntilMs = 0;
 		const timer = setTimeout(() => this.#closed.abort(), limits.exportCloseMs);
 		await this.send();
 		clearTimeout(timer);
@@ -67,18 +67,18 @@ export class ExportQueue {
 		const { clock, dropped } = this.#parts;
 		try {
 			for (const [parcel, sinceMs] of this.#waiting) {
-				const refusal = await parcel.send(clock.monotonicMs() - sinceMs, this.#closed.signal);
+				const rejection = await parcel.send(clock.monotonicMs() - sinceMs, this.#closed.signal);
 				this.#remove(parcel);
-				if (refusal === undefined) this.#failures = 0;
+				if (rejection === undefined) this.#failures = 0;
 				else {
 					dropped('refused', parcel.count);
-					this.#failed(refusal);
+					this.#failed(rejection);
 				}
 			}
 		} catch (error) {
 			this.#failed(String((error as Error).cause ?? error));
-			const pauseMs = backoffMs(this.#failures + 1, limits.exportMs, pauseMaxMs);
-			this.#pausedUntilMs = clock.monotonicMs() + pauseMs * Math.random();
+			const delayMs = backoffMs(this.#failures + 1, limits.exportMs, backoffMaxMs);
+			this.#backoffUntilMs = clock.monotonicMs() + delayMs * Math.random();
 		}
 	}
 

@@ -52,9 +52,9 @@ export function openTelemetry(options: OpenTelemetryOptions): FeatureFactory {
 			);
 			await response.body?.cancel();
 			if (response.ok) return undefined;
-			const refusal = `${origin} answered ${signal} with ${response.status}.`;
-			if (retryable.includes(response.status)) throw new Error(refusal);
-			return refusal;
+			const rejection = `${origin} answered ${signal} with ${response.status}.`;
+			if (retryable.includes(response.status)) throw new Error(rejection);
+			return rejection;
 		},
 	});
 	return (parts) => exporter(parts, options, (batch) => writeRequests(batch).map(parcelOf));

@@ -96,7 +96,7 @@ function spanOf(given: Message<'Span'>, service: string): SpanRow {
 	const {
 		'peer.service': peer,
 		'error.type': error,
-		'flotilla.outcome': refusal,
+		'flotilla.outcome': rejection,
 		...attributes
 	} = boundedAttributes([
 		['error.message', status?.message || undefined],
@@ -119,7 +119,7 @@ function spanOf(given: Message<'Span'>, service: string): SpanRow {
 			kind: spanKinds[given.kind ?? 0] ?? 'internal',
 			peer: peer === undefined ? undefined : boundedName(peer),
 			outcome: boundedName(
-				failed ? (error ?? attributes['exception.type'] ?? 'error') : (refusal ?? 'ok'),
+				failed ? (error ?? attributes['exception.type'] ?? 'error') : (rejection ?? 'ok'),
 			),
 		},
 	};

@@ -3,12 +3,12 @@ import type { Alert, Input, Output } from '../queries.ts';
 import {
 	causeOf,
 	followsWithinMs,
-	judge,
+	evaluate,
 	longWindowMs,
 	type Slot,
 	textOf,
 	totalOf,
-} from './judge.ts';
+} from './evaluate.ts';
 import { marks } from './processes.ts';
 import { endless, pageOf, type Search } from './search.ts';
 import { steps } from './series.ts';
@@ -66,7 +66,7 @@ export function reviewAlerts(search: Search, misses: ReadonlyMap<number, string>
 		// The bad calls of an alert that has ended do not count for the next one.
 		const endedMs = tables.number('select max(untilMs) from alerts where objective = ?', key);
 		const slots = (recent.get(key) ?? []).filter(({ atMs }) => atMs + stepMs > endedMs);
-		const verdict = judge(slots, slo.share, nowMs);
+		const verdict = evaluate(slots, slo.share, nowMs);
 		const id = open.get(key);
 		if (id !== undefined && verdict.is === 'met') {
 			tables.run('update alerts set untilMs = ?, isTold = 0 where id = ?', nowMs, id);

@@ -58,7 +58,7 @@ test('a sender cannot fill answers with warnings or services', async () => {
 		metrics: [metricOf('flotilla.telemetry.dropped', 'counter', points)],
 	});
 	assert.equal((await kept.ask('status')).warnings.length, 20);
-	assert.equal((await kept.ask('processes')).rows[0]?.services.length, limits.answerRows);
+	assert.equal((await kept.ask('processes')).rows[0]?.services.length, limits.resultRows);
 });
 
 test('beyond the limit of all series, known ones and spans still count', async (t) => {

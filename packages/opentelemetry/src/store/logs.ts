@@ -41,7 +41,7 @@ export function writeLines(
 
 export function linesOfTrace(tables: Tables, traceId: string): LogLine[] {
 	const sql = 'select id, line from logs where traceId = ? order by id limit ?';
-	const rows = tables.all<LogRow>(sql, traceId, limits.answerRows);
+	const rows = tables.all<LogRow>(sql, traceId, limits.resultRows);
 	return rows.slice(0, fitting(rows)).map(lineOf);
 }
 

@@ -53,7 +53,7 @@ export class Period {
 		this.#toMs = Math.min(lastMs, toMs - (toMs % stepMs) + stepMs - 1);
 		this.processes = new Map(all.map((one) => [one.id, one]));
 		this.chartStepMs =
-			stepMs * Math.max(1, Math.ceil(this.lengthMs / stepMs / (limits.answerRows - 1)));
+			stepMs * Math.max(1, Math.ceil(this.lengthMs / stepMs / (limits.resultRows - 1)));
 	}
 
 	get lengthMs(): number {

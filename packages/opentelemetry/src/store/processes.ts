@@ -34,7 +34,7 @@ export function seeProcess(tables: Tables, resource: Attributes, atMs: number): 
 	if (known !== 0) return known;
 	const count = tables.number('select count(*) from processes where lastMs > ?', atMs - hourMs);
 	if (count >= limits.processes && resource !== other) return seeProcess(tables, other, atMs);
-	const services = String(resource['flotilla.services'] || service).split(',', limits.answerRows);
+	const services = String(resource['flotilla.services'] || service).split(',', limits.resultRows);
 	const app = named('service.namespace') ?? named('service.name');
 	if (run !== null) {
 		const text = boundedName(['the start of', app, named('service.version')].join(' ').trim());

@@ -49,7 +49,7 @@ export interface Page<Row> {
 export const endless = Number.MAX_SAFE_INTEGER;
 
 export function limitOf({ limit = endless }: Paging): number {
-	return Math.min(limit, limits.answerRows);
+	return Math.min(limit, limits.resultRows);
 }
 
 export function pageOf<Row>(paging: Paging, all: readonly Row[]): Page<Row> {

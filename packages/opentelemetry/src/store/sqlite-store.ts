@@ -4,7 +4,7 @@ import { limits } from '../limits.ts';
 import type { Input, Mark, Output, QueryName } from '../queries.ts';
 import { repairedResult } from '../repair.ts';
 import { alerts, postAlerts, reviewAlerts, slos } from './alerts.ts';
-import { gaps, history, map, metric, metrics, operations } from './figures.ts';
+import { gaps, history, map, metric, metrics, operations } from './stats.ts';
 import { logs } from './logs.ts';
 import { marks, processes, runs, writeMark } from './processes.ts';
 import { expire, makeRoom, shareOfDisk } from './retention.ts';
@@ -29,7 +29,7 @@ export interface StoreParts extends StoreFile {
 	readonly warn: (warning: string) => void;
 }
 
-type Answers = {
+type Results = {
 	readonly [Name in QueryName]: (
 		search: Search,
 		input: Input<Name>,
@@ -43,7 +43,7 @@ const brokenCodes = [11, 26];
 export class SqliteStore {
 	readonly #parts: StoreParts;
 	readonly #warnings = new Map<'broken' | 'memory' | 'webhook', string>();
-	readonly #answers: Answers = {
+	readonly #results: Results = {
 		map,
 		traces,
 		trace,
@@ -97,7 +97,7 @@ export class SqliteStore {
 		const tables = this.#tables;
 		try {
 			const search = new Search(tables, nowMs(), searchMs);
-			return repairedResult(await this.#answers[name](search, input));
+			return repairedResult(await this.#results[name](search, input));
 		} catch (error) {
 			if (tables === this.#tables && isBroken(error) && !readOnly) this.#replace(error);
 			if (tables === this.#tables) throw error;

@@ -63,7 +63,7 @@ export class Tally {
 		return 0;
 	}
 
-	figures(overMs: number): CallStats {
+	stats(overMs: number): CallStats {
 		return {
 			calls: this.count,
 			failed: this.failed,

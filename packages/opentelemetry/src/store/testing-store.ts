@@ -127,9 +127,9 @@ export class TestStore implements Disposable {
 		return pages.flatMap(({ rows }) => rows.map(({ traceId }) => Number.parseInt(traceId, 16)));
 	}
 
-	restart(meanwhile?: () => void): void {
+	restart(during?: () => void): void {
 		this.store.close();
-		meanwhile?.();
+		during?.();
 		this.store = new SqliteStore(this.#parts);
 	}
 

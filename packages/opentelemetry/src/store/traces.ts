@@ -173,7 +173,7 @@ function summaryOf(traceId: string, byId: ReadonlyMap<string, StoredSpan>): Trac
 		startMs: root.startMs - (root.aheadMs ?? 0),
 		durationMs: root.durationMs,
 		spanCount: spans.length,
-		services: [...new Set(spans.map(({ service }) => service))].slice(0, limits.answerRows),
+		services: [...new Set(spans.map(({ service }) => service))].slice(0, limits.resultRows),
 		failed: failure !== undefined,
 		outcome: (failure ?? root).outcome,
 	};

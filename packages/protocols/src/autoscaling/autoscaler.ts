@@ -35,7 +35,7 @@ const TOLERANCE = 0.1;
 const SATURATED = 0.95;
 const PANIC_MS = 60_000;
 /** How long a new instance may work off waiting events before another one comes. */
-const GROWTH_PAUSE_MS = 10_000;
+const GROWTH_COOLDOWN_MS = 10_000;
 const CALM_MS = 300_000;
 /** If instances that went are needed again within this time, the next calm must last as long. */
 const REGRET_MS = 1_800_000;
@@ -102,7 +102,7 @@ export class Autoscaler {
 
 	#growForEvents(nowMs: number, { atMs, busy, waitingMs = 0 }: Load): ScalingDecision | undefined {
 		if (waitingMs <= this.#policy.waitingMs) return undefined;
-		if (busy.length < this.#instances || atMs - this.#grownAtMs < GROWTH_PAUSE_MS) return undefined;
+		if (busy.length < this.#instances || atMs - this.#grownAtMs < GROWTH_COOLDOWN_MS) return undefined;
 		const why = `an event has waited for ${Math.round(waitingMs / 1_000)} s`;
 		return this.#grow(nowMs, this.#instances + 1, why);
 	}

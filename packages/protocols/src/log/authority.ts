@@ -82,7 +82,7 @@ export class Authority {
 	}
 
 	/** Answers the confirmed reads. The leader must have decided all entries of earlier leaders. */
-	answerReads(): void {
+	resolveReads(): void {
 		if (this.#reads.length === 0) return;
 		const { membership, decided } = this.#local.log;
 		const confirmed = reachedByMajority(membership, (voter) => this.#beatOf(voter));

@@ -78,8 +78,8 @@ for (const protocol of protocols) {
 		group.step('a', { kind: 'read', id: 'r' });
 		group.deliver(among('a'));
 		group.nowMs += 500;
-		assert.equal(group.refusal('a', { kind: 'wake' }), 'no-quorum');
-		assert.equal(group.refusal('a', proposal('x')), 'not-leader');
+		assert.equal(group.rejection('a', { kind: 'wake' }), 'no-quorum');
+		assert.equal(group.rejection('a', proposal('x')), 'not-leader');
 	});
 
 	it('a reply to a heartbeat of an earlier term confirms no read', () => {
@@ -112,7 +112,7 @@ for (const protocol of protocols) {
 	it('a leader hands over without a timeout, and loses no proposal', () => {
 		const group = ledByA();
 		group.step('a', proposal('x'), { kind: 'hand-over' });
-		assert.equal(group.refusal('a', proposal('y', 'x')), 'busy');
+		assert.equal(group.rejection('a', proposal('y', 'x')), 'busy');
 		group.deliver();
 		assert.ok(group.status('b').isWriter);
 		assert.deepEqual(group.applied('b'), ['x']);
@@ -122,7 +122,7 @@ for (const protocol of protocols) {
 		const group = ledByA();
 		group.step('a', { kind: 'hand-over' });
 		for (let rounds = 0; rounds < 3; rounds++) group.beat('a', among('ac'));
-		assert.equal(group.refusal('a', proposal('x')), undefined);
+		assert.equal(group.rejection('a', proposal('x')), undefined);
 	});
 
 	it('a new member votes only once it has caught up, and replaces a dead one', () => {
@@ -131,7 +131,7 @@ for (const protocol of protocols) {
 		group.step('a', proposal('x'), { kind: 'add', id: 'add', member: 'd' });
 		group.beat('a', among('ab'));
 		assert.deepEqual(membership(), { voters: [...'abc'], learners: ['d'] });
-		assert.equal(group.refusal('a', { kind: 'remove', id: 'remove', member: 'c' }), undefined);
+		assert.equal(group.rejection('a', { kind: 'remove', id: 'remove', member: 'c' }), undefined);
 		group.beat('a', among('abd'));
 		assert.deepEqual(membership(), { voters: [...'abd'], learners: [] });
 		group.elect('d', among('bd'));
@@ -152,7 +152,7 @@ for (const protocol of protocols) {
 	it('a change waits for the one before it', () => {
 		const group = ledByA('abcde');
 		group.step('a', { kind: 'remove', id: 'one', member: 'e' });
-		assert.equal(group.refusal('a', { kind: 'remove', id: 'two', member: 'd' }), 'busy');
+		assert.equal(group.rejection('a', { kind: 'remove', id: 'two', member: 'd' }), 'busy');
 	});
 
 	it('a leader that removes itself hands over', () => {
@@ -203,8 +203,8 @@ for (const protocol of protocols) {
 
 	it('bytes in flight and undecided bytes are bounded', () => {
 		const group = ledByA('abc', { inFlightBytes: 3_000, undecidedBytes: 10_000 });
-		const refusals = [...'0123456789X'].map((id) => group.refusal('a', proposal(id, '', 1_000)));
-		assert.equal(refusals.indexOf('busy'), 10);
+		const rejections = [...'0123456789X'].map((id) => group.rejection('a', proposal(id, '', 1_000)));
+		assert.equal(rejections.indexOf('busy'), 10);
 		assert.equal(group.inFlight.filter(({ to }) => to === 'b').length, 3);
 		group.deliver();
 		assert.equal(group.status('b').decided.index, 11);
@@ -212,18 +212,18 @@ for (const protocol of protocols) {
 
 	it('proposals, reads and members are refused beyond their limits', () => {
 		const group = ledByA('a');
-		assert.equal(group.refusal('a', { kind: 'remove', id: 'r', member: 'a' }), 'invalid-change');
+		assert.equal(group.rejection('a', { kind: 'remove', id: 'r', member: 'a' }), 'invalid-change');
 		const additions = [...'bcdefghi'].map((member) => {
 			group.deliver(among('a'));
-			return group.refusal('a', { kind: 'add', id: member, member });
+			return group.rejection('a', { kind: 'add', id: member, member });
 		});
 		assert.equal(additions.indexOf('invalid-change'), limits.members - 1);
-		assert.equal(group.refusal('a', proposal('x', '', limits.proposalBytes)), undefined);
-		assert.equal(group.refusal('a', proposal('y', '', limits.proposalBytes + 1)), 'too-large');
+		assert.equal(group.rejection('a', proposal('x', '', limits.proposalBytes)), undefined);
+		assert.equal(group.rejection('a', proposal('y', '', limits.proposalBytes + 1)), 'too-large');
 		for (let id = 0; id <= limits.waitingReads; id++) {
 			group.of('a').core.step(group.nowMs, { kind: 'read', id: String(id) });
 		}
-		assert.deepEqual(group.step('a').refused, [{ id: `${limits.waitingReads}`, reason: 'busy' }]);
+		assert.deepEqual(group.step('a').rejected, [{ id: `${limits.waitingReads}`, reason: 'busy' }]);
 	});
 
 	it('invalid options are named', () => {

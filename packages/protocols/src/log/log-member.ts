@@ -12,7 +12,7 @@ import type {
 	LogInput,
 	LogOptions,
 	Proposal,
-	Refusal,
+	Rejection,
 	Snapshot,
 	Status,
 } from './protocol.ts';
@@ -91,14 +91,14 @@ export class LogMember<M extends { readonly kind: string }, R>
 		else if (input.kind === 'stored') this.#transfer.stored();
 		else {
 			const reason = input.kind === 'propose' ? this.#propose(input) : this.#change(input);
-			if (reason !== undefined) this.#local.results.refused.push({ id: input.id, reason });
+			if (reason !== undefined) this.#local.results.rejected.push({ id: input.id, reason });
 		}
 	}
 
 	drain(): LogEffects<M | SharedMessage, R> {
 		const { leadership } = this.#rules;
 		this.#reads.flush();
-		if (leadership?.isEstablished) leadership.authority.answerReads();
+		if (leadership?.isEstablished) leadership.authority.resolveReads();
 		leadership?.flush();
 		const dueMs = leadership?.authority.wakeAtMs ?? this.#local.electionAtMs;
 		return this.#local.results.drain(this.#outbox.drain(Math.min(dueMs, this.#reads.wakeAtMs)));
@@ -124,7 +124,7 @@ export class LogMember<M extends { readonly kind: string }, R>
 		const { leadership } = this.#rules;
 		if (!isShared(message)) this.#rules.receive(from, message);
 		else if (message.kind === 'read-index') leadership?.authority.read(from, message.ids);
-		else if (message.kind === 'read-at') this.#reads.answered(message);
+		else if (message.kind === 'read-at') this.#reads.responded(message);
 		else this.#transfer.receive(from, message);
 	}
 
@@ -141,7 +141,7 @@ export class LogMember<M extends { readonly kind: string }, R>
 		}
 	}
 
-	#propose(proposal: Proposal): Refusal['reason'] | undefined {
+	#propose(proposal: Proposal): Rejection['reason'] | undefined {
 		const { leadership } = this.#rules;
 		if (proposal.id === '' || proposal.id === proposal.base) {
 			throw new TypeError('The id of a proposal must be neither empty nor its base.');
@@ -153,7 +153,7 @@ export class LogMember<M extends { readonly kind: string }, R>
 		return undefined;
 	}
 
-	#change(change: Change): Refusal['reason'] | undefined {
+	#change(change: Change): Rejection['reason'] | undefined {
 		const { leadership } = this.#rules;
 		if (leadership === undefined) return 'not-leader';
 		if (!mayChange(leadership)) return 'busy';

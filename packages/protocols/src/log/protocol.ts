@@ -133,7 +133,7 @@ export interface Piece {
 }
 
 /** An input that had no effect, and never will. An earlier input with its id still may. */
-export interface Refusal {
+export interface Rejection {
 	readonly id: string;
 	/** Try `Status.leader` after `not-leader`; try later after `busy` and `no-quorum`. */
 	readonly reason: 'not-leader' | 'busy' | 'no-quorum' | 'too-large' | 'invalid-change';
@@ -147,7 +147,7 @@ export interface LogEffects<M, R> extends Effects<M, R> {
 	readonly decided: readonly Decided[];
 	/** Answer each read once the entry `index` is applied. */
 	readonly readable: readonly { readonly id: string; readonly index: number }[];
-	readonly refused: readonly Refusal[];
+	readonly rejected: readonly Rejection[];
 	/** Read each range and answer `loaded`. No answer is needed if the snapshot is gone. */
 	readonly piecesToLoad: readonly PieceRequest[];
 	/**

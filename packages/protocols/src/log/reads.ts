@@ -34,7 +34,7 @@ export class Reads {
 	begin(id: string): void {
 		const { results, nowMs, tuning } = this.#local;
 		if (this.#waiting.size >= limits.waitingReads) {
-			results.refused.push({ id, reason: 'busy' });
+			results.rejected.push({ id, reason: 'busy' });
 			return;
 		}
 		this.#waiting.set(id, nowMs + tuning.electionMs);
@@ -48,7 +48,7 @@ export class Reads {
 		this.#unsent = [];
 	}
 
-	answered({ ids, index }: Of<ReadMessage, 'read-at'>): void {
+	responded({ ids, index }: Of<ReadMessage, 'read-at'>): void {
 		for (const id of ids) {
 			if (this.#waiting.delete(id)) this.#local.results.readable.push({ id, index });
 		}
@@ -58,7 +58,7 @@ export class Reads {
 		for (const [id, deadlineMs] of this.#waiting) {
 			if (deadlineMs > this.#local.nowMs) break;
 			this.#waiting.delete(id);
-			this.#local.results.refused.push({ id, reason: 'no-quorum' });
+			this.#local.results.rejected.push({ id, reason: 'no-quorum' });
 		}
 		this.#unsent = this.#unsent.filter((id) => this.#waiting.has(id));
 	}

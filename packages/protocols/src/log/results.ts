@@ -1,12 +1,12 @@
 import type { Effects } from '../core/core.ts';
-import type { Decided, LogEffects, Piece, PieceRequest, Refusal, Snapshot } from './protocol.ts';
+import type { Decided, LogEffects, Piece, PieceRequest, Rejection, Snapshot } from './protocol.ts';
 
 /** Collects the effects that a replicated log has besides records and messages. */
 export class Results {
 	restore: Snapshot | undefined;
 	readonly decided: Decided[] = [];
 	readonly readable: { id: string; index: number }[] = [];
-	readonly refused: Refusal[] = [];
+	readonly rejected: Rejection[] = [];
 	readonly piecesToLoad: PieceRequest[] = [];
 	readonly piecesToStore: Piece[] = [];
 
@@ -21,7 +21,7 @@ export class Results {
 			restore,
 			decided: take(this.decided),
 			readable: take(this.readable),
-			refused: take(this.refused),
+			rejected: take(this.rejected),
 			piecesToLoad: take(this.piecesToLoad),
 			piecesToStore: take(this.piecesToStore),
 		};

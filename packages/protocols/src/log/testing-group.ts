@@ -30,10 +30,10 @@ export function groupOf<M, R>(
 		timeOut,
 		applied: (name: Member) => decided(name).flatMap(({ id, data }) => (data ? [id] : [])),
 		readable: (name: Member) => stage.of(name).effects.flatMap(({ readable }) => readable),
-		refusal: (name: Member, input: LogInput<M>) => stage.step(name, input).refused[0]?.reason,
+		rejection: (name: Member, input: LogInput<M>) => stage.step(name, input).rejected[0]?.reason,
 		/** Campaigns twice if the first try only teaches the member that it is behind. */
 		elect(name: Member, passes?: Filter<M>): void {
-			for (let tries = 0; tries < 2; tries++) {
+			for (let attempts = 0; attempts < 2; attempts++) {
 				timeOut(name);
 				stage.deliver(passes);
 				if (status(name).role === 'leader') return;

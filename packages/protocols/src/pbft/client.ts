@@ -10,7 +10,7 @@ import { Tally } from './tally.ts';
 export class Client implements Core<Input<PbftMessage> | PbftCall, PbftClientEffects> {
 	readonly #group: Group;
 	readonly #outbox = new Outbox<PbftMessage, PbftRecord>();
-	readonly #answers: { number: number; result: Uint8Array }[] = [];
+	readonly #responses: { number: number; result: Uint8Array }[] = [];
 	#number = 0;
 	#call: { readonly request: PbftMessage; readonly replies: Tally; sendAtMs: number } | undefined;
 
@@ -29,8 +29,8 @@ export class Client implements Core<Input<PbftMessage> | PbftCall, PbftClientEff
 	}
 
 	drain(): PbftClientEffects {
-		const answers = this.#answers.splice(0);
-		return Object.assign(this.#outbox.drain(this.#call?.sendAtMs ?? Infinity), { answers });
+		const responses = this.#responses.splice(0);
+		return Object.assign(this.#outbox.drain(this.#call?.sendAtMs ?? Infinity), { replies: responses });
 	}
 
 	#begin({ number, operation }: PbftCall): void {
@@ -54,7 +54,7 @@ export class Client implements Core<Input<PbftMessage> | PbftCall, PbftClientEff
 		const digest = signing.digest(result);
 		this.#call.replies.add(from, { digest });
 		if (this.#call.replies.votesFor(digest).length < witnesses) return;
-		this.#answers.push({ number, result });
+		this.#responses.push({ number, result });
 		this.#call = undefined;
 	}
 }

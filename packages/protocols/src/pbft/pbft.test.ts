@@ -38,11 +38,11 @@ function signed<const S extends Statement>(member: string, statement: S) {
 	return { ...statement, member, signature: new Group(partyOf(member)).sign(statement) };
 }
 
-const judge = new Group(partyOf('a'), clients);
+const verifier = new Group(partyOf('a'), clients);
 const requestOf = (client: string, text: string, signer = client) =>
 	signed(signer, { kind: 'request', client, number: 1, operation: Buffer.from(text) });
 const prepareOf = (member: string, view: number, batch: Batch) =>
-	signed(member, { kind: 'prepare', view, sequence: 1, digest: judge.digestOf(batch) });
+	signed(member, { kind: 'prepare', view, sequence: 1, digest: verifier.digestOf(batch) });
 const proofOf = (signers: string, view: number, batch: Batch): Prepared => {
 	const signatures = [...signers].map((member) => prepareOf(member, view, batch));
 	return { view, sequence: 1, batch, signatures };
@@ -92,14 +92,14 @@ function groupOf() {
 			stage.step(client, { kind: 'call', number: ++number, operation: Buffer.from(text) });
 			stage.deliver(passes);
 		},
-		answers: (client: string) =>
+		replies: (client: string) =>
 			stage
 				.of(client)
-				.effects.flatMap((one) => ('answers' in one ? one.answers : []))
+				.effects.flatMap((one) => ('replies' in one ? one.replies : []))
 				.map(({ result }) => Buffer.from(result).toString()),
 		/** Lets the primary of a view push a batch into the first place of some members. */
 		push(view: number, names: string, batch: Batch): void {
-			const prepare = prepareOf(judge.primaryOf(view), view, batch);
+			const prepare = prepareOf(verifier.primaryOf(view), view, batch);
 			inject(prepare.member, names, { ...prepare, kind: 'pre-prepare', batch });
 			inject(prepare.member, names, { ...prepare, kind: 'commit' });
 			stage.deliver(among(names));
@@ -112,7 +112,7 @@ test('three of four members answer, and keep their state over a restart of all',
 	for (const text of '123') group.call('x', text, among('abcx'));
 	for (const name of 'abc') group.restart(name);
 	group.call('x', '4', among('abcx'));
-	assert.deepEqual(group.answers('x'), ['1', '12', '123', '1234']);
+	assert.deepEqual(group.replies('x'), ['1', '12', '123', '1234']);
 });
 
 test('the requests of one turn share a batch', () => {
@@ -131,7 +131,7 @@ test('a client counts neither a repeated answer nor one of a stranger', () => {
 	group.call('x', '1', among('x'));
 	const reply = { kind: 'reply', client: 'x', number: 1, result: Buffer.from('lie') } as const;
 	for (const from of 'aay') group.inject(from, 'x', reply);
-	assert.deepEqual(group.answers('x'), []);
+	assert.deepEqual(group.replies('x'), []);
 });
 
 test('a member that restarts votes for no second batch in one place', () => {
@@ -222,7 +222,7 @@ test('a new view with any false proof is refused', () => {
 	const proof = proofOf('abc', 0, batch);
 	const isTaken = (third: readonly ViewChange[], primary = 'b'): boolean => {
 		const changes = [changeOf('c', 1), changeOf('d', 1), ...third];
-		return judge.isNewView(signed(primary, { kind: 'new-view', view: 1, changes }));
+		return verifier.isNewView(signed(primary, { kind: 'new-view', view: 1, changes }));
 	};
 	const claiming = (...prepared: Prepared[]) => [changeOf('b', 1, { prepared })];
 	assert.ok(isTaken(claiming(proof)));
@@ -260,7 +260,7 @@ test('a primary that serves all clients but one is replaced', () => {
 		group.wake('abcd', 400);
 	}
 	group.deliver(censored);
-	assert.deepEqual(group.answers('x'), ['123!']);
+	assert.deepEqual(group.replies('x'), ['123!']);
 });
 
 test('a member whose state differs says so at the next checkpoint', () => {
@@ -278,7 +278,7 @@ test('invalid groups and calls are named', () => {
 	);
 	assert.throws(() => group.call('x', '.'.repeat(limits.operationBytes + 1)), /exceeds 4096 bytes/);
 	group.call('x', '.'.repeat(limits.operationBytes));
-	assert.equal(group.answers('x').length, 1);
+	assert.equal(group.replies('x').length, 1);
 	assert.throws(
 		() => group.step('x', { kind: 'call', number: 2, operation: Buffer.of() }),
 		/above 2/,

@@ -166,7 +166,7 @@ class Replica implements Core<Input<PbftMessage>, PbftEffects> {
 		if (this.#nowMs < this.#repeatAtMs) return;
 		this.#repeatAtMs = this.#nowMs + this.#group.tuning.repeatMs;
 		this.#helped.clear();
-		this.#tellOthers({
+		this.#broadcast({
 			kind: 'status',
 			view: this.#view,
 			isActive: this.#active !== undefined,
@@ -176,7 +176,7 @@ class Replica implements Core<Input<PbftMessage>, PbftEffects> {
 		});
 		// A faulty client may have told only this member, which would then suspect the primary alone.
 		const [oldest] = this.#waiting.values();
-		if (oldest !== undefined) this.#tellOthers(oldest);
+		if (oldest !== undefined) this.#broadcast(oldest);
 	}
 
 	#help(to: Member, status: Of<PbftMessage, 'status'>): void {
@@ -222,11 +222,11 @@ class Replica implements Core<Input<PbftMessage>, PbftEffects> {
 		const statement = { kind: 'new-view', view: this.#view, changes } as const;
 		const newView = { ...statement, signature: this.#group.sign(statement) };
 		this.#outbox.write(newView);
-		this.#tellOthers(newView);
+		this.#broadcast(newView);
 		this.#apply(newView);
 	}
 
-	#tellOthers(message: PbftMessage): void {
+	#broadcast(message: PbftMessage): void {
 		const { self, members } = this.#group;
 		for (const member of members) if (member !== self) this.#outbox.sendAfterSync(member, message);
 	}

@@ -80,5 +80,5 @@ export interface PbftCall {
 
 /** The effects of a client, which writes no records. */
 export interface PbftClientEffects extends Effects<PbftMessage, PbftRecord> {
-	readonly answers: readonly { readonly number: number; readonly result: Uint8Array }[];
+	readonly replies: readonly { readonly number: number; readonly result: Uint8Array }[];
 }

@@ -24,7 +24,7 @@ class Slot {
 }
 
 /** Requests that arrive while so many batches are not executed wait, and share the next batch. */
-const BATCHES_UNDER_WAY = 2;
+const BATCHES_IN_FLIGHT = 2;
 
 /** The normal case within one view: pre-prepare, prepare, commit (section 4.2). */
 export class View {
@@ -69,7 +69,7 @@ export class View {
 		const { group, execution, outbox } = this.#lasting;
 		while (group.self === this.#primary) {
 			const sequence = Math.max(this.#lastSequence, execution.sequence) + 1;
-			if (!execution.isInWindow(sequence) || sequence > execution.sequence + BATCHES_UNDER_WAY)
+			if (!execution.isInWindow(sequence) || sequence > execution.sequence + BATCHES_IN_FLIGHT)
 				return;
 			const batch = [...waiting.values()]
 				.filter(({ client, number }) => number > (this.#ordered.get(client) ?? 0))

@@ -11,7 +11,7 @@ import {
 	type ProcessStatus,
 } from 'flotilla/admin';
 import { upwards } from '../project/project.ts';
-import { foldersIn, isOwnProcess, readOwn } from '../serve/running-description.ts';
+import { directoriesIn, isOwnProcess, readOwn } from '../serve/running-description.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 
@@ -81,13 +81,13 @@ export async function statusOf(
 export function findOperationsPorts(data: string | undefined): readonly OperationsPort[] {
 	if (data !== undefined) {
 		const root = resolve(data);
-		const ports = [root, ...foldersIn(root)].flatMap((folder) => readPort(folder) ?? []);
+		const ports = [root, ...directoriesIn(root)].flatMap((directory) => readPort(directory) ?? []);
 		if (ports.length > 0) return ports;
 		throw new UsageError(`No process of yours is running on ${data}.`);
 	}
-	for (const folder of upwards(process.cwd())) {
-		const root = join(folder, '.flotilla');
-		const ports = foldersIn(root).flatMap((data) => readPort(data) ?? []);
+	for (const directory of upwards(process.cwd())) {
+		const root = join(directory, '.flotilla');
+		const ports = directoriesIn(root).flatMap((data) => readPort(data) ?? []);
 		if (ports.length > 0) return ports;
 	}
 	const place = shownPath(process.cwd());

@@ -3,8 +3,8 @@ import type { AdminArguments } from '../admin/admin.ts';
 import { addPaging, addTarget } from './operator-command.ts';
 
 /** `flotilla admin`: lists and calls the admin operations of any feature. */
-export function addAdmin(program: Command): void {
-	addPaging(addTarget(program.command('admin')))
+export function addAdmin(cli: Command): void {
+	addPaging(addTarget(cli.command('admin')))
 		.description('List or call the admin operations of any feature, including your own')
 		.argument('[FEATURE]', 'the name of an admin contract; alone, it lists its operations')
 		.argument('[OPERATION]', 'the operation to call')

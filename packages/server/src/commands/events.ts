@@ -3,9 +3,9 @@ import { wholeNumber } from '../terminal/arguments.ts';
 import { addPaging, operatorCommand } from './operator-command.ts';
 
 /** `flotilla events`: shows event logs and their readers. */
-export function addEvents(program: Command): void {
+export function addEvents(cli: Command): void {
 	const about = 'Inspect event logs, subscribers, projections and aggregates';
-	const add = operatorCommand(program, 'events', about, async () => ({
+	const add = operatorCommand(cli, 'events', about, async () => ({
 		...(await import('../admin/events.ts')),
 		...(await import('../admin/streams.ts')),
 	}));

@@ -2,9 +2,9 @@ import type { Command } from 'commander';
 import { addPaging, operatorCommand } from './operator-command.ts';
 
 /** `flotilla jobs`: shows the jobs that have not ended, and decides about those that failed. */
-export function addJobs(program: Command): void {
+export function addJobs(cli: Command): void {
 	const about = 'List, retry or discard background jobs';
-	const add = operatorCommand(program, 'jobs', about, () => import('../admin/jobs.ts'));
+	const add = operatorCommand(cli, 'jobs', about, () => import('../admin/jobs.ts'));
 	const job = ['<ID>', 'the id of the job'] as const;
 	const id = '0197-…';
 	addPaging(add('list', 'List pending and failed jobs')).option(

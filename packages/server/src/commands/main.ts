@@ -1,6 +1,6 @@
 import { addMigrate } from './migrate.ts';
 import { addOperatorCommands } from './operator-commands.ts';
-import { createProgram, runCommand } from './program.ts';
+import { createCli, runCommand } from './cli.ts';
 import { addRun } from './run.ts';
 import { addUp } from './up.ts';
 
@@ -11,15 +11,15 @@ import { addUp } from './up.ts';
  * @param args The arguments after `flotilla`.
  */
 export function main(args: readonly string[]): Promise<void> {
-	return runCommand(args, (programArguments) => {
-		const program = createProgram();
-		program.commandsGroup('Run and deploy:');
-		addRun(program, programArguments);
-		addUp(program);
-		addMigrate(program);
-		program.commandsGroup('Operate a running app:');
-		addOperatorCommands(program);
+	return runCommand(args, (appArguments) => {
+		const cli = createCli();
+		cli.commandsGroup('Run and deploy:');
+		addRun(cli, appArguments);
+		addUp(cli);
+		addMigrate(cli);
+		cli.commandsGroup('Operate a running app:');
+		addOperatorCommands(cli);
 		const hint = 'The commands for development need `npm install --save-dev @flotilla/cli`.';
-		return program.showHelpAfterError(hint).addHelpText('after', hint);
+		return cli.showHelpAfterError(hint).addHelpText('after', hint);
 	});
 }

@@ -3,9 +3,9 @@ import { addFlags, flagsOf } from '../config/flags.ts';
 import type { MigrateOptions } from './migrate-app.ts';
 
 /** `flotilla migrate`: migrates the databases before a new version starts. */
-export function addMigrate(program: Command): void {
+export function addMigrate(cli: Command): void {
 	addFlags(
-		program
+		cli
 			.command('migrate')
 			.description('Apply pending database migrations without starting the app')
 			.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts'),

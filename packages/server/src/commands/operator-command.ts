@@ -38,13 +38,13 @@ export function addPaging(command: Command): Command {
  * @returns A function that adds one of them. The examples contain only what follows its name.
  */
 export function operatorCommand<Functions extends Readonly<Record<string, Action>>>(
-	program: Command,
+	cli: Command,
 	name: string,
 	description: string,
 	load: () => Promise<Functions>,
 	defaultName?: string & keyof Functions,
 ): (name: string & keyof Functions, description: string, ...examples: string[]) => Command {
-	const parent = program.command(name).description(description).helpCommand(false);
+	const parent = cli.command(name).description(description).helpCommand(false);
 	return (own, about, ...examples) => {
 		const lines = (examples.length === 0 ? [''] : examples).map((example) =>
 			`  flotilla ${name} ${own} ${example}`.trimEnd(),

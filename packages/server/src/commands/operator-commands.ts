@@ -8,12 +8,12 @@ import { addTransactions } from './transactions.ts';
 import { addWork } from './work.ts';
 
 /** Adds the commands that call the operator API of a running app. */
-export function addOperatorCommands(program: Command): void {
-	addStatus(program);
-	addWork(program);
-	addJobs(program);
-	addSagas(program);
-	addEvents(program);
-	addTransactions(program);
-	addAdmin(program);
+export function addOperatorCommands(cli: Command): void {
+	addStatus(cli);
+	addWork(cli);
+	addJobs(cli);
+	addSagas(cli);
+	addEvents(cli);
+	addTransactions(cli);
+	addAdmin(cli);
 }

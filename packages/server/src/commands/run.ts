@@ -4,12 +4,12 @@ import type { OpenConsole } from './run-app.ts';
 
 /** `flotilla run`: runs an app in production. */
 export function addRun(
-	program: Command,
-	programArguments: readonly string[],
+	cli: Command,
+	appArguments: readonly string[],
 	openConsole?: OpenConsole,
 ): void {
 	addFlags(
-		program
+		cli
 			.command('run')
 			.description('Run an app in production, in one process')
 			.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts'),
@@ -21,7 +21,7 @@ export function addRun(
 			await runApp({
 				path,
 				flags: flagsOf(options),
-				arguments: programArguments,
+				arguments: appArguments,
 				json: options.json ?? false,
 				openConsole,
 			});

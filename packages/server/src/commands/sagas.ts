@@ -2,9 +2,9 @@ import type { Command } from 'commander';
 import { addPaging, operatorCommand } from './operator-command.ts';
 
 /** `flotilla sagas`: shows how far sagas are, and decides about those that cannot go on. */
-export function addSagas(program: Command): void {
+export function addSagas(cli: Command): void {
 	const about = 'List, retry or compensate sagas (multi-step workflows)';
-	const add = operatorCommand(program, 'sagas', about, () => import('../admin/sagas.ts'));
+	const add = operatorCommand(cli, 'sagas', about, () => import('../admin/sagas.ts'));
 	const saga = ['<ID>', 'the id of the saga'] as const;
 	const id = '5e0c…';
 	addPaging(add('list', 'List running and recently ended sagas'))

@@ -2,10 +2,10 @@ import { Argument, type Command } from 'commander';
 import { addPaging, operatorCommand } from './operator-command.ts';
 
 /** `flotilla transactions`: shows prepared transactions of several services, and decides about them. */
-export function addTransactions(program: Command): void {
+export function addTransactions(cli: Command): void {
 	const about = 'List or resolve two-phase commits that are in doubt';
 	const add = operatorCommand(
-		program,
+		cli,
 		'transactions',
 		about,
 		() => import('../admin/transactions.ts'),

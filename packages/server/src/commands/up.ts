@@ -9,9 +9,9 @@ interface UpOptions extends Readonly<Record<string, unknown>> {
 }
 
 /** `flotilla up`: runs each service of an app in its own processes. */
-export function addUp(program: Command, tools?: UpTools): void {
+export function addUp(cli: Command, tools?: UpTools): void {
 	addFlags(
-		program
+		cli
 			.command('up')
 			.description('Run an app on this machine, with one process per service')
 			.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts'),

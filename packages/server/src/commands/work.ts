@@ -5,9 +5,9 @@ import { addPaging, operatorCommand } from './operator-command.ts';
 const KINDS: readonly WorkKind[] = ['event', 'job', 'saga', 'projection', 'connector'];
 
 /** `flotilla work`: lists, retries and discards failed work of every kind. */
-export function addWork(program: Command): void {
+export function addWork(cli: Command): void {
 	const about = 'List, retry or discard failed work of every kind';
-	const add = operatorCommand(program, 'work', about, () => import('../admin/work.ts'), 'list');
+	const add = operatorCommand(cli, 'work', about, () => import('../admin/work.ts'), 'list');
 	const id = 'the id that `flotilla work` and the log show';
 	addPaging(
 		add('list', 'List the work whose last attempt has failed (default)', '', '--state failed'),

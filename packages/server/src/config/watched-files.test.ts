@@ -6,28 +6,28 @@ import { test } from 'node:test';
 import { fileVersion } from './file-version.ts';
 import { WatchedFiles } from './watched-files.ts';
 
-async function inFolder(
-	use: (folder: string, files: WatchedFiles) => Promise<void>,
+async function inDirectory(
+	use: (directory: string, files: WatchedFiles) => Promise<void>,
 ): Promise<void> {
-	const folder = mkdtempSync(join(tmpdir(), 'watched-'));
+	const directory = mkdtempSync(join(tmpdir(), 'watched-'));
 	try {
 		using files = new WatchedFiles();
-		await use(folder, files);
+		await use(directory, files);
 	} finally {
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(directory, { recursive: true, force: true });
 	}
 }
 
 test('a file that is written, replaced or removed has changed, its neighbours have not', async () => {
-	await inFolder(async (folder, files) => {
-		const path = join(folder, 'a.ts');
+	await inDirectory(async (directory, files) => {
+		const path = join(directory, 'a.ts');
 		writeFileSync(path, '1');
 		files.use(path, fileVersion(path));
-		writeFileSync(join(folder, 'neighbour.ts'), '1');
+		writeFileSync(join(directory, 'neighbour.ts'), '1');
 		writeFileSync(path, '22');
 		assert.deepEqual(await files.changes(), [path]);
-		writeFileSync(join(folder, 'new'), '333');
-		renameSync(join(folder, 'new'), path);
+		writeFileSync(join(directory, 'new'), '333');
+		renameSync(join(directory, 'new'), path);
 		assert.deepEqual(await files.changes(), [path]);
 		rmSync(path);
 		assert.deepEqual(await files.changes(), [path]);
@@ -37,8 +37,8 @@ test('a file that is written, replaced or removed has changed, its neighbours ha
 });
 
 test('a change between the moment it was read and the moment it is watched is not missed', async () => {
-	await inFolder(async (folder, files) => {
-		const path = join(folder, 'a.ts');
+	await inDirectory(async (directory, files) => {
+		const path = join(directory, 'a.ts');
 		writeFileSync(path, '1');
 		const version = fileVersion(path);
 		writeFileSync(path, '22');
@@ -48,8 +48,8 @@ test('a change between the moment it was read and the moment it is watched is no
 });
 
 test('several files that are saved together are one change', async () => {
-	await inFolder(async (folder, files) => {
-		const paths = ['a.ts', 'b.ts', 'c.ts'].map((name) => join(folder, name));
+	await inDirectory(async (directory, files) => {
+		const paths = ['a.ts', 'b.ts', 'c.ts'].map((name) => join(directory, name));
 		for (const path of paths) {
 			writeFileSync(path, '1');
 			files.use(path, fileVersion(path));
@@ -60,23 +60,23 @@ test('several files that are saved together are one change', async () => {
 });
 
 test('a file that is not there yet is waited for, also in a folder that is not there', async () => {
-	await inFolder(async (folder, files) => {
-		const path = join(folder, 'new/deep/a.ts');
+	await inDirectory(async (directory, files) => {
+		const path = join(directory, 'new/deep/a.ts');
 		files.use(path, fileVersion(path));
-		const last = join(folder, 'last.ts');
+		const last = join(directory, 'last.ts');
 		files.use(last, fileVersion(last));
-		mkdirSync(join(folder, 'new'));
+		mkdirSync(join(directory, 'new'));
 		writeFileSync(last, '1');
 		assert.deepEqual(await files.changes(), [last], 'it has seen the new folder');
-		mkdirSync(join(folder, 'new/deep'));
+		mkdirSync(join(directory, 'new/deep'));
 		writeFileSync(path, '1');
 		assert.deepEqual(await files.changes(), [path]);
 	});
 });
 
 test('a file that is no longer used does not count', async () => {
-	await inFolder(async (folder, files) => {
-		const [one, two] = [join(folder, 'one.ts'), join(folder, 'two.ts')];
+	await inDirectory(async (directory, files) => {
+		const [one, two] = [join(directory, 'one.ts'), join(directory, 'two.ts')];
 		for (const path of [one, two]) {
 			writeFileSync(path, '1');
 			files.use(path, fileVersion(path));

@@ -10,7 +10,7 @@ export interface LoadOptions {
 	/** `process.argv` for a module that is a program. */
 	readonly arguments: readonly string[];
 	/** Called if the module is a program, before the program starts. May end the process. */
-	readonly onProgram: () => void;
+	readonly onScript: () => void;
 }
 
 /**
@@ -27,7 +27,7 @@ export async function loadApp(path: string | App, options: LoadOptions): Promise
 	const started = Promise.withResolvers<undefined>();
 	const onStart = (): void => {
 		unsubscribe(processChannel, onStart);
-		options.onProgram();
+		options.onScript();
 		started.resolve(undefined);
 	};
 	subscribe(processChannel, onStart);

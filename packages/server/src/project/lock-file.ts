@@ -34,23 +34,23 @@ export function readLock(path: string): ContractsLock | undefined {
 
 /** @param name The name of the text in messages. */
 export function parseLock(text: string, name: string): ContractsLock {
-	const refuse = (reason: string): never => {
+	const reject = (reason: string): never => {
 		throw new UsageError(`${name} is no usable lock of contracts: ${reason}.`);
 	};
 	let lock: ContractsLock;
 	try {
 		lock = JSON.parse(text);
 	} catch (error) {
-		return refuse((error as Error).message);
+		return reject((error as Error).message);
 	}
 	if (lock?.lock !== 1)
-		refuse('its member `lock` is not 1, the only format that this version knows');
+		reject('its member `lock` is not 1, the only format that this version knows');
 	for (const [contract, { fields }] of Object.entries(lock.contracts ?? {})) {
 		for (const [object, numbered] of Object.entries(fields ?? {})) {
 			const names = numbered.filter((field) => field !== null);
 			const twice = names.find((field, index) => names.indexOf(field) !== index);
 			if (twice === undefined) continue;
-			refuse(
+			reject(
 				`${contract} ${object} has the field '${twice}' twice. Remove the one that came later from the list`,
 			);
 		}

@@ -5,7 +5,7 @@ import { configNamed, type Flags } from '../config/flags.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 import { loadApp } from './app-module.ts';
-import { groupsOf, type ProcessGroup, type Refuse } from './process-groups.ts';
+import { groupsOf, type ProcessGroup, type Reject } from './process-groups.ts';
 import { appSourceOf, type Project, projectOf } from './project.ts';
 import { readSettings } from './project-settings.ts';
 
@@ -16,7 +16,7 @@ export interface OpenProject {
 	readonly app: App;
 	/** The checked setting `processes`, if there is one. */
 	readonly groups: readonly ProcessGroup[] | undefined;
-	readonly refuse: Refuse;
+	readonly reject: Reject;
 }
 
 /** @throws {UsageError} There is no such app, or its `processes` are wrong. */
@@ -24,19 +24,19 @@ export async function openProject(path: string | undefined, flags: Flags): Promi
 	const project = projectOf(path, flags);
 	const settings = await readSettings(project, flags);
 	const source = appSourceOf(project, settings.app);
-	const app = (await loadApp(source, { arguments: [], onProgram })) ?? onProgram();
+	const app = (await loadApp(source, { arguments: [], onScript })) ?? onScript();
 	const file = configNamed(flags) ?? project.configFile;
-	const refuse: Refuse = (below, problem) => {
+	const reject: Reject = (below, problem) => {
 		if (file === undefined || settings.processes === undefined) throw new UsageError(problem);
 		const keys = ['processes', ...below];
 		const line = lineOf(keys, readFileSync(file, 'utf8'));
 		throw new UsageError(`${shownPath(file)}:${line}: ${keys.join('.')}: ${problem}`);
 	};
-	const groups = settings.processes && groupsOf(app, settings.processes, refuse);
-	return { project, settings, app, groups, refuse };
+	const groups = settings.processes && groupsOf(app, settings.processes, reject);
+	return { project, settings, app, groups, reject };
 }
 
-function onProgram(): never {
+function onScript(): never {
 	throw new UsageError(
 		'The module starts a program of its own. This command needs one that exports the app by default.',
 	);

@@ -26,10 +26,10 @@ export function isOwn(path: string): boolean {
  * @throws {UsageError}
  */
 export function requireOwn(file: string, cure?: string): void {
-	const foreign = [file, dirname(file)].find((path) => existsSync(path) && !isOwn(path));
-	if (foreign === undefined) return;
+	const notOwned = [file, dirname(file)].find((path) => existsSync(path) && !isOwn(path));
+	if (notOwned === undefined) return;
 	throw new UsageError(
-		`${shownPath(foreign)} belongs to another user, or others may write to it, so ${shownPath(file)} was not run. ` +
+		`${shownPath(notOwned)} belongs to another user, or others may write to it, so ${shownPath(file)} was not run. ` +
 			(cure ? `If you trust it, name it: ${cure}.` : 'Keep it in a folder of your own.'),
 	);
 }

@@ -24,7 +24,7 @@ export interface ProcessGroup {
 export type Storage = 'sqlite' | 'postgres' | 'replicated';
 
 /** Throws an error about a place in `processes`: `['orders', 'serve']`. */
-export type Refuse = (path: readonly string[], problem: string) => never;
+export type Reject = (path: readonly string[], problem: string) => never;
 
 export const WAYS_OUT =
 	'Set `databases` to a PostgreSQL server, or run the whole app on replicated databases.';
@@ -55,19 +55,19 @@ export function groupOf(app: App, name: string, config: ProcessConfig): ProcessG
 export function groupsOf(
 	app: App,
 	processes: Readonly<Record<string, ProcessConfig>>,
-	refuse: Refuse,
+	reject: Reject,
 ): readonly ProcessGroup[] {
 	const known = app.services.map(({ contract }) => contract.name);
 	const groups = Object.entries(processes).map(([name, config]) => {
-		checkEntry(config, known, (path, problem) => refuse([name, ...path], problem));
-		checkName(app.name, name, refuse);
+		checkEntry(config, known, (path, problem) => reject([name, ...path], problem));
+		checkName(app.name, name, reject);
 		return groupOf(app, name, config);
 	});
 	for (const service of known) {
 		const [first, second] = groups.filter(({ services }) => services.includes(service));
-		if (first === undefined) refuse([], `No process serves '${service}'. Add it to a \`serve\`.`);
+		if (first === undefined) reject([], `No process serves '${service}'. Add it to a \`serve\`.`);
 		if (second !== undefined) {
-			refuse(
+			reject(
 				[second.name],
 				`'${first.name}' serves '${service}' already. Remove it from one of them.`,
 			);
@@ -75,16 +75,16 @@ export function groupsOf(
 	}
 	const [gateway, second] = groups.filter(({ hasGateway }) => hasGateway);
 	if (gateway === undefined)
-		refuse([], 'No process has the gateway. Add `gateway: { serve: [] }`.');
+		reject([], 'No process has the gateway. Add `gateway: { serve: [] }`.');
 	if (second !== undefined)
-		refuse([second.name], `'${gateway.name}' has the gateway already. Remove one of them.`);
+		reject([second.name], `'${gateway.name}' has the gateway already. Remove one of them.`);
 	return [...groups.filter((group) => group !== gateway), gateway];
 }
 
 /** Refuses a group whose instances would each have a database of their own. */
-export function checkSqlite({ name, max, cpus, databases }: ProcessGroup, refuse: Refuse): void {
+export function checkSqlite({ name, max, cpus, databases }: ProcessGroup, reject: Reject): void {
 	if (databases.length === 0 || max * cpus === 1) return;
-	refuse(
+	reject(
 		[name, max > 1 ? 'instances' : 'cpus'],
 		`${max * cpus} instances of ${databases.join(', ')} need the same data, but SQLite belongs to one instance. ${WAYS_OUT}`,
 	);
@@ -96,32 +96,32 @@ export function serveOf({ services, hasGateway }: ProcessGroup): string | undefi
 	return hasGateway ? undefined : services.join(',');
 }
 
-function checkEntry(config: ProcessConfig, services: readonly string[], refuse: Refuse): void {
+function checkEntry(config: ProcessConfig, services: readonly string[], reject: Reject): void {
 	const { serve = [], instances } = config;
 	const unknown = serve.find((name) => !services.includes(name));
 	if (unknown !== undefined) {
-		refuse(
+		reject(
 			['serve'],
 			`The app has no service '${unknown}'. Did you mean '${nearest(unknown, services)}'?`,
 		);
 	}
 	if (config.serve?.length === 0 && config.waitingSeconds !== undefined) {
-		refuse(['waitingSeconds'], 'No event waits for a gateway. Remove it.');
+		reject(['waitingSeconds'], 'No event waits for a gateway. Remove it.');
 	}
 	if (typeof instances === 'object' && instances[0] > instances[1]) {
-		refuse(['instances'], `The minimum ${instances[0]} is above the maximum ${instances[1]}.`);
+		reject(['instances'], `The minimum ${instances[0]} is above the maximum ${instances[1]}.`);
 	}
 }
 
 /** Labels have 63 characters, and Kubernetes adds 11 to the name of a StatefulSet. */
 const NAME_MAX = 52;
 
-function checkName(app: string, name: string, refuse: Refuse): void {
+function checkName(app: string, name: string, reject: Reject): void {
 	if (name === 'migrate')
-		refuse([name], 'The job of the migrations has this name. Choose another.');
+		reject([name], 'The job of the migrations has this name. Choose another.');
 	const most = NAME_MAX - app.length - 1;
 	if (/^[a-z](?:[a-z0-9-]*[a-z0-9])?$/.test(name) && name.length <= most) return;
-	refuse(
+	reject(
 		[name],
 		`Kubernetes does not take this name. Use 1 to ${most} of a-z, 0-9 and -, with a letter first and no - last.`,
 	);

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { appSourceOf, findProject, type Project } from './project.ts';
 
 /** A folder with empty files. */
-function inFolder(files: readonly string[], use: (directory: string) => void): void {
+function inDirectory(files: readonly string[], use: (directory: string) => void): void {
 	const directory = realpathSync(mkdtempSync(join(tmpdir(), 'project-')));
 	try {
 		for (const file of files) {
@@ -31,7 +31,7 @@ function shown(project: Project, directory: string): Readonly<Record<string, str
 }
 
 test('a folder has its configuration, else app.ts, else src/app.ts', () => {
-	inFolder(
+	inDirectory(
 		['one/flotilla.config.ts', 'one/src/app.ts', 'two/app.js', 'two/src/app.ts'],
 		(directory) => {
 			assert.deepEqual(shown(findProject('one', directory), directory), {
@@ -51,7 +51,7 @@ test('a folder has its configuration, else app.ts, else src/app.ts', () => {
 });
 
 test('without a path it is the current folder, or that of its package', () => {
-	inFolder(['package.json', 'src/app.ts', 'src/orders/place.ts'], (directory) => {
+	inDirectory(['package.json', 'src/app.ts', 'src/orders/place.ts'], (directory) => {
 		const found = shown(findProject(undefined, join(directory, 'src/orders')), directory);
 		assert.equal(found.usualModule, 'src/app.ts');
 		assert.equal(found.directory, '.');
@@ -60,7 +60,7 @@ test('without a path it is the current folder, or that of its package', () => {
 });
 
 test('a module belongs to the nearest configuration or package, whose app it replaces', () => {
-	inFolder(
+	inDirectory(
 		['package.json', 'shop/flotilla.config.mjs', 'shop/src/other.ts', 'lib/a.ts'],
 		(directory) => {
 			assert.deepEqual(shown(findProject('shop/src/other.ts', directory), directory), {

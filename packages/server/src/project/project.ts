@@ -39,10 +39,10 @@ export function findProject(path: string | undefined, directory: string = proces
 	const whole = resolve(directory, path ?? '.');
 	if (!existsSync(whole)) throw new UsageError(`There is no file or folder ${path}.`);
 	if (!statSync(whole).isDirectory()) return projectOfFile(whole);
-	const found = projectOfFolder(whole);
+	const found = projectOfDirectory(whole);
 	if (found !== undefined) return found;
-	const above = path === undefined ? packageFolderOf(whole) : undefined;
-	const foundAbove = above === undefined ? undefined : projectOfFolder(above);
+	const above = path === undefined ? packageDirectoryOf(whole) : undefined;
+	const foundAbove = above === undefined ? undefined : projectOfDirectory(above);
 	if (foundAbove !== undefined) return foundAbove;
 	throw new UsageError(
 		`There is no flotilla.config.ts, app.ts or src/app.ts in ${shownPath(whole)}. ` +
@@ -104,7 +104,7 @@ function projectOfFile(file: string): Project {
 	return { directory, configFile, module: file, usualModule: undefined };
 }
 
-function projectOfFolder(directory: string): Project | undefined {
+function projectOfDirectory(directory: string): Project | undefined {
 	const configFile = firstOf(directory, CONFIG_FILES);
 	const usualModule = firstOf(directory, MODULES);
 	if (configFile === undefined && usualModule === undefined) return undefined;
@@ -121,7 +121,7 @@ function homeOf(directory: string): string {
 }
 
 /** Returns the nearest folder with a `package.json`. */
-export function packageFolderOf(directory: string): string | undefined {
+export function packageDirectoryOf(directory: string): string | undefined {
 	return upwards(directory).find((one) => existsSync(join(one, 'package.json')));
 }
 

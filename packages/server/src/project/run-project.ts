@@ -23,7 +23,7 @@ export interface ProjectRun {
 	/** The arguments after `--`, for a module with its own `main()`. */
 	readonly arguments: readonly string[];
 	/** Called if the module has its own `main()`, before that starts. */
-	readonly onProgram?: () => void;
+	readonly onScript?: () => void;
 	/** Starts the app that the module exports. */
 	readonly start: (loaded: LoadedProject, process: Process) => Promise<AsyncDisposable>;
 }
@@ -60,9 +60,9 @@ async function load(run: ProjectRun): Promise<LoadedProject | undefined> {
 	const source = appSourceOf(project, early?.app);
 	const app = await loadApp(source, {
 		arguments: run.arguments,
-		onProgram: () => {
-			rejectFlagsOfProgram(flags);
-			run.onProgram?.();
+		onScript: () => {
+			rejectFlagsOfScript(flags);
+			run.onScript?.();
 		},
 	});
 	if (app === undefined) return undefined;
@@ -78,7 +78,7 @@ async function load(run: ProjectRun): Promise<LoadedProject | undefined> {
 	};
 }
 
-function rejectFlagsOfProgram(flags: Flags): void {
+function rejectFlagsOfScript(flags: Flags): void {
 	const [name] = Object.keys(flags);
 	if (name === undefined) return;
 	process.stderr.write(

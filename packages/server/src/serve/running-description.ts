@@ -33,10 +33,10 @@ export function describeRunning(description: RunningDescription): string {
  * Finds all running processes whose data folder is below `.flotilla`, in this folder or the nearest
  * one above that has one.
  */
-export function findRunning(folder: string): readonly RunningProcess[] {
-	for (const one of upwards(folder)) {
+export function findRunning(directory: string): readonly RunningProcess[] {
+	for (const one of upwards(directory)) {
 		const root = join(one, '.flotilla');
-		const found = foldersIn(root).flatMap((data) => readRunning(data) ?? []);
+		const found = directoriesIn(root).flatMap((data) => readRunning(data) ?? []);
 		if (found.length > 0) return found;
 	}
 	return [];
@@ -46,13 +46,13 @@ export function findRunning(folder: string): readonly RunningProcess[] {
  * Finds the data folder of an app that was killed or whose description cannot be read, in this
  * folder or the nearest one above with data; `undefined` if all apps stopped normally.
  */
-export function findGone(folder: string): string | undefined {
-	for (const one of upwards(folder)) {
+export function findGone(directory: string): string | undefined {
+	for (const one of upwards(directory)) {
 		const root = join(one, '.flotilla');
-		const folders = foldersIn(root);
-		const gone = folders.find((data) => isOwn(join(data, RUNNING_FILE)));
+		const directories = directoriesIn(root);
+		const gone = directories.find((data) => isOwn(join(data, RUNNING_FILE)));
 		if (gone !== undefined) return gone;
-		if (folders.length > 0) return undefined;
+		if (directories.length > 0) return undefined;
 	}
 	return undefined;
 }
@@ -94,7 +94,7 @@ export function readOwn(data: string, name: string): string {
 }
 
 /** Returns the data folders that belong to this user. */
-export function foldersIn(root: string): readonly string[] {
+export function directoriesIn(root: string): readonly string[] {
 	try {
 		if (!isOwn(root)) return [];
 		return readdirSync(root)

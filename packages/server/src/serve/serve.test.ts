@@ -77,12 +77,12 @@ test('worker threads get the same configuration', { skip: !CAN_SHARE_PORTS }, as
 test('serve loads only what is configured', async () => {
 	using directory = temporary();
 	const loadedBy = async (config: Config): Promise<string> => {
-		const program = `
+		const script = `
 			import { registerHooks } from 'node:module';
 			registerHooks({ load(url, context, next) { console.log(url); return next(url, context); } });
 			const { serve } = await import(${JSON.stringify(import.meta.resolve('../index.ts'))});
 			await (await serve(${JSON.stringify({ ...directory.config, app: appModule, ...config })})).close();`;
-		const args = ['--conditions=flotilla-src', '--input-type=module', '--eval', program];
+		const args = ['--conditions=flotilla-src', '--input-type=module', '--eval', script];
 		return (await promisify(execFile)(process.execPath, args)).stdout;
 	};
 	const optional =

@@ -3,7 +3,7 @@ import type { EmbeddedCollector } from '@flotilla/opentelemetry/collector';
 import type { Settings } from '../config/config.ts';
 
 /** The directory of a collector in a data directory. */
-export function telemetryFolder(dataDir: string): string {
+export function telemetryDirectory(dataDir: string): string {
 	return join(dataDir, 'telemetry');
 }
 
@@ -23,7 +23,7 @@ export async function telemetryOf(
 		return { feature: openTelemetry({ url: telemetry, run, release }), collector: undefined };
 	}
 	const { embeddedCollector } = await import('@flotilla/opentelemetry/collector');
-	return embeddedCollector({ directory: telemetryFolder(dataDir), run, release, webhook });
+	return embeddedCollector({ directory: telemetryDirectory(dataDir), run, release, webhook });
 }
 
 /** The id of this start of the app. Child processes and threads inherit it. */

@@ -20,7 +20,7 @@ export interface AutoscalingParts {
 }
 
 /** The state of a process at one look. */
-interface Told {
+interface Reported {
 	readonly atMs: number;
 	readonly processId?: number | undefined;
 	/** How long its event loops have been busy, on average; absent if it was late. */
@@ -38,7 +38,7 @@ export class Autoscaling implements Disposable {
 		intervalMs: LOOK_EVERY_MS,
 		run: () => this.#look(),
 	});
-	#told: ReadonlyMap<Planned, Told> = new Map();
+	#reported: ReadonlyMap<Planned, Reported> = new Map();
 
 	constructor(parts: AutoscalingParts) {
 		this.#parts = parts;
@@ -57,16 +57,16 @@ export class Autoscaling implements Disposable {
 
 	async #look(): Promise<void> {
 		const { plan, processes } = this.#parts;
-		const before = this.#told;
+		const before = this.#reported;
 		const running = plan.filter((planned) => processes.has(planned));
-		this.#told = new Map((await Promise.all(running.map((one) => this.#ask(one)))).flat());
+		this.#reported = new Map((await Promise.all(running.map((one) => this.#ask(one)))).flat());
 		for (const [group, scaler] of this.#scalers) {
 			const decision = scaler.step(performance.now(), this.#loadOf(group, before));
 			if (decision !== undefined) this.#scale(group, decision);
 		}
 	}
 
-	async #ask(planned: Planned): Promise<readonly [Planned, Told][]> {
+	async #ask(planned: Planned): Promise<readonly [Planned, Reported][]> {
 		try {
 			const ports = findOperationsPorts(this.#parts.dataOf(planned));
 			const threads = await inTime(statusOf(ports));
@@ -83,21 +83,21 @@ export class Autoscaling implements Disposable {
 		}
 	}
 
-	#loadOf(group: ProcessGroup, before: ReadonlyMap<Planned, Told>): Load {
-		const busy = [...this.#told].flatMap(([planned, second]) => {
+	#loadOf(group: ProcessGroup, before: ReadonlyMap<Planned, Reported>): Load {
+		const busy = [...this.#reported].flatMap(([planned, second]) => {
 			const first = before.get(planned);
 			if (planned.group !== group) return [];
 			if (second.busyMs === undefined) return [1];
 			if (first?.busyMs === undefined || first.processId !== second.processId) return [];
 			return [Math.min(1, (second.busyMs - first.busyMs) / (second.atMs - first.atMs))];
 		});
-		const ages = [...this.#told.values()]
+		const ages = [...this.#reported.values()]
 			.flatMap(({ readers = [] }) => readers)
 			.filter(({ reader, waiting }) => group.services.includes(reader) && waiting > 0)
 			.map(({ oldestAtMs = Date.now() }) => Date.now() - oldestAtMs);
 		// Events wait at their emitter, so a silent group may hide some.
 		const heard = new Set(
-			[...this.#told].map(([planned, { readers }]) => readers && planned.group),
+			[...this.#reported].map(([planned, { readers }]) => readers && planned.group),
 		);
 		const isKnown = ages.length > 0 || this.#parts.plan.every((one) => heard.has(one.group));
 		return { atMs: performance.now(), busy, waitingMs: isKnown ? Math.max(0, ...ages) : undefined };
@@ -112,6 +112,6 @@ export class Autoscaling implements Disposable {
 	}
 }
 
-function inTime<T>(answer: Promise<T>): Promise<T | undefined> {
-	return Promise.race([answer, after(LATE_MS, undefined, { ref: false })]);
+function inTime<T>(result: Promise<T>): Promise<T | undefined> {
+	return Promise.race([result, after(LATE_MS, undefined, { ref: false })]);
 }

@@ -41,17 +41,17 @@ export class Member {
 			onEnded();
 			if (signal.aborted) return;
 			// A process that was asked to stop, as in a rolling restart, has not failed.
-			const pauseMs = code === 0 && hasRun ? 0 : this.#restarts.ended(performance.now());
+			const delayMs = code === 0 && hasRun ? 0 : this.#restarts.ended(performance.now());
 			const how = killer === null ? `with exit code ${code}` : `by ${killer}`;
-			if (pauseMs === undefined) {
+			if (delayMs === undefined) {
 				const last = this.#lines.join('\n');
 				print(
 					`${name} has ended 10 times within a minute, now ${how}, and stays down. Its last lines:\n${last}`,
 				);
 				return;
 			}
-			print(`ended ${how}, starts again${pauseMs === 0 ? '' : ` in ${pauseMs / 1_000} s`}`);
-			await setTimeout(pauseMs, undefined, { signal }).catch(() => {});
+			print(`ended ${how}, starts again${delayMs === 0 ? '' : ` in ${delayMs / 1_000} s`}`);
+			await setTimeout(delayMs, undefined, { signal }).catch(() => {});
 		}
 	}
 

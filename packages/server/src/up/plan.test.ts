@@ -8,7 +8,7 @@ const stateful = service(contract('orders', { version: 1 }), { migrations: [] },
 const shop = {
 	app: app('shop', [stateless, stateful]),
 	groups: undefined,
-	refuse: (_: unknown, problem: string) => assert.fail(problem),
+	reject: (_: unknown, problem: string) => assert.fail(problem),
 };
 
 test('each instance is a process, and the gateway is one', () => {

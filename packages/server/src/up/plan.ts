@@ -22,7 +22,7 @@ export interface Planned {
  *   database.
  */
 export function planOf(
-	{ app, groups: configured, refuse }: Pick<OpenProject, 'app' | 'groups' | 'refuse'>,
+	{ app, groups: configured, reject }: Pick<OpenProject, 'app' | 'groups' | 'reject'>,
 	instances: string | undefined,
 	hasServer: boolean,
 ): readonly Planned[] {
@@ -40,7 +40,7 @@ export function planOf(
 	}
 	return groups.flatMap((given) => {
 		const wanted = { ...given, ...counts.get(given.name) };
-		if (!hasServer) checkSqlite(wanted, refuse);
+		if (!hasServer) checkSqlite(wanted, reject);
 		const group =
 			wanted.hasGateway && !CAN_SHARE_PORTS ? { ...wanted, min: 1, max: 1, cpus: 1 } : wanted;
 		return Array.from({ length: group.max }, (_, index) => ({

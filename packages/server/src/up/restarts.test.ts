@@ -5,12 +5,12 @@ import { Restarts } from './restarts.ts';
 test('pauses grow, and the tenth end within a minute is the last', () => {
 	const restarts = new Restarts();
 	let nowMs = 0;
-	const pauses: (number | undefined)[] = [];
+	const delays: (number | undefined)[] = [];
 	do {
-		pauses.push(restarts.ended(nowMs));
-		nowMs += pauses.at(-1) ?? 0;
-	} while (pauses.at(-1) !== undefined);
-	assert.deepEqual(pauses, [100, 200, 400, 800, 1_600, 3_200, 6_400, 10_000, 10_000, undefined]);
+		delays.push(restarts.ended(nowMs));
+		nowMs += delays.at(-1) ?? 0;
+	} while (delays.at(-1) !== undefined);
+	assert.deepEqual(delays, [100, 200, 400, 800, 1_600, 3_200, 6_400, 10_000, 10_000, undefined]);
 });
 
 test('a process that lived for a minute starts again at once', () => {

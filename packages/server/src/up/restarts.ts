@@ -1,7 +1,7 @@
 import { backoffMs } from 'flotilla/feature';
 
-const PAUSE_FIRST_MS = 100;
-const PAUSE_MAX_MS = 10_000;
+const BACKOFF_FIRST_MS = 100;
+const BACKOFF_MAX_MS = 10_000;
 const PERIOD_MS = 60_000;
 const ENDS_MAX = 10;
 
@@ -19,6 +19,6 @@ export class Restarts {
 		this.#endsMs = [...this.#endsMs.filter((endMs) => nowMs - endMs < PERIOD_MS), nowMs];
 		const count = this.#endsMs.length;
 		if (count >= ENDS_MAX) return undefined;
-		return backoffMs(count, PAUSE_FIRST_MS, PAUSE_MAX_MS);
+		return backoffMs(count, BACKOFF_FIRST_MS, BACKOFF_MAX_MS);
 	}
 }

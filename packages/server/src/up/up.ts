@@ -10,7 +10,7 @@ import { openProject } from '../project/open-project.ts';
 import { serveOf } from '../project/process-groups.ts';
 import { appDirOf } from '../serve/data-directory.ts';
 import { databasesOf } from '../serve/database.ts';
-import { runId, telemetryFolder } from '../serve/telemetry.ts';
+import { runId, telemetryDirectory } from '../serve/telemetry.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
 import { warn } from '../terminal/warn.ts';
@@ -170,7 +170,7 @@ export async function up({ path, flags, instances, json, tools }: UpRequest): Pr
 async function fleetCollector(settings: Settings, data: string): Promise<Collector | undefined> {
 	const { openCollector } = await import('@flotilla/opentelemetry/collector');
 	const options = {
-		directory: telemetryFolder(data),
+		directory: telemetryDirectory(data),
 		orFreePort: true,
 		webhook: settings.alertWebhook,
 		warn,

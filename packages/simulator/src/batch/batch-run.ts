@@ -78,13 +78,13 @@ export class Batch {
 	/** Lists the simulations of the files. */
 	async #list(): Promise<void> {
 		const { files, simulations: wanted } = this.#options;
-		const answers = await Promise.all(files.map((file) => this.#pool.ask({ kind: 'list', file })));
-		for (const [index, answer] of answers.entries()) {
+		const results = await Promise.all(files.map((file) => this.#pool.ask({ kind: 'list', file })));
+		for (const [index, result] of results.entries()) {
 			const file = files[index] as string;
-			if (answer.kind === 'listed') this.#add(file, answer.names);
-			else if (answer.kind === 'refused') throw invalid(file, answer.message);
-			else if (answer.kind === 'lost' && answer.how !== 'closed') {
-				throw invalid(file, answer.message);
+			if (result.kind === 'listed') this.#add(file, result.names);
+			else if (result.kind === 'rejected') throw invalid(file, result.message);
+			else if (result.kind === 'lost' && result.how !== 'closed') {
+				throw invalid(file, result.message);
 			}
 		}
 		if (wanted === undefined || this.#isStopped) return;
@@ -111,9 +111,9 @@ export class Batch {
 		const { replacements } = options;
 		const replacing = replacements === undefined ? {} : { replacements };
 		return this.#simulations.flatMap((simulation) => {
-			const folder = fileURLToPath(new URL('regressions/', simulation.file));
+			const directory = fileURLToPath(new URL('regressions/', simulation.file));
 			try {
-				return readRegressions(folder, simulation.name).map((regression) => ({
+				return readRegressions(directory, simulation.name).map((regression) => ({
 					simulation,
 					// The options for ordinary seeds do not apply: the regression defines its own faults.
 					options: { ...replacing, ...replayOptionsOf(regression) },
@@ -154,15 +154,15 @@ export class Batch {
 		const { file, name } = simulation;
 		const { seed } = options;
 		const run = { simulation, seed, ...(regression !== undefined && { regression }) };
-		const answer = await this.#pool.ask({ kind: 'run', file, name, options });
-		if (answer.kind === 'ran') {
-			const { report } = answer;
+		const result = await this.#pool.ask({ kind: 'run', file, name, options });
+		if (result.kind === 'ran') {
+			const { report } = result;
 			this.#ended({ ...run, failures: report.failures, report }, options);
-		} else if (answer.kind === 'lost' && answer.how !== 'closed') {
-			this.#ended({ ...run, failures: [failureOf(answer)] }, options);
-		} else if (answer.kind === 'refused') {
+		} else if (result.kind === 'lost' && result.how !== 'closed') {
+			this.#ended({ ...run, failures: [failureOf(result)] }, options);
+		} else if (result.kind === 'rejected') {
 			// A run that cannot start ends the batch and all loops.
-			this.#error ??= invalid(file, `'${name}' with seed ${seed}: ${answer.message}`);
+			this.#error ??= invalid(file, `'${name}' with seed ${seed}: ${result.message}`);
 			await this.#pool.close();
 		}
 	}
@@ -199,10 +199,10 @@ export class Batch {
 		const { file, name } = finding.simulation;
 		const rerun = async (more: Partial<SeedOptions>): Promise<Report> => {
 			const request = { kind: 'run', file, name, options: { ...options, ...more } } as const;
-			const answer = await this.#pool.ask(request);
-			if (answer.kind === 'ran') return answer.report;
-			if (answer.kind === 'listed') throw new TypeError('a run was not answered by a report');
-			throw new Error(`It was not shrunk: ${answer.message}.`);
+			const result = await this.#pool.ask(request);
+			if (result.kind === 'ran') return result.report;
+			if (result.kind === 'listed') throw new TypeError('a run was not answered by a report');
+			throw new Error(`It was not shrunk: ${result.message}.`);
 		};
 		const second = await rerun({});
 		const isRepeatable = second.traceHash === first.traceHash;
@@ -211,7 +211,7 @@ export class Batch {
 		finding.investigated = await investigate(first, rerun, {
 			attemptsMax: isRepeatable && finding.regression === undefined ? shrinkAttemptsMax : 0,
 			shouldContinue: () => !this.#isStopped,
-			progress: (tries, faults) => on?.shrinking?.(finding, tries, faults),
+			progress: (attempts, faults) => on?.shrinking?.(finding, attempts, faults),
 		});
 	}
 

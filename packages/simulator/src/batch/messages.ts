@@ -18,7 +18,7 @@ export type Outcome =
 	| { readonly kind: 'listed'; readonly names: readonly string[] }
 	| { readonly kind: 'ran'; readonly report: Report }
 	/** The request can never succeed, with any seed. */
-	| { readonly kind: 'refused'; readonly message: string };
+	| { readonly kind: 'rejected'; readonly message: string };
 
 /** The reply of a worker thread, with the size of its heap including garbage. */
 export type WorkerReply = Outcome & { readonly heapBytes: number };

@@ -88,7 +88,7 @@ export interface BatchListener {
 	/**
 	 * Called before each run that shrinks a finding. @param faults The number of faults in that run.
 	 */
-	shrinking?(finding: BatchFinding, tries: number, faults: number): void;
+	shrinking?(finding: BatchFinding, attempts: number, faults: number): void;
 	/** Called when a finding has been shrunk, or cannot be. */
 	found?(finding: BatchFinding): void;
 	/**

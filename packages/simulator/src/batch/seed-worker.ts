@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads';
-import { isDebugged, tellWorkersOfDebugger } from '../drive/debugger.ts';
+import { isDebugged, notifyWorkersOfDebugger } from '../drive/debugger.ts';
 import { limits } from '../limits.ts';
 import type { Request, WorkerReply } from './messages.ts';
 import { watchWorker } from './watchdog.ts';
@@ -39,9 +39,9 @@ export class SeedWorker {
 	/** Sends a request. Do not call it again before it resolves. Never rejects. */
 	async ask(request: Request): Promise<WorkerReply | Lost> {
 		this.#worker ??= this.#start();
-		const answer = await this.#answer(this.#worker, request);
-		if (answer.kind === 'lost' || answer.heapBytes > limits.workerHeapBytes) await this.#end();
-		return answer;
+		const result = await this.#respond(this.#worker, request);
+		if (result.kind === 'lost' || result.heapBytes > limits.workerHeapBytes) await this.#end();
+		return result;
 	}
 
 	/** Ends the thread. A pending request is lost. */
@@ -51,7 +51,7 @@ export class SeedWorker {
 	}
 
 	#start(): Worker {
-		tellWorkersOfDebugger();
+		notifyWorkersOfDebugger();
 		// The thread inherits the conditions and other flags of this process.
 		const worker = new Worker(entry, { stdout: true, stderr: true });
 		for (const stream of [worker.stdout, worker.stderr]) {
@@ -67,14 +67,14 @@ export class SeedWorker {
 		if (this.#worker === worker) this.#worker = undefined;
 	}
 
-	#answer(worker: Worker, request: Request): Promise<WorkerReply | Lost> {
+	#respond(worker: Worker, request: Request): Promise<WorkerReply | Lost> {
 		return new Promise((resolve) => {
 			const { hangAfterMs } = this.#options;
-			const settle = (answer: WorkerReply | Lost): void => {
+			const settle = (result: WorkerReply | Lost): void => {
 				unwatch?.();
 				worker.off('message', settle).off('error', failed).off('exit', ended);
 				this.#abandon = undefined;
-				resolve(answer);
+				resolve(result);
 			};
 			const failed = (error: unknown): void => {
 				const { stack, message } = error as Error;

@@ -3,7 +3,7 @@ import { type Lost, SeedWorker, type SeedWorkerOptions } from './seed-worker.ts'
 
 interface Waiting {
 	readonly request: Request;
-	readonly resolve: (answer: WorkerReply | Lost) => void;
+	readonly resolve: (result: WorkerReply | Lost) => void;
 }
 
 /** A pool of worker threads. Requests start in order. */
@@ -33,27 +33,27 @@ export class WorkerPool {
 	}
 
 	#next(): void {
-		if (this.#closing !== undefined) this.#refuseWaiting();
+		if (this.#closing !== undefined) this.#rejectWaiting();
 		if (this.#queue.length === 0) return;
 		// The worker that was freed last has warm caches.
 		const worker = this.#free.pop();
 		if (worker === undefined) return;
 		const { request, resolve } = this.#queue.shift() as Waiting;
-		void worker.ask(request).then((answer) => {
+		void worker.ask(request).then((result) => {
 			this.#free.push(worker);
-			resolve(answer);
+			resolve(result);
 			this.#next();
 		});
 	}
 
-	#refuseWaiting(): void {
+	#rejectWaiting(): void {
 		for (const { resolve } of this.#queue.splice(0)) {
 			resolve({ kind: 'lost', how: 'closed', message: 'the batch was stopped' });
 		}
 	}
 
 	async #close(): Promise<void> {
-		this.#refuseWaiting();
+		this.#rejectWaiting();
 		await Promise.all(this.#workers.map((worker) => worker.close()));
 	}
 }

@@ -9,15 +9,15 @@ import type { Outcome, Request } from './messages.ts';
 parentPort?.on('message', (request: Request) => void reply(request));
 
 async function reply(request: Request): Promise<void> {
-	const answer = await answerTo(request);
-	parentPort?.postMessage({ ...answer, heapBytes: getHeapStatistics().used_heap_size });
+	const result = await responseTo(request);
+	parentPort?.postMessage({ ...result, heapBytes: getHeapStatistics().used_heap_size });
 }
 
 /**
  * Handles a request. Rejects only for errors of the file or the caller: a failure in a run is part
  * of its report.
  */
-async function answerTo(request: Request): Promise<Outcome> {
+async function responseTo(request: Request): Promise<Outcome> {
 	try {
 		// A module may export simulations in arrays, and one under two names.
 		const exported: unknown[] = Object.values(await import(request.file)).flat();
@@ -32,7 +32,7 @@ async function answerTo(request: Request): Promise<Outcome> {
 			report: await runSeed(simulation, request.options),
 		};
 	} catch (error) {
-		return { kind: 'refused', message: explanationOf(error) };
+		return { kind: 'rejected', message: explanationOf(error) };
 	}
 }
 

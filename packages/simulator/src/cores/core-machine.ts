@@ -5,7 +5,7 @@ import type { Weather } from './weather.ts';
 import type { CoreWorld } from './world.ts';
 
 /** The program of a machine, around a core with further inputs `In` and the effects `Out`. */
-export interface CoreProgram<M, R, In, Out> {
+export interface CoreDriver<M, R, In, Out> {
 	readonly name: string;
 	readonly member?: string;
 	readonly weather: Weather;
@@ -38,16 +38,16 @@ export class CoreMachine<M, R, In, Out extends Effects<M, R>> implements Endpoin
 	/** The sum of the jumps of its clock. */
 	clockAheadMs = 0;
 	readonly #world: CoreWorld;
-	readonly #program: CoreProgram<M, R, In, Out>;
+	readonly #app: CoreDriver<M, R, In, Out>;
 	readonly #clockRate: number;
 	#disk: R[] = [];
 	#process: Process<M, R, In, Out> | undefined;
 
-	constructor(world: CoreWorld, program: CoreProgram<M, R, In, Out>) {
-		this.name = program.name;
-		this.member = program.member ?? program.name;
+	constructor(world: CoreWorld, app: CoreDriver<M, R, In, Out>) {
+		this.name = app.name;
+		this.member = app.member ?? app.name;
 		this.#world = world;
-		this.#program = program;
+		this.#app = app;
 		this.#clockRate = 0.85 + world.draw(0.3);
 		world.machines.push(this.name);
 		world.after(0, () => this.start());
@@ -63,7 +63,7 @@ export class CoreMachine<M, R, In, Out extends Effects<M, R>> implements Endpoin
 		this.#process = {
 			alive: true,
 			pausedUntilMs: 0,
-			core: this.#program.create([...this.#disk], this.clockAheadMs),
+			core: this.#app.create([...this.#disk], this.clockAheadMs),
 			startedAtMs: this.#world.nowMs,
 			unsynced: [],
 			durableCount: 0,
@@ -91,7 +91,7 @@ export class CoreMachine<M, R, In, Out extends Effects<M, R>> implements Endpoin
 		this.#process.alive = false;
 		this.#process = undefined;
 		world.fault([this.name], 'loses power');
-		const { downMs } = this.#program.weather;
+		const { downMs } = this.#app.weather;
 		if (downMs < Infinity) world.after(world.draw(downMs), () => this.start());
 	}
 
@@ -109,7 +109,7 @@ export class CoreMachine<M, R, In, Out extends Effects<M, R>> implements Endpoin
 	}
 
 	/** Gives the core an input in an event of its own. */
-	tell(input: In): void {
+	notify(input: In): void {
 		this.after(0, () => this.step(input));
 	}
 
@@ -123,7 +123,7 @@ export class CoreMachine<M, R, In, Out extends Effects<M, R>> implements Endpoin
 		}
 		process.core.step(this.#clockOf(process), input);
 		if (process.isDrainDue) return;
-		const { batchedShare, latencyMs } = this.#program.weather;
+		const { batchedShare, latencyMs } = this.#app.weather;
 		process.isDrainDue = world.happens(batchedShare);
 		if (process.isDrainDue) this.after(world.draw(latencyMs), () => this.#drain(process));
 		else this.#drain(process);
@@ -141,7 +141,7 @@ export class CoreMachine<M, R, In, Out extends Effects<M, R>> implements Endpoin
 		this.#sync(process);
 		this.#send(process, effects.messages);
 		this.#setTimer(process, effects.wakeAtMs);
-		this.#program.carryOut(effects);
+		this.#app.carryOut(effects);
 	}
 
 	/** Keeps an earlier timer, because cores must bear early wakes. */
@@ -161,13 +161,13 @@ export class CoreMachine<M, R, In, Out extends Effects<M, R>> implements Endpoin
 			const { to, message, after } = envelope;
 			if (after > process.durableCount) process.held.push(envelope);
 			else if (to === this.member) this.after(0, () => this.receive(to, message));
-			else this.#program.send(to, message);
+			else this.#app.send(to, message);
 		}
 	}
 
 	#sync(process: Process<M, R, In, Out>): void {
 		const world = this.#world;
-		const { weather } = this.#program;
+		const { weather } = this.#app;
 		const { length } = process.unsynced;
 		if (process.isSyncing || length === 0) return;
 		process.isSyncing = true;
@@ -184,7 +184,7 @@ export class CoreMachine<M, R, In, Out extends Effects<M, R>> implements Endpoin
 	}
 
 	#persist(records: readonly R[], startsOver: boolean): void {
-		const { codec, weather } = this.#program;
+		const { codec, weather } = this.#app;
 		if (startsOver) this.#disk = [];
 		for (const record of records) {
 			this.#disk.push(weather.isEncoded ? codec.decode(codec.encode(record)) : record);

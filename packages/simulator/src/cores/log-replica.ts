@@ -14,7 +14,7 @@ import type {
 } from '@flotilla/protocols';
 import { CoreMachine } from './core-machine.ts';
 import type { Datagrams } from './datagrams.ts';
-import type { LogJudge } from './log-judge.ts';
+import type { LogChecker } from './log-checker.ts';
 import type { RegisterHistory } from './register-history.ts';
 import type { Weather } from './weather.ts';
 import { type CoreWorld, digestOf } from './world.ts';
@@ -32,7 +32,7 @@ export interface LogGroup extends LogSettings {
 	readonly world: CoreWorld;
 	readonly protocol: LogProtocol<unknown, unknown>;
 	readonly network: Datagrams<unknown>;
-	readonly judge: LogJudge;
+	readonly checker: LogChecker;
 	readonly history: RegisterHistory;
 	readonly replicas: Map<string, LogReplica>;
 }
@@ -110,24 +110,24 @@ export class LogReplica {
 
 	propose(proposal: Proposal): void {
 		this.#group.world.remark(this.#name, `proposes ${proposal.id}`);
-		this.#group.judge.proposed(proposal);
-		this.machine.tell(proposal);
+		this.#group.checker.proposed(proposal);
+		this.machine.notify(proposal);
 	}
 
 	read(): void {
 		const id = this.newId();
-		this.#memory.reads.set(id, this.#group.judge.latest.index);
+		this.#memory.reads.set(id, this.#group.checker.latest.index);
 		this.#group.history.called(id, { kind: 'read' });
-		this.machine.tell({ kind: 'read', id });
+		this.machine.notify({ kind: 'read', id });
 	}
 
 	#carryOut(effects: Effects): void {
 		if (effects.records.length > 0) this.#watchRole();
 		if (effects.restore !== undefined) this.#restore(effects.restore);
 		for (const decided of effects.decided) this.#apply(decided);
-		this.#answerReads(effects.readable);
-		for (const { id } of effects.refused) {
-			this.#group.judge.ended(id);
+		this.#resolveReads(effects.readable);
+		for (const { id } of effects.rejected) {
+			this.#group.checker.ended(id);
 			if (!this.#memory.reads.delete(id)) this.#memory.lastProposed = undefined;
 		}
 		for (const request of effects.piecesToLoad) this.#load(request);
@@ -136,7 +136,7 @@ export class LogReplica {
 	}
 
 	#watchRole(): void {
-		const { world, judge, protocol } = this.#group;
+		const { world, checker, protocol } = this.#group;
 		const { role, term } = this.status as Status;
 		if (role !== 'leader' || term === this.#memory.ledTerm) return;
 		const reign = protocol.name === 'raft' ? `term ${term}` : `ballot ${term}${this.#name}`;
@@ -144,24 +144,24 @@ export class LogReplica {
 		world.count('elections');
 		world.onElected?.(this.#name);
 		world.remark(this.#name, `leads ${reign}`);
-		judge.leads(reign, `${this.#name} (start ${this.#starts})`);
+		checker.leads(reign, `${this.#name} (start ${this.#starts})`);
 	}
 
 	#apply(decided: Decided): void {
-		const { world, judge, history } = this.#group;
+		const { world, checker, history } = this.#group;
 		const { id, data, position } = decided;
 		const memory = this.#memory;
-		judge.decided(this.#name, memory.position?.index ?? 0, decided);
+		checker.decided(this.#name, memory.position?.index ?? 0, decided);
 		memory.position = position;
 		if (data === undefined || id === memory.lastProposed) memory.lastProposed = undefined;
 		if (data === undefined) return;
 		memory.value = String.fromCharCode(...data);
 		if (world.steps) world.remark(this.#name, `applies ${id} at index ${position.index}`);
 		// The earliest possible answer, from any member, leaves the least room for stale reads.
-		history.answered(id, null);
+		history.responded(id, null);
 	}
 
-	#answerReads(readable: Effects['readable']): void {
+	#resolveReads(readable: Effects['readable']): void {
 		const { world, history } = this.#group;
 		const memory = this.#memory;
 		if (readable.length + memory.readable.length === 0) return;
@@ -176,7 +176,7 @@ export class LogReplica {
 			if (index > appliedIndex) continue;
 			memory.reads.delete(id);
 			this.lastReadIndex = appliedIndex;
-			history.answered(id, memory.value);
+			history.responded(id, memory.value);
 			world.count('reads');
 		}
 	}
@@ -200,7 +200,7 @@ export class LogReplica {
 	#restore({ position, digest }: Snapshot): void {
 		const [value = ''] = String(this.#snapshots.get(digest)).split(' ');
 		this.#group.world.remark(this.#name, `restores index ${position.index}`);
-		this.#group.judge.restored(this.#name, { ...position, head: value });
+		this.#group.checker.restored(this.#name, { ...position, head: value });
 		Object.assign(this.#memory, { value, position, snapshotIndex: position.index });
 	}
 

@@ -1,6 +1,6 @@
 import type { LogProtocol, Proposal } from '@flotilla/protocols';
 import { Datagrams } from './datagrams.ts';
-import { LogJudge } from './log-judge.ts';
+import { LogChecker } from './log-checker.ts';
 import { type LogGroup, LogReplica, type LogSettings } from './log-replica.ts';
 import { RegisterHistory } from './register-history.ts';
 import { storm } from './storm.ts';
@@ -81,7 +81,7 @@ function createGroup(
 		world,
 		protocol,
 		network: new Datagrams(world, { weather: settings.weather, codec: protocol.messages }),
-		judge: new LogJudge(world, settings.founders),
+		checker: new LogChecker(world, settings.founders),
 		history: new RegisterHistory(world),
 		replicas: new Map(),
 	};
@@ -110,26 +110,26 @@ function clientOf(group: LogGroup): () => void {
 
 /** Removed members keep running, and may be added again. */
 function changeMembers(group: LogGroup): void {
-	const { world, replicas, founders, judge } = group;
+	const { world, replicas, founders, checker } = group;
 	const leader = leaderOf(group);
 	if (leader === undefined) return;
 	const member = world.pick(NAMES.slice(0, founders.length + 2));
 	if (!replicas.has(member)) replicas.set(member, new LogReplica(member, group));
-	const isVoter = judge.latest.membership.voters.includes(member);
+	const isVoter = checker.latest.membership.voters.includes(member);
 	const kind = world.happens(isVoter ? 0.6 : 0.1) ? 'remove' : 'add';
 	world.remark(leader.machine.name, `is told to ${kind} ${member}`);
-	leader.machine.tell({ kind, id: leader.newId(), member });
+	leader.machine.notify({ kind, id: leader.newId(), member });
 }
 
 function handOver(group: LogGroup): void {
-	leaderOf(group)?.machine.tell({ kind: 'hand-over' });
+	leaderOf(group)?.machine.notify({ kind: 'hand-over' });
 }
 
 function recover(group: LogGroup, patience: Patience): void {
-	const { world, judge, replicas } = group;
+	const { world, checker, replicas } = group;
 	const ids: string[] = [];
 	world.eventually('a write takes effect', patience, () => {
-		if (ids.some((id) => judge.hasTakenEffect(id))) return true;
+		if (ids.some((id) => checker.hasTakenEffect(id))) return true;
 		const leader = leaderOf(group);
 		if (leader !== undefined) ids.push(leader.write().id);
 		return false;
@@ -137,10 +137,10 @@ function recover(group: LogGroup, patience: Patience): void {
 	// With the smallest tuning, a member that joined late gets one entry for each round trip.
 	const catchUp = {
 		...patience,
-		timeoutMs: patience.timeoutMs + judge.latest.index * ROUND_TRIP_MS,
+		timeoutMs: patience.timeoutMs + checker.latest.index * ROUND_TRIP_MS,
 	};
 	world.eventually('every member votes, and reads the last write', catchUp, () => {
-		const { index, membership } = judge.latest;
+		const { index, membership } = checker.latest;
 		const voters = membership.voters.flatMap((voter) => replicas.get(voter) ?? []);
 		const behind = voters.filter(({ lastReadIndex }) => lastReadIndex < index);
 		for (const replica of behind) replica.read();

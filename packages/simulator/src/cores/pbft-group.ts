@@ -77,7 +77,7 @@ export class PbftGroup {
 		this.calling.add(client);
 		this.#places.set(operation, 0);
 		this.history.called(value, kind === 'read' ? { kind } : { kind, value });
-		this.#clients.get(client)?.tell({ kind: 'call', number, operation: Buffer.from(operation) });
+		this.#clients.get(client)?.notify({ kind: 'call', number, operation: Buffer.from(operation) });
 	}
 
 	addReplica(name: string): void {
@@ -105,11 +105,11 @@ export class PbftGroup {
 		const client: Machine<PbftCall, PbftClientEffects> = new CoreMachine(this.#world, {
 			...this.#wiringOf(name),
 			create: () => this.#settings.protocol.createClient(this.#partyOf(name)),
-			carryOut: ({ answers }) => {
-				for (const { number, result } of answers) {
+			carryOut: ({ replies }) => {
+				for (const { number, result } of replies) {
 					const text = String.fromCharCode(...result);
 					this.calling.delete(name);
-					this.history.answered(`${name}${number}`, text);
+					this.history.responded(`${name}${number}`, text);
 					this.#world.count('answers');
 					this.#world.remark(name, `accepts "${text}"`);
 				}

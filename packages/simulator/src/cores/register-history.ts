@@ -23,7 +23,7 @@ export class RegisterHistory {
 	}
 
 	/** Only the first answer counts. A call without one must have had no effect. */
-	answered(id: string, output: RegisterOutput): void {
+	responded(id: string, output: RegisterOutput): void {
 		const call = this.#open.get(id);
 		if (call === undefined) return;
 		this.#open.delete(id);

@@ -65,7 +65,7 @@ test('a password is verified by its hash, which real hosts understand too', asyn
 	assert.equal(kernel.nowMs - startedMs, 50);
 	const hash = await hashing;
 	assert.match(hash, /^\$scrypt\$ln=1,r=1,p=1\$[A-Za-z0-9+/]{22}\$[A-Za-z0-9+/]{43}$/);
-	const answers = Promise.all([
+	const results = Promise.all([
 		crypto.verifyPassword('secret', hash),
 		crypto.verifyPassword('Secret', hash),
 		crypto.verifyPassword('secret', 'no hash'),
@@ -73,7 +73,7 @@ test('a password is verified by its hash, which real hosts understand too', asyn
 		crypto.verifyPassword('x'.repeat(2_000), hash),
 	]);
 	await run(kernel);
-	assert.deepEqual(await answers, [true, false, false, false, false]);
+	assert.deepEqual(await results, [true, false, false, false, false]);
 	const real = new NodeCryptography();
 	assert.ok(await real.verifyPassword('secret', hash));
 	const costly = await real.hashPassword('secret');
@@ -98,9 +98,9 @@ test('two are hashed at once, some wait, and more are refused', async () => {
 	);
 	await run(kernel);
 	const results = await Promise.all(all);
-	const refused = results.filter((result) => result !== undefined);
-	assert.equal(refused.length, 1);
-	assert.ok(isFlotillaError(refused[0], 'FLOTILLA_OVERLOADED'));
+	const rejected = results.filter((result) => result !== undefined);
+	assert.equal(rejected.length, 1);
+	assert.ok(isFlotillaError(rejected[0], 'FLOTILLA_OVERLOADED'));
 	assert.equal(doneAtMs.length, queuedPasswords + 2);
 	assert.deepEqual(doneAtMs.slice(0, 4), [50, 50, 100, 100]);
 });

@@ -206,7 +206,7 @@ export class DatabaseMachine {
 				break;
 			case 'lock':
 				session.begin('exclusive', this.#commits);
-				this.#continue(session, () => session.answer({ type: 'done' }));
+				this.#continue(session, () => session.result({ type: 'done' }));
 				break;
 			case 'script':
 				this.#continue(session, () => this.#script(session, request.sql));
@@ -218,27 +218,27 @@ export class DatabaseMachine {
 				this.#whenFree(session, () => this.#decide(session, request.id, request.outcome));
 				break;
 			case 'list prepared':
-				session.answer({ type: 'prepared', transactions: this.#listPrepared() });
+				session.result({ type: 'prepared', transactions: this.#listPrepared() });
 				break;
 			case 'end':
 				this.#end(session);
 				break;
 			case 'listen':
 				session.listens = true;
-				session.answer({ type: 'done' });
+				session.result({ type: 'done' });
 				break;
 			case 'notify':
 				for (const other of this.#sessions) {
 					if (other === session || !other.listens) continue;
-					other.answer({ type: 'notified', messages: request.messages });
+					other.result({ type: 'notified', messages: request.messages });
 				}
 		}
 	}
 
 	/** Calls `perform` within the session's transaction, after no other session blocks it. */
 	#continue(session: Session, perform: () => void): void {
-		if (session.refusal !== undefined) {
-			session.answer(session.refusal);
+		if (session.rejection !== undefined) {
+			session.result(session.rejection);
 			return;
 		}
 		if (session.access === undefined) {
@@ -247,7 +247,7 @@ export class DatabaseMachine {
 		}
 		this.#whenFree(session, () => {
 			if (this.#enter(session)) perform();
-			else this.#refuse(session, contention('lost against another one that committed first'));
+			else this.#reject(session, contention('lost against another one that committed first'));
 		});
 	}
 
@@ -267,7 +267,7 @@ export class DatabaseMachine {
 			const place = this.#queue.indexOf(session);
 			if (place < 0) return;
 			this.#queue.splice(place, 1);
-			this.#refuse(session, contention(`waited ${TURN_LIMIT_MS} ms for its turn`));
+			this.#reject(session, contention(`waited ${TURN_LIMIT_MS} ms for its turn`));
 		});
 	}
 
@@ -380,8 +380,8 @@ export class DatabaseMachine {
 			this.#engine.commit();
 			this.#commits++;
 		}
-		for (const answer of [...this.#locked]) answer();
-		session.busy = this.#after(COMMIT_MS, () => session.answer({ type: 'done' }));
+		for (const result of [...this.#locked]) result();
+		session.busy = this.#after(COMMIT_MS, () => session.result({ type: 'done' }));
 	}
 
 	#listPrepared(): readonly PreparedTransaction[] {
@@ -398,7 +398,7 @@ export class DatabaseMachine {
 			return;
 		}
 		if (this.#strikes('database.serialization-failure', number, SERIALIZATION_FAILURE / 4)) {
-			this.#refuse(session, contention('lost against another one'));
+			this.#reject(session, contention('lost against another one'));
 			return;
 		}
 		const slow = this.#strikes('database.slow-statement', number, SLOW_STATEMENT);
@@ -410,7 +410,7 @@ export class DatabaseMachine {
 			if (session.access === 'write') ({ result, ids } = this.#engine.rowIds.take(statement, run));
 			else result = run();
 		} catch (error) {
-			this.#refuse(session, sqliteError(this.#options.service, error));
+			this.#reject(session, sqliteError(this.#options.service, error));
 			return;
 		}
 		const rows = JSON.stringify(result.rows);
@@ -418,7 +418,7 @@ export class DatabaseMachine {
 		// The request is part of the hash since it arrived.
 		this.#options.kernel.note(this.name, 'sql', rows, () => `${text()} → ${rows.slice(0, 120)}`);
 		const tookMs = STATEMENT_MS + ROW_MS * result.rows.length;
-		this.#answer(session, { type: 'result', result }, { tookMs, slowMs, length: rows.length });
+		this.#respond(session, { type: 'result', result }, { tookMs, slowMs, length: rows.length });
 	}
 
 	#script(session: Session, sql: string): void {
@@ -426,10 +426,10 @@ export class DatabaseMachine {
 			this.#engine.connection.exec(sql);
 			this.#options.kernel.note(this.name, 'sql', sql, () => sql.trim().slice(0, 120));
 		} catch (error) {
-			this.#refuse(session, sqliteError(this.#options.service, error));
+			this.#reject(session, sqliteError(this.#options.service, error));
 			return;
 		}
-		this.#answer(session, { type: 'done' }, { tookMs: STATEMENT_MS, slowMs: 0, length: 0 });
+		this.#respond(session, { type: 'done' }, { tookMs: STATEMENT_MS, slowMs: 0, length: 0 });
 	}
 
 	#commit(session: Session, preparedAs: string | undefined): void {
@@ -443,28 +443,28 @@ export class DatabaseMachine {
 			}
 			const share = SERIALIZATION_FAILURE;
 			if (this.#strikes('database.serialization-failure', number, share, this.#atCommit)) {
-				this.#refuse(session, contention('lost against another one at its end'));
+				this.#reject(session, contention('lost against another one at its end'));
 				return;
 			}
 		}
 		session.busy = this.#after(COMMIT_MS, () => {
 			this.#continue(session, () => {
 				const reply = this.#tryCommit(session, preparedAs);
-				if (reply === lockedOut) this.#answerWhenDecided(session);
-				else session.answer(reply);
+				if (reply === lockedOut) this.#respondWhenDecided(session);
+				else session.result(reply);
 			});
 		});
 	}
 
 	/** Refuses a transaction after the next decision about a prepared one: until then it waits for its locks. */
-	#answerWhenDecided(session: Session): void {
-		const answer = (): void => {
+	#respondWhenDecided(session: Session): void {
+		const respond = (): void => {
 			session.busy?.cancel();
-			this.#locked.delete(answer);
-			session.answer(lockedOut);
+			this.#locked.delete(respond);
+			session.result(lockedOut);
 		};
-		this.#locked.add(answer);
-		session.busy = this.#after(LOCK_LIMIT_MS, answer);
+		this.#locked.add(respond);
+		session.busy = this.#after(LOCK_LIMIT_MS, respond);
 	}
 
 	#tryCommit(session: Session, preparedAs: string | undefined): DatabaseReply {
@@ -474,24 +474,24 @@ export class DatabaseMachine {
 		} catch (error) {
 			return error === lockedOut.error
 				? lockedOut
-				: refused(sqliteError(this.#options.service, error));
+				: rejected(sqliteError(this.#options.service, error));
 		}
 	}
 
-	#refuse(session: Session, error: unknown): void {
+	#reject(session: Session, error: unknown): void {
 		this.#end(session);
-		session.refusal = refused(error);
-		session.answer(session.refusal);
+		session.rejection = rejected(error);
+		session.result(session.rejection);
 	}
 
 	/** @param slowMs The additional duration, long enough for other events in between. */
-	#answer(
+	#respond(
 		session: Session,
-		answer: DatabaseReply,
+		result: DatabaseReply,
 		{ tookMs, slowMs, length }: { tookMs: number; slowMs: number; length: number },
 	): void {
 		const send = (): void => {
-			session.answer(answer, length, tookMs);
+			session.result(result, length, tookMs);
 			this.#watchSilence(session);
 		};
 		if (slowMs === 0) send();
@@ -589,10 +589,10 @@ class Session {
 	#open = true;
 	/** Requests that wait until an earlier one is answered. */
 	readonly #behind: Request[] = [];
-	#isAnswering = false;
+	#isResponding = false;
 	listens = false;
 	/** The reply to all further requests of a transaction that has failed. */
-	refusal: DatabaseReply | undefined;
+	rejection: DatabaseReply | undefined;
 	/** The access of the open transaction; `undefined` if none is open. */
 	access: Access | undefined;
 	/** The statements of the transaction so far. */
@@ -627,27 +627,27 @@ class Session {
 
 	begin(access: Access, commits: number): void {
 		this.access = access;
-		this.refusal = undefined;
+		this.rejection = undefined;
 		this.steps.length = 0;
 		this.seenCommits = commits;
 	}
 
 	/** @param length The length of the rows as text. Their content is part of the hash already. */
-	answer(answer: DatabaseReply, length = 0, madeInMs = 0): void {
+	result(result: DatabaseReply, length = 0, madeInMs = 0): void {
 		if (!this.#open) return;
-		const describe = (): string => answerInWords(answer);
-		const digest = answer.type;
-		this.#channel.send({ payload: answer, sizeBytes: 40 + length, madeInMs, digest, describe });
-		if (answer.type === 'notified') return;
-		this.#isAnswering = false;
+		const describe = (): string => describeResult(result);
+		const digest = result.type;
+		this.#channel.send({ payload: result, sizeBytes: 40 + length, madeInMs, digest, describe });
+		if (result.type === 'notified') return;
+		this.#isResponding = false;
 		this.#next();
 	}
 
 	#next(): void {
-		while (this.#open && !this.#isAnswering) {
+		while (this.#open && !this.#isResponding) {
 			const request = this.#behind.shift();
 			if (request === undefined) return;
-			this.#isAnswering = request.type !== 'end' && request.type !== 'notify';
+			this.#isResponding = request.type !== 'end' && request.type !== 'notify';
 			this.#handle(request);
 		}
 	}
@@ -669,8 +669,8 @@ function hasWritten({ access, steps }: Session): boolean {
 	return access === 'exclusive' || steps.some(({ changes }) => changes > 0);
 }
 
-function refused(error: unknown): DatabaseReply {
-	return { type: 'refused', error };
+function rejected(error: unknown): DatabaseReply {
+	return { type: 'rejected', error };
 }
 
 function contention(reason: string): FlotillaError {
@@ -678,14 +678,14 @@ function contention(reason: string): FlotillaError {
 }
 
 /** The reply to a transaction that has waited for a prepared one. */
-const lockedOut = { type: 'refused', error: contention('lost against a prepared one') } as const;
+const lockedOut = { type: 'rejected', error: contention('lost against a prepared one') } as const;
 
 /** How much text of the returned rows a trace entry shows. */
 const WORDS_LENGTH = 200;
 
-function answerInWords(answer: DatabaseReply): string {
-	if (answer.type === 'refused') return `refused: ${messageOf(answer.error)}`;
-	if (answer.type !== 'result') return answer.type;
-	const { rows } = answer.result;
+function describeResult(result: DatabaseReply): string {
+	if (result.type === 'rejected') return `refused: ${messageOf(result.error)}`;
+	if (result.type !== 'result') return result.type;
+	const { rows } = result.result;
 	return rows.length === 0 ? 'rows' : `rows ${JSON.stringify(rows).slice(0, WORDS_LENGTH)}`;
 }

@@ -44,6 +44,6 @@ export type DatabaseReply =
 	| { readonly type: 'done' }
 	| { readonly type: 'prepared'; readonly transactions: readonly PreparedTransaction[] }
 	/** An error of the platform or of SQLite. The transaction was rolled back. */
-	| { readonly type: 'refused'; readonly error: unknown }
+	| { readonly type: 'rejected'; readonly error: unknown }
 	/** A message of another client, which is no reply to a request. */
 	| { readonly type: 'notified'; readonly messages: readonly string[] };

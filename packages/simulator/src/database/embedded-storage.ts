@@ -107,10 +107,10 @@ function traced(
 	{ machine }: SimulatedProcess,
 	connection: ChangesetConnection,
 ): ChangesetConnection {
-	const note = (sql: string, answer: string): void => {
+	const note = (sql: string, result: string): void => {
 		const words = (): string =>
-			`${sql.replaceAll(/\s+/g, ' ').trim().slice(0, 200)} → ${answer.slice(0, 120)}`;
-		kernel.note(machine, 'sql', `${sql}${answer}`, words);
+			`${sql.replaceAll(/\s+/g, ' ').trim().slice(0, 200)} → ${result.slice(0, 120)}`;
+		kernel.note(machine, 'sql', `${sql}${result}`, words);
 	};
 	return {
 		get inTransaction() {

@@ -56,7 +56,7 @@ export class LoggedConnection implements ChangesetConnection {
 	}
 
 	prepare(sql: string): SqliteStatement {
-		this.#refuseClosed();
+		this.#assertOpen();
 		const statement = this.#inner.prepare(sql);
 		const kind = kindOf(sql);
 		const perform = <R>(values: readonly SqliteValue[], run: () => R): R =>
@@ -76,7 +76,7 @@ export class LoggedConnection implements ChangesetConnection {
 	}
 
 	recordChanges(): () => Uint8Array {
-		this.#refuseClosed();
+		this.#assertOpen();
 		const end = this.#inner.recordChanges();
 		this.#endRecording = end;
 		return () => {
@@ -110,7 +110,7 @@ export class LoggedConnection implements ChangesetConnection {
 	}
 
 	#unlogged<R>(sql: string, run: () => R): R {
-		this.#refuseClosed();
+		this.#assertOpen();
 		const result = run();
 		if (/\bsynchronous\b/i.test(sql)) this.#isSynced = this.#synchronous() >= FULL;
 		if (sql.startsWith('pragma foreign_keys =')) this.#checksForeignKeys = sql.endsWith('on');
@@ -118,7 +118,7 @@ export class LoggedConnection implements ChangesetConnection {
 	}
 
 	#logged<R>(statement: Pick<Entry, 'sql' | 'values' | 'kind' | 'changes'>, run: () => R): R {
-		this.#refuseClosed();
+		this.#assertOpen();
 		if (!this.inTransaction) {
 			this.#open = [];
 			if (!this.#isSynced) this.#options.beforeUnsynced();
@@ -147,8 +147,8 @@ export class LoggedConnection implements ChangesetConnection {
 		const entries = this.#open;
 		this.#open = [];
 		// A failed script may have committed before. If it had not, the log shows that, too.
-		const isRefused = values !== undefined && (!succeeded || firstWord(sql) === 'rollback');
-		if (isRefused || !entries.some(({ kind }) => kind === 'writes')) return;
+		const isRejected = values !== undefined && (!succeeded || firstWord(sql) === 'rollback');
+		if (isRejected || !entries.some(({ kind }) => kind === 'writes')) return;
 		this.#options.committed(entries, this.#isSynced);
 	}
 
@@ -157,7 +157,7 @@ export class LoggedConnection implements ChangesetConnection {
 		return row?.synchronous as number;
 	}
 
-	#refuseClosed(): void {
+	#assertOpen(): void {
 		if (this.#isClosed) throw new TypeError('the connection has been closed');
 	}
 }

@@ -32,7 +32,7 @@ export class RowIds {
 		const table = this.#tableOf(strings);
 		if (table === undefined) return { result: insert(), ids: undefined };
 		const before = Math.max(this.#taken.get(table) ?? 0, this.#lastOf(table));
-		this.#goOnFrom(table, before);
+		this.#continueFrom(table, before);
 		const result = insert();
 		const last = this.#lastOf(table);
 		this.#taken.set(table, last);
@@ -42,7 +42,7 @@ export class RowIds {
 	/** Repeats an insert with the same ids as before. */
 	takeAgain<R>({ table, before, last }: TakenIds, insert: () => R): R {
 		const from = Math.max(before, this.#lastOf(table));
-		this.#goOnFrom(table, from);
+		this.#continueFrom(table, from);
 		const result = insert();
 		const by = this.#lastOf(table) - last;
 		if (by > 0) {
@@ -57,7 +57,7 @@ export class RowIds {
 		return Number(row?.seq ?? 0);
 	}
 
-	#goOnFrom(table: string, last: number): void {
+	#continueFrom(table: string, last: number): void {
 		const values = [BigInt(last), table];
 		if (this.#prepare('update sqlite_sequence set seq = ? where name = ?').run(values) > 0) return;
 		this.#prepare('insert into sqlite_sequence (seq, name) values (?, ?)').run(values);

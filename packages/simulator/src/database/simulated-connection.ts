@@ -21,7 +21,7 @@ import {
 export class SimulatedConnection implements ServerConnection {
 	readonly #database: string;
 	readonly #channel: Channel;
-	readonly #waiting: ((answer: DatabaseReply | undefined) => void)[] = [];
+	readonly #waiting: ((result: DatabaseReply | undefined) => void)[] = [];
 	#isLost = false;
 	#onLost: () => void = () => {};
 	#listener: (message: string) => void = () => {};
@@ -66,9 +66,9 @@ export class SimulatedConnection implements ServerConnection {
 		const values = JSON.stringify(statement.values);
 		const request = { type: 'run', start, statement } as const;
 		const asked = this.#ask(request, `${text.hash} ${values}`, text.length + values.length);
-		if (start?.endsAtOnce) this.#tell({ type: 'end' });
-		const answer = await asked;
-		return (answer as Extract<DatabaseReply, { type: 'result' }>).result;
+		if (start?.endsAtOnce) this.#notify({ type: 'end' });
+		const result = await asked;
+		return (result as Extract<DatabaseReply, { type: 'result' }>).result;
 	}
 
 	async lock(): Promise<void> {
@@ -94,8 +94,8 @@ export class SimulatedConnection implements ServerConnection {
 	}
 
 	async prepared(): Promise<readonly PreparedTransaction[]> {
-		const answer = await this.#ask({ type: 'list prepared' });
-		return (answer as Extract<DatabaseReply, { type: 'prepared' }>).transactions;
+		const result = await this.#ask({ type: 'list prepared' });
+		return (result as Extract<DatabaseReply, { type: 'prepared' }>).transactions;
 	}
 
 	async #commit(request: Extract<Request, { type: 'commit' }>): Promise<void> {
@@ -110,7 +110,7 @@ export class SimulatedConnection implements ServerConnection {
 	}
 
 	async rollBack(): Promise<void> {
-		this.#tell({ type: 'end' });
+		this.#notify({ type: 'end' });
 	}
 
 	async listen(listener: (message: string) => void): Promise<void> {
@@ -119,7 +119,7 @@ export class SimulatedConnection implements ServerConnection {
 	}
 
 	async notify(messages: readonly string[]): Promise<void> {
-		this.#tell({ type: 'notify', messages }, messages.join('\n'));
+		this.#notify({ type: 'notify', messages }, messages.join('\n'));
 	}
 
 	async close(): Promise<void> {
@@ -132,19 +132,19 @@ export class SimulatedConnection implements ServerConnection {
 		if (this.#isLost) {
 			return Promise.reject(unavailable(this.#database, 'the connection was lost'));
 		}
-		this.#tell(request, digest, length);
+		this.#notify(request, digest, length);
 		return new Promise((resolve, reject) => {
-			this.#waiting.push((answer) => {
-				if (answer === undefined) {
+			this.#waiting.push((result) => {
+				if (result === undefined) {
 					reject(unavailable(this.#database, 'the connection was lost'));
-				} else if (answer.type === 'refused') reject(answer.error);
-				else resolve(answer);
+				} else if (result.type === 'rejected') reject(result.error);
+				else resolve(result);
 			});
 		});
 	}
 
 	/** `digest` is everything that the hash must cover, `length` that of the text on the wire. */
-	#tell(request: Request, digest: string = request.type, length = digest.length): void {
+	#notify(request: Request, digest: string = request.type, length = digest.length): void {
 		if (this.#isLost) return;
 		this.#channel.send({
 			payload: request,
@@ -154,10 +154,10 @@ export class SimulatedConnection implements ServerConnection {
 		});
 	}
 
-	#receive(answer: DatabaseReply): void {
-		if (answer.type === 'notified') {
-			for (const message of answer.messages) this.#listener(message);
-		} else this.#waiting.shift()?.(answer);
+	#receive(result: DatabaseReply): void {
+		if (result.type === 'notified') {
+			for (const message of result.messages) this.#listener(message);
+		} else this.#waiting.shift()?.(result);
 	}
 
 	#lose(): void {

@@ -3,7 +3,7 @@ import type { StoredFile } from './stored-file.ts';
 
 /** An atomic change of names. */
 interface NameChange {
-	readonly folders: readonly string[];
+	readonly directories: readonly string[];
 	readonly steps: readonly (readonly [path: string, file: StoredFile | undefined])[];
 }
 
@@ -11,17 +11,17 @@ interface NameChange {
  * The folders of a disk and the names in them. Folders are durable immediately, names after a sync.
  */
 export class Names {
-	readonly #folders = new Set<string>(['/']);
+	readonly #directories = new Set<string>(['/']);
 	#current = new Map<string, StoredFile>();
 	readonly #durable = new Map<string, StoredFile>();
 	#changes: NameChange[] = [];
 
-	isFolder(path: string): boolean {
-		return this.#folders.has(path);
+	isDirectory(path: string): boolean {
+		return this.#directories.has(path);
 	}
 
 	makeDirectory(path: string): void {
-		this.#folders.add(path);
+		this.#directories.add(path);
 	}
 
 	file(path: string): StoredFile | undefined {
@@ -33,11 +33,11 @@ export class Names {
 		return new Set([...this.#current.values(), ...this.#durable.values()]);
 	}
 
-	list(folder: string): readonly string[] {
+	list(directory: string): readonly string[] {
 		const names: string[] = [];
-		for (const path of [...this.#current.keys(), ...this.#folders]) {
-			if (path !== '/' && dirname(path) === folder) {
-				names.push(path.slice(folder === '/' ? 1 : folder.length + 1));
+		for (const path of [...this.#current.keys(), ...this.#directories]) {
+			if (path !== '/' && dirname(path) === directory) {
+				names.push(path.slice(directory === '/' ? 1 : directory.length + 1));
 			}
 		}
 		return names.sort();
@@ -60,10 +60,10 @@ export class Names {
 	}
 
 	/** Makes the changes of names in a folder durable. */
-	sync(folder: string): void {
+	sync(directory: string): void {
 		const left: NameChange[] = [];
 		for (const change of this.#changes) {
-			if (change.folders.includes(folder)) apply(this.#durable, change);
+			if (change.directories.includes(directory)) apply(this.#durable, change);
 			else left.push(change);
 		}
 		this.#changes = left;
@@ -82,7 +82,7 @@ export class Names {
 	}
 
 	#change(steps: NameChange['steps']): void {
-		const change = { folders: steps.map(([path]) => dirname(path)), steps };
+		const change = { directories: steps.map(([path]) => dirname(path)), steps };
 		this.#changes.push(change);
 		apply(this.#current, change);
 	}

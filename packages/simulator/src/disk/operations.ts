@@ -45,7 +45,7 @@ export class Operations {
 	readonly #kernel: Kernel;
 	readonly #scope: number;
 	readonly #faultScope: FaultScope;
-	readonly #underWay = new Map<SimulatedProcess, Map<number, () => void>>();
+	readonly #inFlight = new Map<SimulatedProcess, Map<number, () => void>>();
 	/** Processes whose disk belongs to their successors now. */
 	readonly #detached = new WeakSet<SimulatedProcess>();
 	readonly #fail: (process: SimulatedProcess, how: Death) => void;
@@ -91,7 +91,7 @@ export class Operations {
 			// Short and long durations are equally likely.
 			this.#readyMs = nowMs + slowMsMax * this.draw(slowSalt, number) ** 3;
 		}
-		const underWay = getOrAdd(this.#underWay, process, () => new Map());
+		const inFlight = getOrAdd(this.#inFlight, process, () => new Map());
 		const performed = (): T => {
 			if (this.#detached.has(process) && !kind.startsWith('sync')) {
 				throw diskError('EIO', { action: kind, path: digest });
@@ -99,9 +99,9 @@ export class Operations {
 			return perform({ number });
 		};
 		return new Promise<T>((resolve, reject) => {
-			underWay.set(number, () => perform({ number }));
+			inFlight.set(number, () => perform({ number }));
 			const finish = (): void => {
-				underWay.delete(number);
+				inFlight.delete(number);
 				try {
 					const result = performed();
 					// The operation may have ended the process.
@@ -116,10 +116,10 @@ export class Operations {
 
 	/** Completes some of the pending operations in order, and drops the others. */
 	processDied(process: SimulatedProcess): void {
-		const underWay = this.#underWay.get(process);
-		this.#underWay.delete(process);
-		if (underWay === undefined) return;
-		for (const [number, perform] of underWay) {
+		const inFlight = this.#inFlight.get(process);
+		this.#inFlight.delete(process);
+		if (inFlight === undefined) return;
+		for (const [number, perform] of inFlight) {
 			if (this.draw(deathSalt, number) >= 1 / 2) continue;
 			try {
 				perform();

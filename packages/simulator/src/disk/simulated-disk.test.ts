@@ -66,7 +66,7 @@ const failure = (code: ErrorCode, effect: Effect, text: RegExp) => (error: unkno
 	return true;
 };
 
-async function folderWith(world: TestingDisk, path: string): Promise<DiskFile> {
+async function directoryWith(world: TestingDisk, path: string): Promise<DiskFile> {
 	return await world.do(async (disk) => {
 		await disk.makeDirectory('/data');
 		const file = await disk.open(path, { create: true });
@@ -77,7 +77,7 @@ async function folderWith(world: TestingDisk, path: string): Promise<DiskFile> {
 
 test('what was appended is read, and stays when the process crashes', async () => {
 	const world = new TestingDisk();
-	const file = await folderWith(world, '/data/log');
+	const file = await directoryWith(world, '/data/log');
 	await world.do(async () => {
 		await file.append(Buffer.from('hello '));
 		await file.append(Buffer.from('world'));
@@ -149,7 +149,7 @@ test('a power cut leaves what was synced, and of the rest what was written or no
 		fc.asyncProperty(fc.nat(), fc.array(fileStep, { maxLength: 30 }), async (seed, steps) => {
 			const world = new TestingDisk(seed);
 			const reference = new Reference();
-			let file = await folderWith(world, '/data/log');
+			let file = await directoryWith(world, '/data/log');
 			for (const step of [...steps, { do: 'power-loss' } as const]) {
 				if (step.do === 'append') {
 					await world.do(() => file.append(reference.append(step.size)));
@@ -224,7 +224,7 @@ test('a rename replaces in one step: afterwards the old or the new content is th
 	const seen = new Set<string>();
 	for (let seed = 0; seed < 40; seed++) {
 		const world = new TestingDisk(seed);
-		const old = await folderWith(world, '/data/config');
+		const old = await directoryWith(world, '/data/config');
 		await world.do(async (disk) => {
 			await old.append(Buffer.from('old'));
 			await old.sync();
@@ -244,7 +244,7 @@ test('a sync covers what was asked for before it and nothing later', async () =>
 	let later = 0;
 	for (let seed = 0; seed < 60; seed++) {
 		const world = new TestingDisk(seed);
-		const file = await folderWith(world, '/data/log');
+		const file = await directoryWith(world, '/data/log');
 		await world.do(async () => {
 			const appended = file.append(Buffer.from('before'));
 			const synced = file.sync();
@@ -261,7 +261,7 @@ test('a sync covers what was asked for before it and nothing later', async () =>
 
 test('changes take effect in the order in which they were asked for', async () => {
 	const world = new TestingDisk();
-	const file = await folderWith(world, '/data/log');
+	const file = await directoryWith(world, '/data/log');
 	await world.do(async () => {
 		const all = Array.from({ length: 50 }, (_, i) => file.append(Buffer.from(`${i},`)));
 		await Promise.all([...all, file.close()]);
@@ -302,7 +302,7 @@ test('a failed sync ends its process, and what it should have written may be los
 
 test('a process whose disk a successor has taken reads and writes nothing, and a sync ends it', async () => {
 	const world = new TestingDisk();
-	const file = await folderWith(world, '/data/log');
+	const file = await directoryWith(world, '/data/log');
 	await world.do(async (disk) => {
 		await disk.lock('/data/lock');
 		await file.append(Buffer.from('synced'));
@@ -326,17 +326,17 @@ test('a full disk leaves a torn piece, and refuses more', async () => {
 	const sizes = new Set<number>();
 	for (let seed = 0; seed < 10; seed++) {
 		const world = new TestingDisk(seed, [['disk.full', 100]]);
-		const file = await folderWith(world, '/data/log');
-		const refused = failure('FLOTILLA_DISK_FULL', 'unknown', /append to \/data\/log: ENOSPC/);
+		const file = await directoryWith(world, '/data/log');
+		const rejected = failure('FLOTILLA_DISK_FULL', 'unknown', /append to \/data\/log: ENOSPC/);
 		await assert.rejects(
 			world.do(() => file.append(new Uint8Array(100))),
-			refused,
+			rejected,
 		);
 		sizes.add(await world.do(() => file.sizeBytes()));
 		world.kernel.faults.heal();
 		await assert.rejects(
 			world.do(() => file.append(new Uint8Array(1))),
-			refused,
+			rejected,
 		);
 	}
 	assert.ok(sizes.size > 3);
@@ -344,7 +344,7 @@ test('a full disk leaves a torn piece, and refuses more', async () => {
 
 test('reading fails now and then, without an effect', async () => {
 	const world = new TestingDisk(1, [['disk.read-error', 100]]);
-	const file = await folderWith(world, '/data/log');
+	const file = await directoryWith(world, '/data/log');
 	await assert.rejects(
 		world.do(() => file.read(0, 1)),
 		failure('FLOTILLA_DISK_FAILED', 'none', /read \/data\/log: EIO/),
@@ -354,22 +354,22 @@ test('reading fails now and then, without an effect', async () => {
 
 test('what is not there, or is something else, is refused as by the real one', async () => {
 	const world = new TestingDisk();
-	const file = await folderWith(world, '/data/file');
-	const refused = async (
+	const file = await directoryWith(world, '/data/file');
+	const rejected = async (
 		work: (disk: Disk) => Promise<unknown>,
 		code: ErrorCode,
 		effect: Effect,
 	): Promise<void> => {
 		await assert.rejects(world.do(work), failure(code, effect, /\/data|\/none/));
 	};
-	await refused((disk) => disk.open('/data/none'), 'FLOTILLA_DISK_FAILED', 'none');
-	await refused((disk) => disk.open('/none/x', { create: true }), 'FLOTILLA_DISK_FAILED', 'none');
-	await refused((disk) => disk.open('/data', { create: true }), 'FLOTILLA_DISK_DENIED', 'none');
-	await refused((disk) => disk.rename('/none', '/data/x'), 'FLOTILLA_DISK_FAILED', 'unknown');
-	await refused((disk) => disk.makeDirectory('/data/file/x'), 'FLOTILLA_DISK_DENIED', 'none');
-	await refused((disk) => disk.list('/data/file'), 'FLOTILLA_DISK_DENIED', 'none');
-	await refused((disk) => disk.syncDirectory('/none'), 'FLOTILLA_DISK_FAILED', 'unknown');
-	await refused((disk) => disk.remove('/data'), 'FLOTILLA_DISK_DENIED', 'none');
+	await rejected((disk) => disk.open('/data/none'), 'FLOTILLA_DISK_FAILED', 'none');
+	await rejected((disk) => disk.open('/none/x', { create: true }), 'FLOTILLA_DISK_FAILED', 'none');
+	await rejected((disk) => disk.open('/data', { create: true }), 'FLOTILLA_DISK_DENIED', 'none');
+	await rejected((disk) => disk.rename('/none', '/data/x'), 'FLOTILLA_DISK_FAILED', 'unknown');
+	await rejected((disk) => disk.makeDirectory('/data/file/x'), 'FLOTILLA_DISK_DENIED', 'none');
+	await rejected((disk) => disk.list('/data/file'), 'FLOTILLA_DISK_DENIED', 'none');
+	await rejected((disk) => disk.syncDirectory('/none'), 'FLOTILLA_DISK_FAILED', 'unknown');
+	await rejected((disk) => disk.remove('/data'), 'FLOTILLA_DISK_DENIED', 'none');
 	await world.do((disk) => disk.remove('/data/none'));
 	await world.do((disk) => disk.makeDirectory('/data/deep/er'));
 	assert.deepEqual(await world.do((disk) => disk.list('/data')), ['deep', 'file']);
@@ -379,13 +379,13 @@ test('what is not there, or is something else, is refused as by the real one', a
 		await file.close();
 		await file.close();
 	});
-	await refused(() => file.append(new Uint8Array(1)), 'FLOTILLA_DISK_FAILED', 'none');
+	await rejected(() => file.append(new Uint8Array(1)), 'FLOTILLA_DISK_FAILED', 'none');
 });
 
 test('a lock belongs to one process and ends with it', async () => {
 	const world = new TestingDisk();
 	const twin = testingProcess(world.kernel, 'a', 9);
-	await folderWith(world, '/data/x');
+	await directoryWith(world, '/data/x');
 	const lock = await world.do((disk) => disk.lock('/data/lock'));
 	const locked = failure('FLOTILLA_LOCKED', 'none', /\/data\/lock is locked/);
 	await assert.rejects(
@@ -409,7 +409,7 @@ test('what was under way when the process died happens or not, and is answered n
 	let happened = 0;
 	for (let seed = 0; seed < 60; seed++) {
 		const world = new TestingDisk(seed);
-		const file = await folderWith(world, '/data/log');
+		const file = await directoryWith(world, '/data/log');
 		let settled = false;
 		void runAs(world.process, () => file.append(Buffer.from('x'))).finally(() => {
 			settled = true;
@@ -431,7 +431,7 @@ test('one seed gives one run, and the hash sees what is written', async () => {
 	const hashes = [];
 	for (const text of ['one', 'one', 'two']) {
 		const world = new TestingDisk(5, ['disk.full', 'disk.sync-failure']);
-		const file = await folderWith(world, '/data/log');
+		const file = await directoryWith(world, '/data/log');
 		await world.do(async () => {
 			await file.append(Buffer.from(text)).catch(() => {});
 			await file.sync().catch(() => {});

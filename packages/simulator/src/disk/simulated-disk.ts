@@ -118,11 +118,11 @@ class ProcessDisk implements Disk {
 		const name = resolve(path);
 		const attempt = { action: 'open', path, effect: 'none' } as const;
 		return this.#run('open', name, nameMs, () => {
-			if (names.isFolder(name)) throw diskError('EISDIR', attempt);
+			if (names.isDirectory(name)) throw diskError('EISDIR', attempt);
 			let file = names.file(name);
 			if (file === undefined) {
 				if (!create) throw diskError('ENOENT', attempt);
-				this.#needFolderOf(name, attempt);
+				this.#needDirectoryOf(name, attempt);
 				file = makeFile();
 				names.create(name, file);
 			}
@@ -136,8 +136,8 @@ class ProcessDisk implements Disk {
 		return this.#run('rename', `${from} ${to}`, nameMs, () => {
 			const [source, target] = [resolve(from), resolve(to)];
 			if (names.file(source) === undefined) throw diskError('ENOENT', attempt);
-			if (names.isFolder(target)) throw diskError('EISDIR', attempt);
-			this.#needFolderOf(target, attempt);
+			if (names.isDirectory(target)) throw diskError('EISDIR', attempt);
+			this.#needDirectoryOf(target, attempt);
 			names.rename(source, target);
 		});
 	}
@@ -146,7 +146,7 @@ class ProcessDisk implements Disk {
 		const { names } = this.#options;
 		const name = resolve(path);
 		return this.#run('remove', name, nameMs, () => {
-			if (names.isFolder(name)) throw diskError('EISDIR', { action: 'remove', path });
+			if (names.isDirectory(name)) throw diskError('EISDIR', { action: 'remove', path });
 			if (names.file(name) !== undefined) names.remove(name);
 		});
 	}
@@ -155,10 +155,10 @@ class ProcessDisk implements Disk {
 		const { names } = this.#options;
 		const attempt = { action: 'make the folder', path, effect: 'none' } as const;
 		return this.#run('make folder', path, syncMs, () => {
-			for (const folder of upwards(resolve(path))) {
-				if (names.file(folder) !== undefined) throw diskError('ENOTDIR', attempt);
+			for (const directory of upwards(resolve(path))) {
+				if (names.file(directory) !== undefined) throw diskError('ENOTDIR', attempt);
 			}
-			for (const folder of upwards(resolve(path))) names.makeDirectory(folder);
+			for (const directory of upwards(resolve(path))) names.makeDirectory(directory);
 		});
 	}
 
@@ -172,7 +172,7 @@ class ProcessDisk implements Disk {
 			if (names.file(name) !== undefined) {
 				throw diskError('ENOTDIR', { action: 'list', path, effect: 'none' });
 			}
-			return names.isFolder(name) ? names.list(name) : undefined;
+			return names.isDirectory(name) ? names.list(name) : undefined;
 		});
 	}
 
@@ -182,7 +182,7 @@ class ProcessDisk implements Disk {
 		return this.#run('sync folder', name, syncMs, ({ number }) => {
 			const attempt = { action: 'sync', path };
 			if (names.file(name) !== undefined) throw diskError('ENOTDIR', attempt);
-			if (!names.isFolder(name)) throw diskError('ENOENT', attempt);
+			if (!names.isDirectory(name)) throw diskError('ENOENT', attempt);
 			if (operations.syncs(process, number, path)) names.sync(name);
 		});
 	}
@@ -192,13 +192,13 @@ class ProcessDisk implements Disk {
 		const name = resolve(path);
 		const attempt = { action: 'lock', path, effect: 'none' } as const;
 		return this.#run('lock', name, nameMs, () => {
-			if (names.isFolder(name)) throw diskError('EISDIR', attempt);
+			if (names.isDirectory(name)) throw diskError('EISDIR', attempt);
 			if (locks.has(name)) {
 				throw new FlotillaError('FLOTILLA_LOCKED', `${path} is locked by another process.`, {
 					details: { path },
 				});
 			}
-			this.#needFolderOf(name, attempt);
+			this.#needDirectoryOf(name, attempt);
 			if (names.file(name) === undefined) names.create(name, makeFile());
 			// The process may have died in the meantime. Then the lock stays free.
 			if (process.alive) locks.set(name, process);
@@ -212,8 +212,8 @@ class ProcessDisk implements Disk {
 		});
 	}
 
-	#needFolderOf(name: string, attempt: Parameters<typeof diskError>[1]): void {
-		if (!this.#options.names.isFolder(dirname(name))) throw diskError('ENOENT', attempt);
+	#needDirectoryOf(name: string, attempt: Parameters<typeof diskError>[1]): void {
+		if (!this.#options.names.isDirectory(dirname(name))) throw diskError('ENOENT', attempt);
 	}
 
 	#run<T>(

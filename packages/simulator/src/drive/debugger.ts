@@ -12,6 +12,6 @@ export function isDebugged(): boolean {
 }
 
 /** Passes this on to threads that start later, because Node tells only the main thread. */
-export function tellWorkersOfDebugger(): void {
+export function notifyWorkersOfDebugger(): void {
 	setEnvironmentData(DEBUGGED, isDebugged());
 }

@@ -249,9 +249,9 @@ test('an event may take any time while a debugger is attached, which may have pa
 	try {
 		const kernel = testingKernel();
 		// Runs outside of a process, so it is not replaced. Blocks the thread, like a breakpoint.
-		const pause = (): void =>
+		const sleep = (): void =>
 			void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
-		kernel.after(1, undefined, 'pause', '', pause);
+		kernel.after(1, undefined, 'pause', '', sleep);
 		assert.deepEqual(await drive(kernel, () => false, { stuckAfterMs: 50 }), { kind: 'idle' });
 	} finally {
 		inspector.close();

@@ -14,9 +14,9 @@ async function endOf(event: () => void, patience: number): Promise<string> {
 test('a run whose thread gets no processor is repeated, and has no failure', async () => {
 	const ends: string[] = [];
 	await uninterrupted(async (patience) => {
-		const pauseMs = ends.length === 0 ? Infinity : 0;
-		const pause = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs);
-		ends.push(await endOf(pause, patience));
+		const delayMs = ends.length === 0 ? Infinity : 0;
+		const sleep = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, delayMs);
+		ends.push(await endOf(sleep, patience));
 		return ends.find((end) => end !== 'interrupted');
 	});
 	assert.deepEqual([...new Set(ends)], ['interrupted', 'idle']);

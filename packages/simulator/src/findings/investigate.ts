@@ -29,7 +29,7 @@ export interface InvestigateOptions {
 	/** Called before each run. Returning `false` ends the shrinking early. */
 	readonly shouldContinue?: () => boolean;
 	/** Called before each run. */
-	readonly progress?: (tries: number, faults: number) => void;
+	readonly progress?: (attempts: number, faults: number) => void;
 }
 
 /** How many of the last events of a finding are described. */
@@ -52,11 +52,11 @@ export async function investigate(
 	{ attemptsMax = 150, shouldContinue = () => true, progress = () => {} }: InvestigateOptions = {},
 ): Promise<Finding> {
 	const failure = first.failures[0] as Failure;
-	let tries = 0;
+	let attempts = 0;
 	const fails = async (only: readonly string[], seed = first.seed): Promise<boolean> => {
 		// The first run only checks that the failure can be replayed.
-		if (!shouldContinue() || tries > attemptsMax) return false;
-		progress(++tries, only.length);
+		if (!shouldContinue() || attempts > attemptsMax) return false;
+		progress(++attempts, only.length);
 		const { failures } = await rerun({ seed, only });
 		return failures.some((other) => isSame(failure, other));
 	};

@@ -12,32 +12,32 @@ const finding = {
 	only: ['process.crash/nemesis#0'],
 } as unknown as Finding;
 
-function inFolder(check: (folder: string) => void): void {
-	const folder = mkdtempSync(join(tmpdir(), 'regressions-'));
+function inDirectory(check: (directory: string) => void): void {
+	const directory = mkdtempSync(join(tmpdir(), 'regressions-'));
 	try {
-		check(folder);
+		check(directory);
 	} finally {
-		rmSync(folder, { recursive: true });
+		rmSync(directory, { recursive: true });
 	}
 }
 
 test('a saved finding is read again by its simulation, and by no other', () => {
-	inFolder((folder) => {
-		const path = saveRegression(join(folder, 'deep'), 'the shop', finding);
+	inDirectory((directory) => {
+		const path = saveRegression(join(directory, 'deep'), 'the shop', finding);
 		assert.match(path, /the-shop-stock-is-never-negative-17-[0-9a-f]{6}\.json$/);
-		assert.equal(saveRegression(join(folder, 'deep'), 'the shop', finding), path);
-		const [read, ...others] = readRegressions(join(folder, 'deep'), 'the shop');
+		assert.equal(saveRegression(join(directory, 'deep'), 'the shop', finding), path);
+		const [read, ...others] = readRegressions(join(directory, 'deep'), 'the shop');
 		assert.deepEqual(others, []);
 		assert.equal(read?.seed, 17);
 		assert.deepEqual(read.only, finding.only);
 		assert.deepEqual(replayOptionsOf(read), { seed: 17, only: finding.only });
-		assert.deepEqual(readRegressions(join(folder, 'deep'), 'another'), []);
+		assert.deepEqual(readRegressions(join(directory, 'deep'), 'another'), []);
 	});
 });
 
 test('a saved finding keeps how long faults struck, where that was asked for', () => {
-	inFolder((folder) => {
-		const path = saveRegression(folder, 'the shop', finding, { forMs: 120_000 });
+	inDirectory((directory) => {
+		const path = saveRegression(directory, 'the shop', finding, { forMs: 120_000 });
 		assert.deepEqual(replayOptionsOf(readRegression(path)), {
 			seed: 17,
 			only: finding.only,
@@ -47,13 +47,13 @@ test('a saved finding keeps how long faults struck, where that was asked for', (
 });
 
 test('no folder means no regressions; a broken or newer file is refused by name', () => {
-	inFolder((folder) => {
-		assert.deepEqual(readRegressions(join(folder, 'none'), 'the shop'), []);
-		writeFileSync(join(folder, 'a.json'), '{');
-		assert.throws(() => readRegressions(folder, 'the shop'), /a\.json is not a regression/);
-		writeFileSync(join(folder, 'a.json'), '{"version":2}');
-		assert.throws(() => readRegressions(folder, 'the shop'), /a\.json has the version 2/);
-		writeFileSync(join(folder, 'a.json'), '{"version":1,"simulation":"x","seed":1.5,"only":[]}');
-		assert.throws(() => readRegressions(folder, 'the shop'), /something is missing/);
+	inDirectory((directory) => {
+		assert.deepEqual(readRegressions(join(directory, 'none'), 'the shop'), []);
+		writeFileSync(join(directory, 'a.json'), '{');
+		assert.throws(() => readRegressions(directory, 'the shop'), /a\.json is not a regression/);
+		writeFileSync(join(directory, 'a.json'), '{"version":2}');
+		assert.throws(() => readRegressions(directory, 'the shop'), /a\.json has the version 2/);
+		writeFileSync(join(directory, 'a.json'), '{"version":1,"simulation":"x","seed":1.5,"only":[]}');
+		assert.throws(() => readRegressions(directory, 'the shop'), /something is missing/);
 	});
 });

@@ -12,19 +12,19 @@ export async function shrink<T>(
 	attemptsMax: number,
 ): Promise<readonly T[]> {
 	let left = items;
-	let tries = 0;
+	let attempts = 0;
 	// Different cuts may give the same subset. Remember those that did not fail.
 	const passed = new Set<string>();
 	const holds = async (subset: readonly T[]): Promise<boolean> => {
 		const key = subset.map((item) => items.indexOf(item)).join();
-		if (passed.has(key) || tries++ >= attemptsMax) return false;
+		if (passed.has(key) || attempts++ >= attemptsMax) return false;
 		const failed = await fails(subset);
 		if (!failed) passed.add(key);
 		return failed;
 	};
 	if (left.length > 0 && (await holds([]))) return [];
 	let parts = 2;
-	while (left.length > 1 && tries < attemptsMax) {
+	while (left.length > 1 && attempts < attemptsMax) {
 		const smaller = await reduce(left, parts, holds);
 		if (smaller !== undefined) {
 			left = smaller.items;

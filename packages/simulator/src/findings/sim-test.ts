@@ -80,8 +80,8 @@ export function seedsFrom(seeds: number | readonly number[]): readonly number[] 
 	throw new TypeError("'seeds' is empty: a test without a run shows nothing.");
 }
 
-function earlier(folderUrl: string | undefined, name: string): readonly SavedRegression[] {
-	return folderUrl === undefined ? [] : readRegressions(fileURLToPath(folderUrl), name);
+function earlier(directoryUrl: string | undefined, name: string): readonly SavedRegression[] {
+	return directoryUrl === undefined ? [] : readRegressions(fileURLToPath(directoryUrl), name);
 }
 
 async function expectNothing(subject: Simulation, options: SeedOptions) {

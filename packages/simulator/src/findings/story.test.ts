@@ -58,10 +58,10 @@ const messages = messagesOf(
 
 test('a story is about what the failure names: its transactions, calls and events, without upkeep', () => {
 	const { parts, about } = storyOf(findingOf(`${ORDER} is lost`, messages), 60);
-	const told = parts.flat();
+	const shown = parts.flat();
 	assert.deepEqual(about, [ORDER]);
 	assert.deepEqual(
-		told.map(({ text }) => text.replaceAll(ORDER, 'ORDER')),
+		shown.map(({ text }) => text.replaceAll(ORDER, 'ORDER')),
 		[
 			'call #1 orders@1/place {"sku":"tea"}',
 			'insert into orders (id) values ("ORDER")',

@@ -20,7 +20,7 @@ export interface Story {
 interface Unit {
 	readonly messages: MessageRecord[];
 	/** Whether it contains work of the services, not only of the platform. */
-	isTelling: boolean;
+	isRelevant: boolean;
 	/** Whether the last statement was one of the platform. */
 	isUpkeep: boolean;
 	commits: boolean;
@@ -46,7 +46,7 @@ const IDS_MAX = 3;
  */
 export function storyOf(finding: Finding, messagesMax: number): Story {
 	const { failure, report } = finding;
-	const units = unitsOf(report.messages).filter(({ isTelling }) => isTelling);
+	const units = unitsOf(report.messages).filter(({ isRelevant }) => isRelevant);
 	const about = idsIn(`${failure.name} ${failure.message}`).filter((id) =>
 		units.some((unit) => mentions(unit, id)),
 	);
@@ -120,7 +120,7 @@ function unitsOf(messages: readonly MessageRecord[]): readonly Unit[] {
 		const key = `${message.connection}${isOfDatabase ? '' : exchange}`;
 		let unit = open.get(key);
 		if (unit === undefined) {
-			unit = { messages: [], isTelling: false, isUpkeep: false, commits: false };
+			unit = { messages: [], isRelevant: false, isUpkeep: false, commits: false };
 			open.set(key, unit);
 			units.push(unit);
 		}
@@ -140,13 +140,13 @@ function addOfDatabase(unit: Unit, message: MessageRecord): void {
 		else if (!unit.isUpkeep) add(unit, message);
 	} else if (text === 'done' && unit.commits) unit.messages.push({ ...message, text: 'committed' });
 	else if (text.startsWith('refused')) {
-		if (unit.isTelling || !unit.isUpkeep) add(unit, message);
+		if (unit.isRelevant || !unit.isUpkeep) add(unit, message);
 	} else if (text.startsWith('rows ') && !unit.isUpkeep) add(unit, message);
 }
 
 function add(unit: Unit, message: MessageRecord): void {
 	unit.messages.push(message);
-	unit.isTelling = true;
+	unit.isRelevant = true;
 }
 
 /** Whether a message ends its transaction. */
@@ -162,7 +162,7 @@ export function isDatabase(machine: string): boolean {
 
 /** Whether a message is a reply. */
 export function isResponse(text: string): boolean {
-	return /^(reply|refusal|error|item|rows|refused|committed)\b/.test(text);
+	return /^(reply|rejection|error|item|rows|refused|committed)\b/.test(text);
 }
 
 /** UUIDs, ids of calls, and digests. */

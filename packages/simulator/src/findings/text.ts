@@ -38,7 +38,7 @@ function happenings({ report, faults }: Finding, parts: Story['parts']): readonl
 	const others = [
 		...faults.map((fault) => ({ atMs: fault.atMs, text: `⚡ ${faultText(fault)}` })),
 		...report.entries
-			.filter(({ kind }) => TOLD.has(kind))
+			.filter(({ kind }) => SHOWN_KINDS.has(kind))
 			.map(({ atMs, machine, kind, text }) => {
 				const what = kind === 'start failed' ? `did not start: ${text}` : text;
 				return { atMs, text: `${machine.padEnd(26)}  ${what}` };
@@ -56,13 +56,13 @@ function happenings({ report, faults }: Finding, parts: Story['parts']): readonl
 			atMs: sentAtMs,
 			text: `${`${from} → ${to}`.padEnd(26)}  ${text}`,
 		}));
-		const told = [...messages, ...between].sort((left, right) => left.atMs - right.atMs);
-		return index === 0 ? told.map(lineOf) : ['            …', ...told.map(lineOf)];
+		const shown = [...messages, ...between].sort((left, right) => left.atMs - right.atMs);
+		return index === 0 ? shown.map(lineOf) : ['            …', ...shown.map(lineOf)];
 	});
 }
 
 /** The kinds of trace entries, besides messages, that a finding shows. */
-const TOLD: ReadonlySet<string> = new Set(['log', 'console', 'healed', 'start failed']);
+const SHOWN_KINDS: ReadonlySet<string> = new Set(['log', 'console', 'healed', 'start failed']);
 
 function lineOf({ atMs, text }: { readonly atMs: number; readonly text: string }): string {
 	return `    ${stamp(atMs)}  ${withShortIds(text)}`;

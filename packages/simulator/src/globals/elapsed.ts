@@ -1,6 +1,6 @@
 import { getOrAdd } from '../kernel/collections.ts';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
-import { refuse, refuseMember } from './escape.ts';
+import { reject, rejectMember } from './escape.ts';
 import type { Patches } from './patch.ts';
 import { inside } from './run.ts';
 
@@ -20,19 +20,19 @@ export function patchElapsed(patches: Patches, perfHooks: Readonly<Record<string
 		});
 	});
 	for (const name of ['measure', 'timerify', 'eventLoopUtilization', 'toJSON']) {
-		refuse(patches, performance, name, `performance.${name}`, USE_NOW);
+		reject(patches, performance, name, `performance.${name}`, USE_NOW);
 	}
 	for (const name of ['getEntries', 'getEntriesByName', 'getEntriesByType']) {
 		patches.virtual(performance, name, () => []);
 	}
-	refuseMember(patches, performance, 'nodeTiming', 'performance.nodeTiming', USE_NOW);
+	rejectMember(patches, performance, 'nodeTiming', 'performance.nodeTiming', USE_NOW);
 	for (const name of [
 		'monitorEventLoopDelay',
 		'PerformanceObserver',
 		'timerify',
 		'eventLoopUtilization',
 	]) {
-		refuse(patches, perfHooks, name, `node:perf_hooks ${name}`, USE_NOW);
+		reject(patches, perfHooks, name, `node:perf_hooks ${name}`, USE_NOW);
 	}
 	patches.getter(Event.prototype, 'timeStamp', (process) => process.monotonicMs());
 }

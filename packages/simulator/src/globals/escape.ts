@@ -28,7 +28,7 @@ export function reportEscape(
 }
 
 /** Makes a function or class throw when code of a process uses it. */
-export function refuse(
+export function reject(
 	patches: Patches,
 	target: object,
 	key: PropertyKey,
@@ -58,7 +58,7 @@ export function refuse(
 }
 
 /** Makes a member throw when code of a process reads it. */
-export function refuseMember(
+export function rejectMember(
 	patches: Patches,
 	target: object,
 	key: string,

@@ -5,7 +5,7 @@ import zlib from 'node:zlib';
 import type { FlotillaError } from 'flotilla';
 import { isVirtual, replaceImpureFunctions } from '../database/virtual-functions.ts';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
-import { refuse, refuseMember, reportEscape } from './escape.ts';
+import { reject, rejectMember, reportEscape } from './escape.ts';
 import type { Patches } from './patch.ts';
 
 /** A forbidden part of the real world, and its replacement. */
@@ -146,14 +146,14 @@ export function forbid(patches: Patches): void {
 		if (target === undefined) continue;
 		for (const name of names ?? Object.keys(target)) {
 			if (except?.includes(name)) continue;
-			refuse(patches, target, name, from === 'globalThis' ? name : `${from} ${name}`, remedy);
+			reject(patches, target, name, from === 'globalThis' ? name : `${from} ${name}`, remedy);
 		}
 	}
 	for (const [target, owner, names, remedy] of METHODS) {
-		for (const name of names) refuse(patches, target, name, `${owner}.${name}`, remedy);
+		for (const name of names) reject(patches, target, name, `${owner}.${name}`, remedy);
 	}
 	for (const name of ['localStorage', 'sessionStorage']) {
-		refuseMember(patches, globalThis, name, name, STORAGE);
+		rejectMember(patches, globalThis, name, name, STORAGE);
 	}
 	patchDatabases(patches);
 }
@@ -172,8 +172,8 @@ function patchDatabases(patches: Patches): void {
 			runVirtually(database as DatabaseSync, machine, sql, original),
 		);
 	}
-	refuse(patches, prototype, 'loadExtension', 'node:sqlite loadExtension', STORAGE);
-	refuse(patches, sqlite, 'backup', 'node:sqlite backup', STORAGE);
+	reject(patches, prototype, 'loadExtension', 'node:sqlite loadExtension', STORAGE);
+	reject(patches, sqlite, 'backup', 'node:sqlite backup', STORAGE);
 }
 
 function reportFile(machine: SimulatedProcess): FlotillaError {

@@ -429,8 +429,8 @@ test('what a process writes to its console belongs to the run', async () => {
 
 test('what garbage is collected does not show', async () => {
 	const collect = collector();
-	const told: string[] = [];
-	const registry = new FinalizationRegistry<string>((name) => told.push(name));
+	const reported: string[] = [];
+	const registry = new FinalizationRegistry<string>((name) => reported.push(name));
 	registry.register({ garbage: 'real' }, 'real');
 	const reference = await virtually(() => {
 		registry.register({ garbage: 'virtual' }, 'virtual');
@@ -438,12 +438,12 @@ test('what garbage is collected does not show', async () => {
 	});
 	const real = new WeakRef({ big: 2 });
 	assert.ok(reference instanceof WeakRef);
-	while (told.length === 0 || real.deref() !== undefined) {
+	while (reported.length === 0 || real.deref() !== undefined) {
 		await promises.setImmediate();
 		collect();
 	}
 	registry.unregister(reference);
-	assert.deepEqual([told, reference.deref()], [['real'], { big: 1 }]);
+	assert.deepEqual([reported, reference.deref()], [['real'], { big: 1 }]);
 });
 
 test('a database in memory has the time and chance of the process', async () => {

@@ -1,6 +1,6 @@
 import { format } from 'node:util';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
-import { refuse, refuseMember, reportEscape } from './escape.ts';
+import { reject, rejectMember, reportEscape } from './escape.ts';
 import type { Callable, Patches } from './patch.ts';
 import { currentRun, inside } from './run.ts';
 import { framesOfCaller } from './stacks.ts';
@@ -109,15 +109,15 @@ export function patchProcessInfo(patches: Patches, os: Readonly<Record<string, u
 	] as const) {
 		for (const [name, value] of Object.entries(values)) patches.getter(target, name, () => value);
 	}
-	refuse(patches, os, 'setPriority', 'node:os setPriority', CONFIGURE);
+	reject(patches, os, 'setPriority', 'node:os setPriority', CONFIGURE);
 	for (const name of ['getReport', 'writeReport']) {
-		refuse(patches, process.report, name, `process.report.${name}`, SIGNALS);
+		reject(patches, process.report, name, `process.report.${name}`, SIGNALS);
 	}
-	for (const name of ENDING) refuse(patches, process, name, `process.${name}`, CONFIGURE);
-	for (const name of LISTENING) refuse(patches, process, name, `process.${name}`, SIGNALS);
-	refuseCapture(patches);
+	for (const name of ENDING) reject(patches, process, name, `process.${name}`, CONFIGURE);
+	for (const name of LISTENING) reject(patches, process, name, `process.${name}`, SIGNALS);
+	rejectCapture(patches);
 	patchWarnings(patches);
-	refuseMember(patches, process, 'stdin', 'process.stdin', TERMINAL);
+	rejectMember(patches, process, 'stdin', 'process.stdin', TERMINAL);
 	patches.value(process, 'env', guarded(process.env));
 }
 
@@ -125,7 +125,7 @@ export function patchProcessInfo(patches: Patches, os: Readonly<Record<string, u
  * Refuses `process.setUncaughtExceptionCaptureCallback`, with which a service could hide uncaught
  * errors. Node itself calls it for domains.
  */
-function refuseCapture(patches: Patches): void {
+function rejectCapture(patches: Patches): void {
 	const name = 'setUncaughtExceptionCaptureCallback';
 	patches.virtual(process, name, (machine, _, original) => {
 		if (isCalledByNode()) return original();

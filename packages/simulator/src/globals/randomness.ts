@@ -1,6 +1,6 @@
 import { constants, createPrivateKey, KeyObject } from 'node:crypto';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
-import { refuse, reportEscape } from './escape.ts';
+import { reject, reportEscape } from './escape.ts';
 import type { Callable, Patches } from './patch.ts';
 
 type Random = SimulatedProcess['random'];
@@ -56,18 +56,18 @@ export function patchRandomness(patches: Patches, crypto: Readonly<Record<string
 	draw(crypto, 'randomFill', (random, array, ...rest) => {
 		const [offset, size] = rest.filter((one) => typeof one === 'number');
 		fillPart(random, array as Uint8Array, offset, size);
-		return answer(rest.at(-1), array);
+		return respond(rest.at(-1), array);
 	});
 	for (const name of ['randomBytes', 'pseudoRandomBytes', 'prng', 'rng']) {
-		draw(crypto, name, (random, size, callback) => answer(callback, bytes(random, size as number)));
+		draw(crypto, name, (random, size, callback) => respond(callback, bytes(random, size as number)));
 	}
 	draw(crypto, 'randomInt', (random, ...args) => {
 		const numbers = args.filter((one) => typeof one === 'number');
 		const [low, high] = numbers.length > 1 ? numbers : [0, ...numbers];
-		return answer(args.find(isCallable), integer(random, low as number, high as number));
+		return respond(args.find(isCallable), integer(random, low as number, high as number));
 	});
-	for (const name of UNSEEDED) refuse(patches, crypto, name, `node:crypto ${name}`, KEYS);
-	for (const name of BESIDE) refuse(patches, crypto, name, `node:crypto ${name}`, BLOCKING);
+	for (const name of UNSEEDED) reject(patches, crypto, name, `node:crypto ${name}`, KEYS);
+	for (const name of BESIDE) reject(patches, crypto, name, `node:crypto ${name}`, BLOCKING);
 	for (const name of BESIDE_WITH_CALLBACK) {
 		patches.virtual(crypto, name, (process, args, original) => {
 			if (!isCallable(args.at(-1))) return original();
@@ -77,7 +77,7 @@ export function patchRandomness(patches: Patches, crypto: Readonly<Record<string
 	patchSigning(patches, crypto);
 	for (const name of Reflect.ownKeys(SubtleCrypto.prototype)) {
 		if (name === 'constructor' || typeof name === 'symbol') continue;
-		refuse(patches, SubtleCrypto.prototype, name, `crypto.subtle.${name}`, SUBTLE);
+		reject(patches, SubtleCrypto.prototype, name, `crypto.subtle.${name}`, SUBTLE);
 	}
 }
 
@@ -160,7 +160,7 @@ function timed(random: Buffer): Buffer {
 }
 
 /** Returns a result, or passes it to a callback in a later turn, like the real function. */
-function answer(callback: unknown, result: unknown): unknown {
+function respond(callback: unknown, result: unknown): unknown {
 	if (!isCallable(callback)) return result;
 	setImmediate(() => callback(null, result));
 	return undefined;

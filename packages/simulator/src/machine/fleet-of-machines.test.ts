@@ -6,7 +6,7 @@ import { clockOf } from '../kernel/clock.ts';
 import { run, testingKernel } from '../kernel/testing-kernel.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
 import { FleetOfMachines } from './fleet-of-machines.ts';
-import type { StartProgram } from './machine.ts';
+import type { StartApp } from './machine.ts';
 
 /** Bugs that the program below can have. */
 type Bug = 'reads once' | 'trusts the last line' | 'is impatient';
@@ -43,7 +43,7 @@ async function count(seed: number, fault: FaultName | undefined, bug?: Bug) {
 		const whole = lines.filter((line) => bug !== undefined || isWhole(line));
 		return whole.map((line) => Number(line.split(' ')[1] ?? 0));
 	};
-	const start: StartProgram = async (process) => {
+	const start: StartApp = async (process) => {
 		const disk = stored.of(process);
 		await disk.makeDirectory('/data');
 		let last = 0;

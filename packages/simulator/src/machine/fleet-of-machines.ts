@@ -62,7 +62,7 @@ export class FleetOfMachines {
 		const machine: Machine = {
 			...options,
 			process: undefined,
-			program: undefined,
+			app: undefined,
 			ready: false,
 			startError: undefined,
 			twin: undefined,
@@ -136,13 +136,13 @@ export class FleetOfMachines {
 	/** Asks a process to end, as SIGTERM does, and then starts its successor. */
 	stop(name: string): void {
 		const machine = this.machine(name);
-		const { process, program } = machine;
-		if (process === undefined || program === undefined) return;
-		machine.program = undefined;
+		const { process, app } = machine;
+		if (process === undefined || app === undefined) return;
+		machine.app = undefined;
 		machine.ready = false;
 		const startNext = (): void => this.#startAgain(machine, process);
 		this.#options.kernel.after(STOP_WITHIN_MS, undefined, 'kill', name, startNext);
-		runAs(process, () => program.close()).then(startNext, startNext);
+		runAs(process, () => app.close()).then(startNext, startNext);
 	}
 
 	/** Ends a process or causes a power loss of its machine. A successor starts soon. */
@@ -190,7 +190,7 @@ export class FleetOfMachines {
 		const incarnation = ++machine.incarnations;
 		const process = new MachineProcess(kernel, machine.name, incarnation, machine.clock);
 		machine.process = process;
-		machine.program = undefined;
+		machine.app = undefined;
 		machine.ready = false;
 		network.machineUp(machine.name);
 		kernel.after(
@@ -206,10 +206,10 @@ export class FleetOfMachines {
 	/** Runs the program as code of the process, so it ends with the process. */
 	async #run(machine: Machine, process: MachineProcess): Promise<void> {
 		try {
-			const program = await machine.start(process);
-			machine.program = program;
-			await program.ready();
-			if (machine.process === process && machine.program === program) machine.ready = true;
+			const app = await machine.start(process);
+			machine.app = app;
+			await app.ready();
+			if (machine.process === process && machine.app === app) machine.ready = true;
 			machine.startError = undefined;
 		} catch (error) {
 			machine.startError = messageOf(error);
@@ -231,7 +231,7 @@ export class FleetOfMachines {
 		const { process } = machine;
 		if (process === undefined && how === 'crash') return;
 		machine.process = undefined;
-		machine.program = undefined;
+		machine.app = undefined;
 		machine.ready = false;
 		if (process === undefined) this.#options.died(machine.name, undefined, how);
 		else this.#kill(machine, process, how);

@@ -8,7 +8,7 @@ export type Role =
 	| 'client';
 
 /** A running program in a process. */
-export interface RunningProgram {
+export interface RunningApp {
 	/** Resolves when others can use the program. */
 	ready(): Promise<void>;
 	/** Ends the program gracefully, as after SIGTERM. */
@@ -19,17 +19,17 @@ export interface RunningProgram {
  * Starts the program of a machine. Called for each process of the machine, as code of that process.
  * Its state ends with the process.
  */
-export type StartProgram = (process: MachineProcess) => Promise<RunningProgram>;
+export type StartApp = (process: MachineProcess) => Promise<RunningApp>;
 
 /** A simulated machine: the state that outlives its processes. */
 export interface Machine {
 	readonly name: string;
 	readonly role: Role;
 	readonly clock: MachineClock;
-	readonly start: StartProgram;
+	readonly start: StartApp;
 	process: MachineProcess | undefined;
 	/** The running program; `undefined` until it has started. */
-	program: RunningProgram | undefined;
+	app: RunningApp | undefined;
 	/** Whether its program is ready. */
 	ready: boolean;
 	/** The error of the last start, if it failed. */

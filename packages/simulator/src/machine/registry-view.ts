@@ -31,7 +31,7 @@ export function registryViewOf(
 		const words = (): string => `${machine} knows the instances of a while ago`;
 		isStale = kernel.faults.strikes('discovery.stale', scope, now, STALE_SHARE, words);
 		if (isStale === before) return;
-		const tell = (): void => {
+		const notify = (): void => {
 			for (const listener of listeners) listener();
 		};
 		kernel.after(
@@ -39,7 +39,7 @@ export function registryViewOf(
 			process,
 			'registry',
 			machine,
-			tell,
+			notify,
 			() => `${machine} hears of other instances`,
 		);
 	};

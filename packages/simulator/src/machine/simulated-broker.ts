@@ -18,7 +18,7 @@ type BrokerRequest = { readonly topic: string } & (
 );
 
 const ORIGIN = 'https://broker.invalid';
-const ANSWER_MS = 5_000;
+const RESPONSE_TIMEOUT_MS = 5_000;
 /** How long the broker holds a request for messages when it has none. */
 const HOLD_MS = 500;
 
@@ -35,7 +35,7 @@ export class SimulatedBroker implements BrokerOfWorld {
 
 	get machine(): string {
 		this.#doubles.add(ORIGIN, async (request) =>
-			Response.json(await this.#answer((await request.json()) as BrokerRequest)),
+			Response.json(await this.#respond((await request.json()) as BrokerRequest)),
 		);
 		return ORIGIN;
 	}
@@ -57,7 +57,7 @@ export class SimulatedBroker implements BrokerOfWorld {
 		};
 	}
 
-	async #answer(request: BrokerRequest): Promise<readonly string[]> {
+	async #respond(request: BrokerRequest): Promise<readonly string[]> {
 		if ('json' in request) {
 			this.publish(request.topic, request.json);
 			return [];
@@ -73,17 +73,17 @@ function clientOf(
 	clock: Clock,
 	send: (request: Request) => Promise<Response>,
 ): BrokerClient {
-	const underWay = new Set<AbortController>();
+	const inFlight = new Set<AbortController>();
 	const ask = async (request: BrokerRequest): Promise<readonly string[]> => {
 		const attempt = new AbortController();
-		const timer = clock.setTimer(ANSWER_MS, () => attempt.abort());
-		underWay.add(attempt);
+		const timer = clock.setTimer(RESPONSE_TIMEOUT_MS, () => attempt.abort());
+		inFlight.add(attempt);
 		try {
 			const init = { method: 'POST', body: JSON.stringify(request), signal: attempt.signal };
 			return (await (await send(new Request(origin, init))).json()) as readonly string[];
 		} finally {
 			timer.cancel();
-			underWay.delete(attempt);
+			inFlight.delete(attempt);
 		}
 	};
 	return {
@@ -97,7 +97,7 @@ function clientOf(
 			}
 		},
 		async close() {
-			for (const attempt of underWay) attempt.abort();
+			for (const attempt of inFlight) attempt.abort();
 		},
 	};
 }

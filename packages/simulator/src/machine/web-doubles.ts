@@ -46,7 +46,7 @@ export class WebDoubles {
 		const process = new MachineProcess(this.#kernel, origin, 1, { offsetMs: 0, drift: 0 });
 		this.#network.listenChannel(process, PORT, (channel) => {
 			channel.start({
-				message: (request) => void this.#answer(origin, request as Exchanged, channel),
+				message: (request) => void this.#respond(origin, request as Exchanged, channel),
 				closed: () => {},
 			});
 		});
@@ -94,7 +94,7 @@ export class WebDoubles {
 	 * Responds to a request. An error of the handler is a bug in the scenario: nothing catches it, so
 	 * it fails the run.
 	 */
-	async #answer(origin: string, { url, init, body }: Exchanged, channel: Channel): Promise<void> {
+	async #respond(origin: string, { url, init, body }: Exchanged, channel: Channel): Promise<void> {
 		const content = body.length > 0 ? { body } : {};
 		const request = new Request(url, { ...(init as RequestInit), ...content });
 		const response = await this.#handlers.get(origin)?.(request);

@@ -85,20 +85,20 @@ const files = {
 	'old/app.mts': `export { next } from '../counter.ts';`,
 };
 
-let folder: string;
+let directory: string;
 let lastIncarnation = 1_000_000;
 
 before(async () => {
-	folder = await mkdtemp(join(tmpdir(), 'flotilla-incarnation-'));
+	directory = await mkdtemp(join(tmpdir(), 'flotilla-incarnation-'));
 	for (const [name, text] of Object.entries(files)) {
-		await mkdir(dirname(join(folder, name)), { recursive: true });
-		await writeFile(join(folder, name), text);
+		await mkdir(dirname(join(directory, name)), { recursive: true });
+		await writeFile(join(directory, name), text);
 	}
 });
 
 after(async () => {
 	uninstallIncarnations();
-	await rm(folder, { recursive: true });
+	await rm(directory, { recursive: true });
 });
 
 interface App {
@@ -111,7 +111,7 @@ interface App {
 }
 
 function urlOf(name: string): string {
-	return pathToFileURL(join(folder, name)).href;
+	return pathToFileURL(join(directory, name)).href;
 }
 
 async function load<T = App>(
@@ -209,7 +209,7 @@ test("an app's own CommonJS modules are refused, since Node would share them", a
 });
 
 test('a module that does not parse says so each time', async () => {
-	for (let tries = 0; tries < 2; tries++) await assert.rejects(load('broken.ts'), SyntaxError);
+	for (let attempts = 0; attempts < 2; attempts++) await assert.rejects(load('broken.ts'), SyntaxError);
 });
 
 test('a global that an app assigns connects neither its processes nor its runs', async () => {

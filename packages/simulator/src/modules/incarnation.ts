@@ -200,7 +200,7 @@ class IncarnationLoader {
 	/** A checkout without `node_modules` finds the links of the one around it, which lead to the other version. */
 	#inCheckoutOf(importer: string, specifier: string, url: string): string {
 		const [own, found] = [importer, url].map((one) =>
-			this.#checkouts.find((folder) => one.startsWith(folder)),
+			this.#checkouts.find((directory) => one.startsWith(directory)),
 		);
 		if (own === undefined || found === undefined) return url;
 		const isWorkspace = packageOf(url) === undefined && !PATH_OR_PLATFORM.test(specifier);
@@ -245,7 +245,7 @@ const platform: readonly string[] = ['flotilla', '@flotilla/checkers', '@flotill
 );
 
 function isPlatform(url: string): boolean {
-	return platform.some((folder) => url.startsWith(folder));
+	return platform.some((directory) => url.startsWith(directory));
 }
 
 /** Replaces types by spaces, so that lines and columns in stacks match the file. */

@@ -131,7 +131,7 @@ async function sidesOf(
 	processes: readonly [Process, Process],
 ): Promise<readonly [Side, Side]> {
 	const accepted = serve(processes[1]);
-	for (let tries = 0; tries < 20; tries++) {
+	for (let attempts = 0; attempts < 20; attempts++) {
 		accepted.length = 0;
 		const opening = open(processes[0], { host: 'b' }).catch(() => undefined);
 		await pass(world.kernel, 15_000);

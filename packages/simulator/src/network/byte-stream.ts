@@ -26,7 +26,7 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 
 	#outgoing: Uint8Array[] = [];
 	#outgoingBytes = 0;
-	#underWayBytes = 0;
+	#inFlightBytes = 0;
 	#lastSegment: Segment | undefined;
 	#full = false;
 	#acknowledging = false;
@@ -118,7 +118,7 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 	}
 
 	acknowledged(sizeBytes: number): void {
-		this.#underWayBytes -= sizeBytes;
+		this.#inFlightBytes -= sizeBytes;
 		if (this.#outgoingBytes > 0 && !this.#acknowledging) this.#sendWhenAcknowledged();
 	}
 
@@ -131,12 +131,12 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 	#send(): void {
 		for (;;) {
 			const first = this.#outgoing[0];
-			if (first === undefined || this.#underWayBytes >= windowBytes) break;
+			if (first === undefined || this.#inFlightBytes >= windowBytes) break;
 			const piece = first.length > segmentBytesMax ? first.subarray(0, segmentBytesMax) : first;
 			if (piece === first) this.#outgoing.shift();
 			else this.#outgoing[0] = first.subarray(segmentBytesMax);
 			this.#outgoingBytes -= piece.length;
-			this.#underWayBytes += piece.length;
+			this.#inFlightBytes += piece.length;
 			this.#sendPiece(piece);
 		}
 		if (!this.#endedHere || this.#endSent || this.#outgoing.length > 0) return;
@@ -168,7 +168,7 @@ export class SimulatedByteStream implements ByteStream, EndUser {
 			if (this.#life.state === 'closing' || this.#life.state === 'closed') return;
 			this.#send();
 			if (this.#outgoingBytes > 0) {
-				if (this.#underWayBytes < windowBytes) this.#sendWhenAcknowledged();
+				if (this.#inFlightBytes < windowBytes) this.#sendWhenAcknowledged();
 				return;
 			}
 			if (this.#full) {

@@ -116,14 +116,14 @@ test('the hash sees the digest of every message', async () => {
 test('a channel reaches no byte stream, and a stream no channel', async () => {
 	const world = new TestingNetwork();
 	const { a, b, listener } = await connected(world);
-	const refused = (error: unknown) => isFlotillaError(error, 'FLOTILLA_CONNECTION_FAILED');
+	const rejected = (error: unknown) => isFlotillaError(error, 'FLOTILLA_CONNECTION_FAILED');
 	await Promise.all([
-		assert.rejects(a.network.connect({ host: 'db', port: 5432 }), refused),
+		assert.rejects(a.network.connect({ host: 'db', port: 5432 }), rejected),
 		run(world.kernel),
 	]);
 	await b.network.listen({ host: 'db', port: 80 }, () => {});
 	await Promise.all([
-		assert.rejects(world.network.openChannel(a.process, { host: 'db', port: 80 }), refused),
+		assert.rejects(world.network.openChannel(a.process, { host: 'db', port: 80 }), rejected),
 		run(world.kernel),
 	]);
 	const again = () => world.network.listenChannel(b.process, 5432, () => {});

@@ -93,7 +93,7 @@ class Handshake<T> implements EndUser {
 			const listener = this.#listener();
 			if (listener === undefined) {
 				const reason = `connect ECONNREFUSED ${to.host}:${to.port}`;
-				this.#answer(retryMs, () => this.#fail(reason));
+				this.#respond(retryMs, () => this.#fail(reason));
 				return;
 			}
 			const acceptor = new Acceptor(listener, () => this.#listener() === listener);
@@ -101,18 +101,18 @@ class Handshake<T> implements EndUser {
 			const server = { process: listener.process, remote: this.#local, user: acceptor };
 			this.#ends = ConnectionEnd.pair(this.#medium, client, server);
 			acceptor.end = this.#ends.server;
-			this.#answer(retryMs, () => this.#establish());
+			this.#respond(retryMs, () => this.#establish());
 		});
 	}
 
 	/** Sends the second message: an acceptance or a refusal. */
-	#answer(retryMs: number, run: () => void): void {
+	#respond(retryMs: number, run: () => void): void {
 		const { process } = this.#request;
 		const link = this.#medium.link(this.#machine, process.machine);
 		const lost = link.loses(link.next());
 		this.#after(link.delayMs(link.next()), process, () => {
 			if (lost || link.blocked) {
-				this.#after(retryMs, undefined, () => this.#answer(retryMs * 2, run));
+				this.#after(retryMs, undefined, () => this.#respond(retryMs * 2, run));
 			} else {
 				run();
 			}

@@ -269,14 +269,14 @@ export class ConnectionEnd {
 	}
 
 	/** Handles the death of its process. */
-	died({ told }: { readonly told: boolean }): void {
+	died({ notifiesPeer }: { readonly notifiesPeer: boolean }): void {
 		const peer = this.#peer;
 		const wasOpen = this.#state === 'open' || this.#state === 'severed';
 		this.#state = 'broken';
 		// The dead process cannot retransmit lost data.
 		if (this.#stalledSinceMs !== undefined) this.#drop();
 		if (wasOpen) {
-			if (told) peer.#resetLater(this.#wayMs());
+			if (notifiesPeer) peer.#resetLater(this.#wayMs());
 			else peer.#orphaned();
 		}
 		// Segments in transit to the dead process become events of the world.

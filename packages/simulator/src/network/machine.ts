@@ -28,7 +28,7 @@ export class Machine {
 
 	/** Returns the next free port; `undefined` if all are in use. */
 	freePort(): number | undefined {
-		for (let tries = firstEphemeralPort; tries <= lastPort; tries++) {
+		for (let attempts = firstEphemeralPort; attempts <= lastPort; attempts++) {
 			const port = this.#nextPort;
 			this.#nextPort = port === lastPort ? firstEphemeralPort : port + 1;
 			if (!this.listeners.has(port)) return port;

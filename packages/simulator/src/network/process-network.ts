@@ -29,7 +29,7 @@ export class ProcessNetwork implements Network {
 
 	listen(options: ListenOptions, accept: (stream: ByteStream) => void): Promise<Listener> {
 		return this.#settle(() => {
-			refuseTls(options);
+			rejectTls(options);
 			const { address, close } = this.#bind(options, 'bytes', (end) => {
 				const stream = new SimulatedByteStream(end);
 				try {
@@ -45,7 +45,7 @@ export class ProcessNetwork implements Network {
 
 	connect(options: ConnectOptions): Promise<ByteStream> {
 		const { host, port, timeoutMs, tls } = options;
-		if (tls !== undefined) return this.#settle(() => refuseTls(options) as never);
+		if (tls !== undefined) return this.#settle(() => rejectTls(options) as never);
 		return connect(this.#medium, {
 			process: this.#process,
 			to: { host, port },
@@ -98,21 +98,21 @@ export class ProcessNetwork implements Network {
 	}
 
 	#addressFor({ host, port }: Address): Address {
-		const refuse = (code: ErrorCode, reason: string): FlotillaError =>
+		const reject = (code: ErrorCode, reason: string): FlotillaError =>
 			new FlotillaError(code, `Could not listen on ${host}:${port}: ${reason}.`, {
 				details: { host, port },
 			});
 		const own = host === this.#machine.name || host === '0.0.0.0' || host === '::';
 		if (!own && !isLoopback(host)) {
-			throw refuse('FLOTILLA_ADDRESS_UNAVAILABLE', `this machine is ${this.#machine.name}`);
+			throw reject('FLOTILLA_ADDRESS_UNAVAILABLE', `this machine is ${this.#machine.name}`);
 		}
 		if (!Number.isInteger(port) || port < 0 || port > 65_535) {
-			throw refuse('FLOTILLA_ADDRESS_UNAVAILABLE', 'there is no such port');
+			throw reject('FLOTILLA_ADDRESS_UNAVAILABLE', 'there is no such port');
 		}
 		if (this.#machine.listeners.has(port))
-			throw refuse('FLOTILLA_ADDRESS_IN_USE', 'address already in use');
+			throw reject('FLOTILLA_ADDRESS_IN_USE', 'address already in use');
 		const chosen = port === 0 ? this.#machine.freePort() : port;
-		if (chosen === undefined) throw refuse('FLOTILLA_ADDRESS_UNAVAILABLE', 'no port is free');
+		if (chosen === undefined) throw reject('FLOTILLA_ADDRESS_UNAVAILABLE', 'no port is free');
 		return { host: isLoopback(host) ? loopback : host, port: chosen };
 	}
 
@@ -124,7 +124,7 @@ export class ProcessNetwork implements Network {
 	}
 }
 
-function refuseTls({ tls }: ListenOptions | ConnectOptions): void {
+function rejectTls({ tls }: ListenOptions | ConnectOptions): void {
 	if (tls === undefined) return;
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', 'TLS is not simulated: leave out the options.');
 }

@@ -85,9 +85,9 @@ test('a connection to nobody is refused, to a machine that is down times out', a
 	const world = new TestingNetwork();
 	const a = world.process('a');
 	world.process('b');
-	const refused = open(a, { host: 'b', timeoutMs: 3_000 });
+	const rejected = open(a, { host: 'b', timeoutMs: 3_000 });
 	await Promise.all([
-		assert.rejects(refused, failure('FLOTILLA_CONNECTION_FAILED', 'none', /b:7000: .*REFUSED/)),
+		assert.rejects(rejected, failure('FLOTILLA_CONNECTION_FAILED', 'none', /b:7000: .*REFUSED/)),
 		run(world.kernel),
 	]);
 	assert.ok(world.kernel.nowMs < 3_000.1);
@@ -168,8 +168,8 @@ test('closing a listener frees its port at once and leaves its connections open'
 	await listener.close();
 	await (await b.network.listen({ host: 'b', port: 7000 }, accept)).close();
 	(await opening).stream.write(Buffer.from('x'));
-	const refused = open(a, { host: 'b' });
-	await Promise.all([assert.rejects(refused), run(world.kernel)]);
+	const rejected = open(a, { host: 'b' });
+	await Promise.all([assert.rejects(rejected), run(world.kernel)]);
 	assert.equal(streams.length, 1);
 	assert.equal(streams[0]?.text, 'x');
 });

@@ -84,7 +84,7 @@ export class SimulatedNetwork extends Topology {
 	/** Closes everything that a process had open. Call it once `process.alive` is false. */
 	processDied(process: SimulatedProcess, how: Death): void {
 		this.releaseAddresses(process);
-		for (const end of this.takeEnds(process)) end.died({ told: how === 'crash' });
+		for (const end of this.takeEnds(process)) end.died({ notifiesPeer: how === 'crash' });
 	}
 
 	/** Releases the addresses of a process for its successor, but keeps its connections. */

@@ -32,7 +32,7 @@ const ada: Principal = { subject: 'ada', issuer: 'test', scopes: [] };
  */
 async function complaints(
 	handled: readonly { readonly subject: string; readonly page: number }[],
-	answer: string,
+	result: string,
 ): Promise<readonly string[]> {
 	const found: string[] = [];
 	const monitor = new CallMonitor(notes, (message) => found.push(message));
@@ -42,7 +42,7 @@ async function complaints(
 		const call = { input: { page }, principal: { ...ada, subject }, peer: undefined };
 		await queries?.mine?.({ page } as never, call as never);
 	}
-	const mine = async () => ({ text: answer });
+	const mine = async () => ({ text: result });
 	const client = { mine, try: {} } as unknown as Client<typeof Notes>;
 	await monitor.checked(client, Notes, ada).mine({ page: 1 });
 	assert.deepEqual(monitor.runs, { 'notes@1/mine': handled.length, 'notes@1/count': 0 });

@@ -23,13 +23,13 @@ interface HandledCall {
 /** An input of an operation from one caller, and the responses of handlers to it. */
 interface Question {
 	/** As JSON. */
-	readonly answers: Set<string>;
+	readonly results: Set<string>;
 	/** How often a client has sent it. */
 	asked: number;
 	/** How often a handler has started it. */
 	handled: number;
 	/** How many of these have no response: their process may have died after the commit. */
-	unanswered: number;
+	unresolved: number;
 }
 
 /**
@@ -74,17 +74,17 @@ export class CallMonitor {
 
 	/** Wraps a client so that its responses are compared with those of the handlers. */
 	checked<C extends Contract>(client: Client<C>, contract: C, principal?: Principal): Client<C> {
-		const { try: tries, ...calls } = client as { readonly try: Calls } & Calls;
-		const wrap = (members: Calls, answerIn: (answer: unknown) => unknown): Calls =>
+		const { try: attempts, ...calls } = client as { readonly try: Calls } & Calls;
+		const wrap = (members: Calls, resultIn: (result: unknown) => unknown): Calls =>
 			mapped(members, (name, call) => {
 				const operation = contract.operations.get(name) as Operation;
-				return this.#checkedCall(operation, call, { principal, answerIn });
+				return this.#checkedCall(operation, call, { principal, resultIn });
 			});
-		const tried = (answer: unknown): unknown => {
-			const result = answer as Result<unknown, unknown>;
+		const tried = (response: unknown): unknown => {
+			const result = response as Result<unknown, unknown>;
 			return result.ok ? result.value : undefined;
 		};
-		return { ...wrap(calls, (answer) => answer), try: wrap(tries, tried) } as Client<C>;
+		return { ...wrap(calls, (result) => result), try: wrap(attempts, tried) } as Client<C>;
 	}
 
 	#watchedService(service: Service, onRun?: () => void): Service {
@@ -118,21 +118,21 @@ export class CallMonitor {
 			const question = this.#question(address, call.input, call.principal);
 			// Only an attempt of a saga runs a command without a deadline, and it repeats no call.
 			if (kind !== 'command' || call.remainingMs !== Infinity) question.handled++;
-			question.unanswered++;
+			question.unresolved++;
 			const result = handler(input, call);
-			const answered = (answer: unknown): void => void question.answers.add(JSON.stringify(answer));
-			if (streaming) return each(result as AsyncIterable<unknown>, answered);
-			const ended = (answer: unknown): unknown => {
-				question.unanswered--;
-				answered(answer);
-				return answer;
+			const onResponse = (response: unknown): void => void question.results.add(JSON.stringify(response));
+			if (streaming) return each(result as AsyncIterable<unknown>, onResponse);
+			const ended = (response: unknown): unknown => {
+				question.unresolved--;
+				onResponse(response);
+				return response;
 			};
 			return isPromise(result) ? result.then(ended) : ended(result);
 		};
 	}
 
 	/**
-	 * @param by.answerIn Extracts the response from the result of the call; `undefined` if there is
+	 * @param by.resultIn Extracts the response from the result of the call; `undefined` if there is
 	 * none.
 	 */
 	#checkedCall(
@@ -140,7 +140,7 @@ export class CallMonitor {
 		call: Call,
 		by: {
 			readonly principal: Principal | undefined;
-			readonly answerIn: (answer: unknown) => unknown;
+			readonly resultIn: (result: unknown) => unknown;
 		},
 	): Call {
 		// An older version has no handlers of its own: those of the current version answer.
@@ -149,36 +149,36 @@ export class CallMonitor {
 			const question = this.#question(operation.address, input, by.principal);
 			question.asked++;
 			const result = call(input, options);
-			const compare = (answer: unknown): void => this.#compare(operation, question, input, answer);
+			const compare = (response: unknown): void => this.#compare(operation, question, input, response);
 			if (operation.streaming) return each(result as AsyncIterable<unknown>, compare);
-			return (result as Promise<unknown>).then((answer) => {
-				const value = by.answerIn(answer);
+			return (result as Promise<unknown>).then((response) => {
+				const value = by.resultIn(response);
 				if (value !== undefined) compare(value);
-				return answer;
+				return response;
 			});
 		};
 	}
 
-	#compare(operation: Operation, question: Question, input: unknown, answer: unknown): void {
+	#compare(operation: Operation, question: Question, input: unknown, result: unknown): void {
 		const { output, address, kind } = operation;
 		if (output === undefined) return;
-		const text = JSON.stringify(answer);
-		if (question.answers.has(text)) return;
-		for (const given of question.answers) {
+		const text = JSON.stringify(result);
+		if (question.results.has(text)) return;
+		for (const given of question.results) {
 			// The caller's schema may drop unknown fields or convert values.
 			const seen = output.check(JSON.parse(given));
 			if (isPromise(seen) || (seen.issues === undefined && JSON.stringify(seen.value) === text))
 				return;
 		}
 		// A recorded response outlives the process that gave it.
-		if (kind === 'command' && question.unanswered > 0) return;
+		if (kind === 'command' && question.unresolved > 0) return;
 		const asked = input === undefined ? address : `${address} ${JSON.stringify(input)}`;
 		this.#wrong(`${asked} was answered ${text}, which no handler had answered to it`);
 	}
 
 	#question(address: string, input: unknown, principal: Principal | undefined): Question {
 		const key = JSON.stringify([address, principal && identityOf(principal), input]);
-		const make = (): Question => ({ answers: new Set(), asked: 0, handled: 0, unanswered: 0 });
+		const make = (): Question => ({ results: new Set(), asked: 0, handled: 0, unresolved: 0 });
 		return getOrAdd(this.#questions, key, make);
 	}
 }

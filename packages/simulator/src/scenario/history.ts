@@ -12,12 +12,12 @@ export interface History<Input, Output> {
 	 * recorder renames it, as the checkers require.
 	 * @param outputOf Extracts the output for the model from the response.
 	 */
-	run<Answer>(
+	run<Result>(
 		process: string,
 		input: Input,
-		work: () => Promise<Answer>,
-		outputOf: (answer: Answer) => Output,
-	): Promise<Answer>;
+		work: () => Promise<Result>,
+		outputOf: (result: Result) => Output,
+	): Promise<Result>;
 
 	/** The operations so far, in the order in which they ended. */
 	readonly operations: readonly Operation<Input, Output>[];
@@ -33,11 +33,11 @@ export function history<Input, Output>(world: World): History<Input, Output> {
 			const process = `${client}/${renamed.get(client) ?? 0}`;
 			const calledAt = world.nowMs();
 			try {
-				const answer = await work();
+				const result = await work();
 				const returnedAt = world.nowMs();
-				const output = outputOf(answer);
+				const output = outputOf(result);
 				operations.push({ process, input, output, calledAt, returnedAt, outcome: 'ok' });
-				return answer;
+				return result;
 			} catch (error) {
 				const happened = (error as { readonly effect?: unknown }).effect !== 'none';
 				const returnedAt = happened ? Number.POSITIVE_INFINITY : world.nowMs();

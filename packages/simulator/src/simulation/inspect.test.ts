@@ -5,8 +5,8 @@ import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { inspect } from './inspect.ts';
 
-const folder = mkdtempSync(join(import.meta.dirname, '.app-'));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(import.meta.dirname, '.app-'));
+after(() => rmSync(directory, { recursive: true }));
 
 const cases: readonly (readonly [what: string, module: string, message: RegExp])[] = [
 	['whose top never ends', 'for (;;);', /cannot be imported: .* ran on for 300 ms/],
@@ -16,7 +16,7 @@ const cases: readonly (readonly [what: string, module: string, message: RegExp])
 
 for (const [index, [what, module, message]] of cases.entries()) {
 	test(`a module ${what} is named, the second time too`, async () => {
-		const file = join(folder, `${index}.ts`);
+		const file = join(directory, `${index}.ts`);
 		writeFileSync(file, module);
 		const url = pathToFileURL(file).href;
 		for (let time = 0; time < 2; time++) {

@@ -3,7 +3,7 @@ import { type DriveOptions, drive } from '../drive/drive.ts';
 import { uninterrupted } from '../drive/interruption.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { Kernel } from '../kernel/kernel.ts';
-import { inspectApp } from '../machine/program.ts';
+import { inspectApp } from '../machine/machine-app.ts';
 import type { LoadOptions } from '../modules/incarnation.ts';
 
 /**

@@ -59,7 +59,7 @@ export function rollOut({ kernel, machines, forMs, install }: RolloutParts): () 
 		const changes = (['new', 'old', 'new'] as const).flatMap((version) =>
 			names.map((name) => ({ name, version })),
 		);
-		const pauseMaxMs = forMs / changes.length;
+		const backoffMaxMs = forMs / changes.length;
 		const nextIn = (ms: number): void => void kernel.after(ms, undefined, 'rollout', service, next);
 		function next(): void {
 			const change = names.every((name) => machines.machine(name).ready) && changes.shift();
@@ -67,9 +67,9 @@ export function rollOut({ kernel, machines, forMs, install }: RolloutParts): () 
 				install(change.name, change.version);
 				machines.stop(change.name);
 			}
-			if (changes.length > 0) nextIn(change ? pauseMaxMs * random.next() : LOOK_EVERY_MS);
+			if (changes.length > 0) nextIn(change ? backoffMaxMs * random.next() : LOOK_EVERY_MS);
 		}
-		nextIn(pauseMaxMs * random.next());
+		nextIn(backoffMaxMs * random.next());
 		return changes;
 	});
 	return () => plans.every((changes) => changes.length === 0);

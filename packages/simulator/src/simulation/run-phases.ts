@@ -17,7 +17,7 @@ export interface RunTarget {
 	/** Runs the scenario. */
 	runScenario(): Promise<void>;
 	/** Describes the last error after which `retry` retried. */
-	lastRefusal(): string | undefined;
+	lastRejection(): string | undefined;
 	/** The conditions that must hold at the end. Each throws or returns `false` until it holds. */
 	readonly livenessChecks: ReadonlyMap<string, () => unknown>;
 }
@@ -92,7 +92,7 @@ export class RunPhases {
 		const limitMs = this.#forMs + this.#settleMs;
 		this.#after(limitMs, 'limit', () => {
 			const message = `the scenario had not ended ${this.#settleMs} ms after the world had healed`;
-			if (!this.#played) this.fail('no progress', 'the scenario', this.#withLastRefusal(message));
+			if (!this.#played) this.fail('no progress', 'the scenario', this.#withLastRejection(message));
 		});
 		try {
 			await this.#target.runScenario();
@@ -139,7 +139,7 @@ export class RunPhases {
 			const pending = `it had not been decided ${this.#settleMs} ms after the scenario had ended`;
 			if (this.#done) return;
 			if (asked === undefined) this.fail('eventually', first, reasons.get(first) ?? '');
-			else this.fail('eventually', asked, this.#withLastRefusal(pending));
+			else this.fail('eventually', asked, this.#withLastRejection(pending));
 		});
 		while (open.size > 0 && !this.#done) {
 			for (const [name, check] of open) {
@@ -153,8 +153,8 @@ export class RunPhases {
 		}
 	}
 
-	#withLastRefusal(message: string): string {
-		const last = this.#target.lastRefusal();
+	#withLastRejection(message: string): string {
+		const last = this.#target.lastRejection();
 		return last === undefined ? message : `${message}; the last error in it was: ${last}`;
 	}
 

@@ -43,7 +43,7 @@ export async function runOnce(
 		onConsole: ({ machine, method, text }) =>
 			kernel.note(machine, 'console', text, () => `${method} ${text}`),
 	});
-	judge(end, world);
+	check(end, world);
 	world.close();
 	if (end.kind === 'interrupted') return undefined;
 	const { trace, nowMs } = kernel;
@@ -60,7 +60,7 @@ export async function runOnce(
 	};
 }
 
-function judge(end: DriveEnd, world: SimulatedWorld): void {
+function check(end: DriveEnd, world: SimulatedWorld): void {
 	if (end.kind === 'idle') {
 		world.fail('no progress', 'the scenario', 'nothing is left that could happen');
 	} else if (end.kind === 'failed') {

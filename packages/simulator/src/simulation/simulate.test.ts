@@ -14,9 +14,9 @@ import { simulate } from './simulate.ts';
 const Row = z.object({ id: z.string() });
 const Rows = contract('rows', { version: 1, commands: { add: { input: Row } } });
 
-const folder = mkdtempSync(join(import.meta.dirname, '.app-'));
-after(() => rmSync(folder, { recursive: true }));
-const file = join(folder, 'app.ts');
+const directory = mkdtempSync(join(import.meta.dirname, '.app-'));
+after(() => rmSync(directory, { recursive: true }));
+const file = join(directory, 'app.ts');
 writeFileSync(
 	file,
 	`import { app, contract, service } from 'flotilla';
@@ -101,7 +101,7 @@ test('who insists on what cannot work hears of it, who waits in vain hears of th
 	assert.equal(wrong.failures[0]?.kind, 'scenario');
 	assert.match(wrong.failures[0]?.message ?? '', /FLOTILLA_INPUT_INVALID/);
 
-	const away = await run(
+	const outage = await run(
 		async (world) => {
 			world.faults.crash('rows-1');
 			world.faults.partition(['client-1'], ['rows-1']);
@@ -110,8 +110,8 @@ test('who insists on what cannot work hears of it, who waits in vain hears of th
 		},
 		{ forMs: 1_000, expectedErrors: ['FLOTILLA_DATABASE_CONSTRAINT'] },
 	);
-	assert.equal(away.failures[0]?.kind, 'no progress');
-	assert.match(away.failures[0]?.message ?? '', /the last error in it was: FLOTILLA_/);
+	assert.equal(outage.failures[0]?.kind, 'no progress');
+	assert.match(outage.failures[0]?.message ?? '', /the last error in it was: FLOTILLA_/);
 });
 
 test('all processes of a machine have its name, as instances keep theirs over restarts', async () => {
@@ -296,14 +296,14 @@ test('whatever is thrown is told', async () => {
 });
 
 test('what is not known is refused, and nothing runs', async () => {
-	const refused: readonly (readonly [options: object, message: RegExp])[] = [
+	const rejected: readonly (readonly [options: object, message: RegExp])[] = [
 		[{ instance: 2 }, /There is no option 'instance'\. There are: seed, instances,/],
 		[{ instances: 'two' }, /'instances' is 'two'/],
 		[{ faults: 7 }, /'faults' is 7/],
 		[{ only: '3' }, /'only' is not a list/],
 		[{ drain: 'sink' }, /'drain' is sink/],
 	];
-	for (const [options, message] of refused) {
+	for (const [options, message] of rejected) {
 		await assert.rejects(
 			run(() => assert.fail('it ran'), options),
 			{ name: 'TypeError', message },

@@ -16,7 +16,7 @@ import { type MachineClock, MachineProcess, traced } from '../kernel/process.ts'
 import { FleetOfMachines } from '../machine/fleet-of-machines.ts';
 import { LogBook } from '../machine/logs.ts';
 import type { Role } from '../machine/machine.ts';
-import { start } from '../machine/program.ts';
+import { start } from '../machine/machine-app.ts';
 import { formerInstance, registryViewOf } from '../machine/registry-view.ts';
 import { SimulatedBroker } from '../machine/simulated-broker.ts';
 import { WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
@@ -57,7 +57,7 @@ const LOG_RECORDS = 500;
 /** The share of instances that are rolled back once during an upgrade. */
 const ROLLBACK_SHARE = 0.5;
 /** The average pause between the tries of `retry`. */
-const INSIST_EVERY_MS = 250;
+const RETRY_EVERY_MS = 250;
 
 /** Errors that a retry cannot repair. */
 const hopeless: ReadonlySet<string> = new Set<ErrorCode>([
@@ -107,7 +107,7 @@ export class SimulatedWorld implements World {
 	#nextClient = 0;
 	/** The number of pending calls of `times` and `retry`. */
 	#open = 0;
-	#lastRefusal: string | undefined;
+	#lastRejection: string | undefined;
 
 	constructor(parts: WorldParts) {
 		const { kernel, options } = parts;
@@ -309,7 +309,7 @@ export class SimulatedWorld implements World {
 
 	admin(operation: string, request?: AdminRequest): Promise<AdminPage> {
 		const { process, fleet } = this.#clientMachine(this.#clients[0] as string);
-		return this.#underWay(() => runAs(process, () => fleet.admin(operation, request)));
+		return this.#inFlight(() => runAs(process, () => fleet.admin(operation, request)));
 	}
 
 	#clientMachine(name: string) {
@@ -322,13 +322,13 @@ export class SimulatedWorld implements World {
 	}
 
 	async times(count: number, work: (index: number) => Promise<void>): Promise<void> {
-		await this.#underWay(() =>
+		await this.#inFlight(() =>
 			Promise.all(Array.from({ length: count }, (_, index) => work(index))),
 		);
 	}
 
 	retry<T>(work: () => Promise<T>): Promise<T> {
-		return this.#underWay(() => this.#untilItWorks(work));
+		return this.#inFlight(() => this.#untilItWorks(work));
 	}
 
 	async #untilItWorks<T>(work: () => Promise<T>): Promise<T> {
@@ -337,13 +337,13 @@ export class SimulatedWorld implements World {
 				return await work();
 			} catch (error) {
 				if (!isFlotillaError(error) || hopeless.has(error.code)) throw error;
-				this.#lastRefusal = messageOf(error);
-				await this.sleep(INSIST_EVERY_MS * (0.5 + this.random.next()));
+				this.#lastRejection = messageOf(error);
+				await this.sleep(RETRY_EVERY_MS * (0.5 + this.random.next()));
 			}
 		}
 	}
 
-	async #underWay<T>(work: () => Promise<T>): Promise<T> {
+	async #inFlight<T>(work: () => Promise<T>): Promise<T> {
 		this.#open++;
 		try {
 			return await work();
@@ -448,7 +448,7 @@ export class SimulatedWorld implements World {
 			},
 			heal: () => this.#heal(),
 			runScenario: () => this.#runScenario(),
-			lastRefusal: () => this.#lastRefusal,
+			lastRejection: () => this.#lastRejection,
 			livenessChecks: this.#livenessChecks,
 		};
 	}

@@ -29,7 +29,7 @@ const rename: Operation = {
 		parameter('Idempotency-Key', 'header', { type: 'string' }),
 	],
 	body: { isRequired: true, schema: {} },
-	answers: [],
+	responses: [],
 };
 
 const filled: Inputs = {

@@ -7,7 +7,7 @@ import { type Progress, send } from './sending.ts';
 
 interface Exchange {
 	/** All states so far. */
-	readonly told: Progress[];
+	readonly reported: Progress[];
 	/** Resolves when the request has reached this state. */
 	reached(state: Progress['state']): Promise<Progress>;
 	readonly over: Promise<void>;
@@ -21,8 +21,8 @@ class Origin implements AsyncDisposable {
 		this.#server = server;
 	}
 
-	static async open(answer: RequestListener): Promise<Origin> {
-		const server = createServer(answer);
+	static async open(response: RequestListener): Promise<Origin> {
+		const server = createServer(response);
 		server.listen(0, '127.0.0.1');
 		await once(server, 'listening');
 		return new Origin(server);
@@ -31,17 +31,17 @@ class Origin implements AsyncDisposable {
 	ask(token = ''): Exchange {
 		const { port } = this.#server.address() as AddressInfo;
 		const controller = new AbortController();
-		const told: Progress[] = [];
+		const reported: Progress[] = [];
 		const waiting: { state: Progress['state']; resolve: (progress: Progress) => void }[] = [];
-		const tell = (progress: Progress): void => {
-			told.push(progress);
+		const report = (progress: Progress): void => {
+			reported.push(progress);
 			for (const { state, resolve } of waiting) if (state === progress.state) resolve(progress);
 		};
 		const path = `http://127.0.0.1:${port}/thing`;
 		const request = { method: 'POST', path, headers: { 'content-type': 'a/b' }, body: 'hello' };
 		return {
-			told,
-			over: send(request, { token, signal: controller.signal, tell }),
+			reported,
+			over: send(request, { token, signal: controller.signal, report }),
 			stop: () => controller.abort(),
 			reached: (state) => new Promise((resolve) => waiting.push({ state, resolve })),
 		};
@@ -61,12 +61,12 @@ test('an answer is told with its status, headers and body', async () => {
 		response.writeHead(409, { 'content-type': 'text/plain', 'x-one': '1' });
 		response.end(`${request.headers.authorization} ${Buffer.concat(chunks)}`);
 	});
-	const { told, over } = origin.ask('secret');
+	const { reported, over } = origin.ask('secret');
 	await over;
-	const [first, last, ...rest] = told;
+	const [first, last, ...rest] = reported;
 	assert.deepEqual([first, rest], [{ state: 'sending' }, []]);
-	assert.ok(last?.state === 'answered');
-	const { status, body, mediaType, headers, durationMs } = last.answer;
+	assert.ok(last?.state === 'responded');
+	const { status, body, mediaType, headers, durationMs } = last.response;
 	assert.deepEqual([status, body, mediaType], [409, 'Bearer secret hello', 'text/plain']);
 	assert.ok(headers.some(([name, value]) => name === 'x-one' && value === '1'));
 	assert.ok(durationMs >= 0);
@@ -78,9 +78,9 @@ test('of a long stream the latest events are kept, and all are counted', async (
 		for (let event = 1; event <= 1_000; event++) response.write(`data: ${event}\n\n`);
 		response.end();
 	});
-	const { told, over } = origin.ask();
+	const { reported, over } = origin.ask();
 	await over;
-	const last = told.at(-1);
+	const last = reported.at(-1);
 	assert.ok(last?.state === 'ended');
 	assert.equal(last.count, 1_000);
 	assert.deepEqual(
@@ -105,19 +105,19 @@ test('a stream can be stopped, and one that breaks off keeps what came', async (
 		if (end === 'stop') exchange.stop();
 		else cut();
 		await exchange.over;
-		const last = exchange.told.at(-1);
+		const last = exchange.reported.at(-1);
 		assert.equal(last?.state, state);
 	}
 });
 
 test('no answer is told as that, with what to look at', async () => {
-	await using refusing = await Origin.open((request) => request.socket.destroy());
-	const { told, over } = refusing.ask();
+	await using rejecting = await Origin.open((request) => request.socket.destroy());
+	const { reported, over } = rejecting.ask();
 	await over;
-	assert.match(JSON.stringify(told.at(-1)), /"failed","reason":"No response: .*server is running/);
+	assert.match(JSON.stringify(reported.at(-1)), /"failed","reason":"No response: .*server is running/);
 	await using silent = await Origin.open(() => {});
 	const waiting = silent.ask();
 	waiting.stop();
 	await waiting.over;
-	assert.match(JSON.stringify(waiting.told.at(-1)), /Stopped before the response arrived/);
+	assert.match(JSON.stringify(waiting.reported.at(-1)), /Stopped before the response arrived/);
 });

@@ -6,10 +6,10 @@ export type Progress =
 	| { readonly state: 'none' }
 	| { readonly state: 'sending' }
 	| { readonly state: 'failed'; readonly reason: string }
-	| { readonly state: 'answered'; readonly answer: HttpResult }
+	| { readonly state: 'responded'; readonly response: HttpResult }
 	| {
 			readonly state: 'streaming' | 'ended' | 'stopped' | 'broken';
-			readonly answer: HttpResult;
+			readonly response: HttpResult;
 			readonly events: readonly ServerEvent[];
 			/** The number of received events. Only the latest are kept. */
 			readonly count: number;
@@ -38,14 +38,14 @@ export async function send(
 	{
 		token,
 		signal,
-		tell,
+		report,
 	}: {
 		readonly token: string;
 		readonly signal: AbortSignal;
-		readonly tell: (progress: Progress) => void;
+		readonly report: (progress: Progress) => void;
 	},
 ): Promise<void> {
-	tell({ state: 'sending' });
+	report({ state: 'sending' });
 	const startMs = performance.now();
 	try {
 		const response = await fetch(request.path, {
@@ -59,7 +59,7 @@ export async function send(
 		const mediaType = response.headers.get('content-type') ?? '';
 		const isStream = mediaType.startsWith('text/event-stream');
 		const body = isStream ? '' : await response.text();
-		const answer: HttpResult = {
+		const reply: HttpResult = {
 			status: response.status,
 			statusText: response.statusText,
 			durationMs: performance.now() - startMs,
@@ -67,10 +67,10 @@ export async function send(
 			mediaType,
 			body,
 		};
-		if (isStream && response.body !== null) await follow(response.body, answer, signal, tell);
-		else tell({ state: 'answered', answer });
+		if (isStream && response.body !== null) await follow(response.body, reply, signal, report);
+		else report({ state: 'responded', response: reply });
 	} catch (error) {
-		tell({
+		report({
 			state: 'failed',
 			reason: signal.aborted ? 'Stopped before the response arrived.' : why(error),
 		});
@@ -83,23 +83,23 @@ function why(error: unknown): string {
 
 async function follow(
 	stream: ReadableStream<Uint8Array>,
-	answer: HttpResult,
+	response: HttpResult,
 	signal: AbortSignal,
-	tell: (progress: Progress) => void,
+	report: (progress: Progress) => void,
 ): Promise<void> {
 	let events: readonly ServerEvent[] = [];
 	let count = 0;
-	const tellState = (state: 'streaming' | 'ended' | 'stopped' | 'broken'): void =>
-		tell({ state, answer, events, count });
-	tellState('streaming');
+	const reportState = (state: 'streaming' | 'ended' | 'stopped' | 'broken'): void =>
+		report({ state, response, events, count });
+	reportState('streaming');
 	try {
 		for await (const event of serverEvents(stream)) {
 			count++;
 			events = [...events, event].slice(-EVENTS_KEPT);
-			tellState('streaming');
+			reportState('streaming');
 		}
-		tellState('ended');
+		reportState('ended');
 	} catch {
-		tellState(signal.aborted ? 'stopped' : 'broken');
+		reportState(signal.aborted ? 'stopped' : 'broken');
 	}
 }

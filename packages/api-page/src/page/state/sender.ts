@@ -16,7 +16,7 @@ export class Sender {
 		await send(request, {
 			token: withToken ? token.value : '',
 			signal: current.signal,
-			tell: (progress) => {
+			report: (progress) => {
 				if (this.#current === current) this.progress.value = progress;
 			},
 		});

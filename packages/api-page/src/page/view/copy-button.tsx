@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 
-const TOLD_MS = 2_000;
+const FEEDBACK_MS = 2_000;
 
 /**
  * Copies a text. The clipboard exists only on secure addresses; elsewhere it uses the older
@@ -37,7 +37,7 @@ export function CopyButton({
 		button.focus();
 		setTimeout(() => {
 			state.value = 'Copy';
-		}, TOLD_MS);
+		}, FEEDBACK_MS);
 	};
 	return (
 		<button type="button" class="small quiet" onClick={(event) => void press(event)}>

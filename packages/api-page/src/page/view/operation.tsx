@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import type { Operation } from '../../document/api.ts';
 import { shapeOf } from '../../document/shape.ts';
 import { keyOf } from '../request/request.ts';
-import { Answers } from './answers.tsx';
+import { Responses } from './responses.tsx';
 import { Method } from './method.tsx';
 import { SchemaTree, TypeText } from './schema-tree.tsx';
 import { type OperationProps, TryIt } from './try-it.tsx';
@@ -37,7 +37,7 @@ export function OperationPage({ operation, api }: OperationProps): JSX.Element {
 						<SchemaTree schema={body.schema} document={api.document} use="request" />
 					</section>
 				)}
-				<Answers operation={operation} api={api} />
+				<Responses operation={operation} api={api} />
 			</div>
 			<TryIt key={id} operation={operation} api={api} />
 		</article>

@@ -43,8 +43,8 @@ function inWords(progress: Progress): string {
 			return 'Sending';
 		case 'failed':
 			return progress.reason;
-		case 'answered':
-			return `Answered with ${progress.answer.status} ${progress.answer.statusText}`;
+		case 'responded':
+			return `Answered with ${progress.response.status} ${progress.response.statusText}`;
 		case 'streaming':
 			return 'The stream is open';
 		default:
@@ -56,19 +56,19 @@ function Shown({ progress }: { readonly progress: Progress }) {
 	if (progress.state === 'none') return null;
 	if (progress.state === 'sending') return <p class="note">Sending ...</p>;
 	if (progress.state === 'failed') return <p class="problem">{progress.reason}</p>;
-	const { answer } = progress;
+	const { response } = progress;
 	return (
 		<>
-			<AnswerHead answer={answer} />
-			{progress.state === 'answered' ? (
-				<AnswerBody answer={answer} />
+			<ResponseHead response={response} />
+			{progress.state === 'responded' ? (
+				<ResponseBody response={response} />
 			) : (
 				<Stream progress={progress} />
 			)}
-			<Branch kind="headers-branch" isOpen={false} head={`${answer.headers.length} headers`}>
+			<Branch kind="headers-branch" isOpen={false} head={`${response.headers.length} headers`}>
 				{() => (
 					<dl class="headers plain">
-						{answer.headers.map(([name, value]) => (
+						{response.headers.map(([name, value]) => (
 							<div key={name}>
 								<dt>
 									<code>{name}</code>
@@ -85,10 +85,10 @@ function Shown({ progress }: { readonly progress: Progress }) {
 	);
 }
 
-function AnswerHead({ answer }: { readonly answer: HttpResult }): JSX.Element {
-	const { status, statusText, durationMs, body } = answer;
+function ResponseHead({ response }: { readonly response: HttpResult }): JSX.Element {
+	const { status, statusText, durationMs, body } = response;
 	return (
-		<p class="answer-head">
+		<p class="response-head">
 			<span class={status < 400 ? 'status good' : 'status bad'}>
 				{status} {statusText}
 			</span>
@@ -100,15 +100,15 @@ function AnswerHead({ answer }: { readonly answer: HttpResult }): JSX.Element {
 	);
 }
 
-function AnswerBody({ answer }: { readonly answer: HttpResult }): JSX.Element {
-	if (answer.body === '') return <p class="note">Without a body.</p>;
-	if (!isText(answer.mediaType))
-		return <p class="note">Not shown: the response is {answer.mediaType}.</p>;
-	const json = parsed(answer.body);
-	const text = laidOut(answer.body);
+function ResponseBody({ response }: { readonly response: HttpResult }): JSX.Element {
+	if (response.body === '') return <p class="note">Without a body.</p>;
+	if (!isText(response.mediaType))
+		return <p class="note">Not shown: the response is {response.mediaType}.</p>;
+	const json = parsed(response.body);
+	const text = laidOut(response.body);
 	return (
 		<>
-			{answer.mediaType.startsWith('application/problem+json') && isObject(json) && (
+			{response.mediaType.startsWith('application/problem+json') && isObject(json) && (
 				<ProblemDocument json={json} />
 			)}
 			<TokenFound json={json} />
@@ -153,8 +153,8 @@ function ProblemDocument({ json }: { readonly json: JsonObject }): JSX.Element {
 /** Offers to use a token in the response, so that nobody has to copy it after signing in. */
 function TokenFound({ json }: { readonly json: Json | undefined }) {
 	// GraphQL has its answers by field, in `data`.
-	const answers = [json, ...Object.values(objectOf(objectOf(json).data))].map(objectOf);
-	const tokens = answers.flatMap((one) => [one.token, one.accessToken, one.access_token]);
+	const responses = [json, ...Object.values(objectOf(objectOf(json).data))].map(objectOf);
+	const tokens = responses.flatMap((one) => [one.token, one.accessToken, one.access_token]);
 	const found = tokens.map(textOf).find((text) => text !== '') ?? '';
 	if (found === '') return null;
 	return (

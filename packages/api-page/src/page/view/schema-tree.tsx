@@ -9,7 +9,7 @@ import { Words } from './words.tsx';
 const OPEN_LEVELS = 2;
 
 /** A request marks required fields, a response optional ones. */
-type Use = 'request' | 'answer';
+type Use = 'request' | 'response';
 
 interface Place {
 	readonly document: JsonObject;
@@ -90,7 +90,7 @@ function PartHead({
 			<code class={`part-name ${part.kind}`}>{part.name}</code>{' '}
 			{part.kind !== 'form' && <TypeText shape={shape} />}
 			{isField && part.isRequired && use === 'request' && <span class="required"> required</span>}
-			{isField && !part.isRequired && use === 'answer' && <span class="place"> optional</span>}
+			{isField && !part.isRequired && use === 'response' && <span class="place"> optional</span>}
 			{shape.isDeprecated && <span class="deprecated"> deprecated</span>}
 			{shape.description !== '' && (
 				<span class="part-description">

@@ -78,7 +78,7 @@ function CommandLines({ operation, api }: OperationProps): JSX.Element {
 	const inputs = trialOf(operation, api).inputs.value;
 	const request = requestOf(operation, inputs, api.document);
 	const withToken = operation.scopes !== undefined;
-	const isStream = operation.answers.some(({ mediaType }) => mediaType === 'text/event-stream');
+	const isStream = operation.responses.some(({ mediaType }) => mediaType === 'text/event-stream');
 	const curl = curlLine(request, location.origin, { withToken, isStream });
 	const flotilla = flotillaLine(operation, inputOf(operation, inputs, api.document), request);
 	return (

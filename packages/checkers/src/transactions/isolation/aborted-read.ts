@@ -26,18 +26,18 @@ export function abortedRead(history: readonly ReadWriteOperation[]): Verdict | u
 		for (const [kind, key, value] of reader.output ?? []) {
 			const writer = written.get(JSON.stringify([key, value]));
 			if (kind !== 'r' || writer?.outcome !== 'failed') continue;
-			const tell = ({ input, output }: ReadWriteOperation): string =>
+			const describe = ({ input, output }: ReadWriteOperation): string =>
 				describeTransaction(output ?? input);
 			const lines = [
-				`process ${writer.process} failed: ${tell(writer)}`,
-				`process ${reader.process} read that: ${tell(reader)}`,
+				`process ${writer.process} failed: ${describe(writer)}`,
+				`process ${reader.process} read that: ${describe(reader)}`,
 			];
 			const summary = `process ${reader.process} read ${value} of key ${key} from a transaction that failed`;
 			return violation(
 				'G1a',
 				summary,
 				lines,
-				timelineOf([writer, reader], tell, new Set([reader])),
+				timelineOf([writer, reader], describe, new Set([reader])),
 			);
 		}
 	}

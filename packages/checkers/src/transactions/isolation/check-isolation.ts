@@ -74,9 +74,9 @@ function isSearched(level: IsolationLevel): level is SearchedLevel {
 }
 
 function cyclic(sessions: Sessions, level: IsolationLevel, cycle: readonly Forced[]): Verdict {
-	const proofs = cycle.map(({ from, to, tell: prove }) => ({ from, to, ...prove() }));
+	const proofs = cycle.map(({ from, to, explain: prove }) => ({ from, to, ...prove() }));
 	const concerned = new Set(proofs.flatMap(({ from, witnesses }) => [from, ...witnesses]));
-	const lines = [...concerned].sort((left, right) => left.index - right.index).map(tell);
+	const lines = [...concerned].sort((left, right) => left.index - right.index).map(describe);
 	for (const { from, to, because } of proofs) {
 		lines.push(`${from.name} comes before ${to.name}: ${because}`);
 	}
@@ -101,7 +101,7 @@ function searched(
 	}
 	const { order, blocked, stuck } = result.deepest;
 	const reached = order.length === 0 ? 'no step at all' : order.join(', then ');
-	const lines = readFrom.transactions.slice(1).map(tell);
+	const lines = readFrom.transactions.slice(1).map(describe);
 	lines.push(`the furthest any order gets: ${reached}`, ...blocked);
 	const timeline = timelineOf(sessions, stuck);
 	const summary = `not ${level}: no commit order explains every read`;
@@ -128,7 +128,7 @@ function timelineOf(sessions: Sessions, culprits: readonly number[]): Timeline {
 	return { bars: named.filter((_, index) => drawn.has(index + 1)), caption };
 }
 
-function tell({ name, session, steps }: SessionTransaction): string {
+function describe({ name, session, steps }: SessionTransaction): string {
 	if (session === -1) return `${name} wrote the initial values`;
 	return `${name}, session ${session}: ${describeTransaction(steps)}`;
 }

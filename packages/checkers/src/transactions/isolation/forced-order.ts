@@ -10,7 +10,7 @@ export interface Forced {
 	readonly from: SessionTransaction;
 	readonly to: SessionTransaction;
 	/** Formats the proof on demand, because few are needed. */
-	readonly tell: () => Proof;
+	readonly explain: () => Proof;
 }
 
 export interface Proof {
@@ -53,7 +53,7 @@ function* sessionEdges({ transactions, sessions }: ReadFrom): Generator<Forced> 
 				from === initial
 					? 'T0 wrote the initial values'
 					: `session ${to.session} ran ${from.name} before ${to.name}`;
-			yield { from, to, tell: () => ({ because, witnesses: [] }) };
+			yield { from, to, explain: () => ({ because, witnesses: [] }) };
 		}
 	}
 }
@@ -64,7 +64,7 @@ function* readEdges({ transactions }: ReadFrom): Generator<Forced> {
 			const from = transactions[read.from];
 			if (!from) continue;
 			const because = `${to.name} read ${read.value} of key ${read.key} from ${from.name}`;
-			yield { from, to, tell: () => ({ because, witnesses: [] }) };
+			yield { from, to, explain: () => ({ because, witnesses: [] }) };
 		}
 	}
 }
@@ -88,12 +88,12 @@ function* axiomEdges(
 				);
 				const seen = other && visible(reader, position, other);
 				if (!other || !seen) continue;
-				const tell = (): Proof => {
+				const describe = (): Proof => {
 					const { how, through } = seen();
 					const because = `${reader.name} ${how}, which writes key ${key}, but read ${value} of that key from ${to.name}`;
 					return { because, witnesses: [...through, reader] };
 				};
-				yield { from: other, to, tell };
+				yield { from: other, to, explain: describe };
 			}
 		}
 	}

@@ -71,7 +71,7 @@ function play(drafts: readonly Draft[]): ListAppendOperation[] {
 		};
 		if (isStart) {
 			const own = structuredClone(lists);
-			const answers = steps.map(({ isAppend, key }, step): ListAppendStep => {
+			const results = steps.map(({ isAppend, key }, step): ListAppendStep => {
 				if (!isAppend) {
 					const seen = own[key] ?? [];
 					return ['r', key, seen.slice(0, lie?.step === step ? seen.length - lie.by : undefined)];
@@ -80,8 +80,8 @@ function play(drafts: readonly Draft[]): ListAppendOperation[] {
 				own[key]?.push(element);
 				return ['append', key, element];
 			});
-			outputs.set(draft, answers);
-			if (isTorn) take(answers, 'x');
+			outputs.set(draft, results);
+			if (isTorn) take(results, 'x');
 			continue;
 		}
 		const output = outputs.get(draft) ?? [];
@@ -140,7 +140,7 @@ const drafts = fc.oneof(
 	fc.array(arbitraryDraft(3), { minLength: 2, maxLength: 4 }),
 );
 const histories = drafts.map(play);
-const answeredHistories = drafts.map((all) =>
+const completedHistories = drafts.map((all) =>
 	play(
 		all.map((draft, index) => {
 			const steps = [...draft.steps, { isAppend: true, key: index % 2 === 0 ? 'x' : 'y' } as const];
@@ -149,7 +149,7 @@ const answeredHistories = drafts.map((all) =>
 	),
 );
 
-const JUDGES: readonly (readonly [
+const CHECKERS: readonly (readonly [
 	ConsistencyModel,
 	(history: readonly ListAppendOperation[], order: Order) => boolean,
 	Order,
@@ -164,7 +164,7 @@ const JUDGES: readonly (readonly [
 ];
 
 describe('against brute force', () => {
-	for (const [model, isAllowed, order] of JUDGES) {
+	for (const [model, isAllowed, order] of CHECKERS) {
 		test(`${model}: the same verdict where a last read shows all lists`, () => {
 			const seen = { ok: 0, violation: 0, unknown: 0 };
 			const property = fc.property(histories, (operations) => {
@@ -203,7 +203,7 @@ describe('against all cycles of the dependencies by their definitions', () => {
 	] as const) {
 		test(`${model}: the same verdict where nothing but a cycle can be wrong`, () => {
 			const seen = { ok: 0, violation: 0, unknown: 0 };
-			const property = fc.property(answeredHistories, (operations) => {
+			const property = fc.property(completedHistories, (operations) => {
 				const history = withFinalRead(operations);
 				if (!isPlain(history)) return;
 				const { verdict } = checkListAppend(history, { model });

@@ -86,7 +86,7 @@ export function checkListAppend(
 	const explanation = {
 		anomaly: first.name,
 		summary: `not ${model}: ${first.name}, ${first.meaning}`,
-		lines: anomalies.flatMap(tellAnomaly),
+		lines: anomalies.flatMap(describeAnomaly),
 		timeline: timelineOfAnomaly(first),
 		anomalies,
 		rulesOut: CONSISTENCY_MODELS.filter((one) => ruledOut.has(one)),
@@ -111,7 +111,7 @@ function timelineOfAnomaly({ operations, names, isCycle }: ListAppendAnomaly): T
 	});
 }
 
-function tellAnomaly({ name, meaning, lines, rulesOut }: ListAppendAnomaly): string[] {
+function describeAnomaly({ name, meaning, lines, rulesOut }: ListAppendAnomaly): string[] {
 	const weakest = `rules out ${rulesOut[0]} and what is stronger`;
 	return [`${name}: ${meaning} (${weakest})`, ...lines.map((line) => `  ${line}`)];
 }
@@ -129,7 +129,7 @@ function oneOfEach(
 	}
 	return [...first].map(([phenomenon, { reason, transactions }]) => {
 		const more = (counts.get(phenomenon) ?? 1) - 1;
-		const lines = [...transactions.map(tellTransaction), reason];
+		const lines = [...transactions.map(transactionLine), reason];
 		if (more > 0) lines.push(`and ${more} more of this kind`);
 		return { ...anomalyOf(phenomenon, 'data', transactions, lines), isCycle: false };
 	});
@@ -137,7 +137,7 @@ function oneOfEach(
 
 function anomalyOfCycle({ phenomenon, scope, steps }: Cycle): ListAppendAnomaly {
 	const transactions = [...new Set(steps.map(({ from }) => from))];
-	const lines = transactions.map(tellTransaction);
+	const lines = transactions.map(transactionLine);
 	for (const { from, to, kind, because } of steps) {
 		lines.push(`${from.name} comes before ${to.name} (${kind}): ${because()}`);
 	}
@@ -160,7 +160,7 @@ function anomalyOf(
 	};
 }
 
-function tellTransaction({ name, operation, steps }: Transaction): string {
+function transactionLine({ name, operation, steps }: Transaction): string {
 	const outcome = operation.outcome === 'ok' ? '' : ` (${operation.outcome})`;
 	return `${name}, process ${operation.process}${outcome}: ${describeTransaction(steps)}`;
 }

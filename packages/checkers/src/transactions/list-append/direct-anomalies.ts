@@ -122,16 +122,16 @@ function* anomaliesOfOrder({ key, longest, observed }: VersionOrder): Generator<
 			if (step[0] !== 'append') continue;
 			const element = step[2];
 			const position = positions.get(element);
-			const told = (what: string): string =>
+			const describe = (what: string): string =>
 				`${writer.name} appended to key ${key} ${what}, but ${longest?.reader.name} read ${describeList(longest?.elements ?? [])}`;
 			if (position === undefined) missing ??= element;
 			else if (missing !== undefined) {
-				const reason = told(`first ${missing}, then ${element}`);
+				const reason = describe(`first ${missing}, then ${element}`);
 				yield { phenomenon: 'lost-append', reason, transactions: [writer] };
 				break;
 			} else if (position < previous) {
 				const before = observed[previous]?.element;
-				const reason = told(`first ${before}, then ${element}`);
+				const reason = describe(`first ${before}, then ${element}`);
 				yield { phenomenon: 'reordered-append', reason, transactions: [writer] };
 				break;
 			} else previous = position;

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { flotilla } from '../testing-command.ts';
-import type { CapAnswer } from './scenario.ts';
+import type { CapResult } from './scenario.ts';
 
 test('a minority refuses writes and strong reads, answers all else, and converges afterwards', async () => {
 	const { stdout, stderr } = await flotilla('.', 'sim', '--demo', 'cap', '--seed=2', '--json');
 	assert.equal(stderr, '');
-	const answers: CapAnswer[] = stdout
+	const results: CapResult[] = stdout
 		.trim()
 		.split('\n')
 		.map((line) => JSON.parse(line));
-	const rows = Map.groupBy(answers, ({ phase, question }) => `${phase}: ${question}`);
+	const rows = Map.groupBy(results, ({ phase, question }) => `${phase}: ${question}`);
 	assert.deepEqual(
-		[...rows].map(([row, both]) => [row, ...both.map(({ answer }) => answer)]),
+		[...rows].map(([row, both]) => [row, ...both.map(({ result }) => result)]),
 		[
 			['partition: set the price to 12', 12, 'FLOTILLA_UNAVAILABLE'],
 			['partition: strong read', 12, 'FLOTILLA_UNAVAILABLE'],

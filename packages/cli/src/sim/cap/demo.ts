@@ -1,7 +1,7 @@
 import { exitCodes } from '@flotilla/server/cli';
 import { type SequenceStep, toSvg } from '@flotilla/simulator';
 import type { SimArguments } from '../request.ts';
-import { type CapAnswer, runCap } from './scenario.ts';
+import { type CapResult, runCap } from './scenario.ts';
 
 const PHASES = {
 	partition: 'The price is 10. The network cuts one of three members off. 20 seconds later:',
@@ -14,9 +14,9 @@ const SIDES = {
 
 /** `flotilla sim --demo cap`: shows both sides of a partition. @returns The exit code. */
 export async function showCap({ seed = 1, json, svg }: SimArguments): Promise<number> {
-	const { report, answers } = await runCap(seed);
-	const phases = Map.groupBy(answers, ({ phase }) => phase);
-	if (json) for (const answer of answers) console.log(JSON.stringify(answer));
+	const { report, results } = await runCap(seed);
+	const phases = Map.groupBy(results, ({ phase }) => phase);
+	if (json) for (const result of results) console.log(JSON.stringify(result));
 	else if (svg) process.stdout.write(pictureOf(phases));
 	else
 		console.log(
@@ -26,12 +26,12 @@ export async function showCap({ seed = 1, json, svg }: SimArguments): Promise<nu
 	return report.failures.length === 0 ? exitCodes.ok : exitCodes.found;
 }
 
-function outcomeOf({ answer, tookMs }: CapAnswer): string {
-	return `${typeof answer === 'number' ? answer : 'refused'}, after ${Math.round(tookMs)} ms`;
+function outcomeOf({ result, tookMs }: CapResult): string {
+	return `${typeof result === 'number' ? result : 'refused'}, after ${Math.round(tookMs)} ms`;
 }
 
-function tableOf(answers: readonly CapAnswer[]): string {
-	const rows = [...Map.groupBy(answers, ({ question }) => question)].map(([question, both]) => [
+function tableOf(results: readonly CapResult[]): string {
+	const rows = [...Map.groupBy(results, ({ question }) => question)].map(([question, both]) => [
 		question,
 		...both.map(outcomeOf),
 	]);
@@ -46,16 +46,16 @@ function tableOf(answers: readonly CapAnswer[]): string {
 		.join('\n');
 }
 
-function pictureOf(phases: ReadonlyMap<CapAnswer['phase'], readonly CapAnswer[]>): string {
-	const steps = [...phases].flatMap(([phase, answers]): SequenceStep[] => [
+function pictureOf(phases: ReadonlyMap<CapResult['phase'], readonly CapResult[]>): string {
+	const steps = [...phases].flatMap(([phase, results]): SequenceStep[] => [
 		{
 			kind: 'note',
-			atMs: answers[0]?.atMs ?? 0,
+			atMs: results[0]?.atMs ?? 0,
 			over: [],
 			text: PHASES[phase],
 			tone: phase === 'healed' ? 'remark' : 'fault',
 		},
-		...answers.map((one): SequenceStep => {
+		...results.map((one): SequenceStep => {
 			const { members: from, client: to } = SIDES[one.side];
 			return {
 				kind: 'message',

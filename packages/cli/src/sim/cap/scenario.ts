@@ -3,12 +3,12 @@ import { type Client, type Consistency, isFlotillaError } from 'flotilla';
 import { marketUrl, Stall } from './app.ts';
 
 /** The outcome of one call, in virtual time. */
-export interface CapAnswer {
+export interface CapResult {
 	readonly phase: 'partition' | 'healed';
 	readonly side: 'majority' | 'minority';
 	readonly question: string;
 	/** A number, or the code of the refusal. */
-	readonly answer: number | string;
+	readonly result: number | string;
 	readonly atMs: number;
 	readonly tookMs: number;
 }
@@ -33,8 +33,8 @@ const reads = {
 /** Cuts one of three members off while the price is 10, asks both sides, heals the network, and asks again. */
 export async function runCap(
 	seed: number,
-): Promise<{ readonly report: Report; readonly answers: readonly CapAnswer[] }> {
-	const answers: CapAnswer[] = [];
+): Promise<{ readonly report: Report; readonly results: readonly CapResult[] }> {
+	const results: CapResult[] = [];
 	const options = { seed, replicated: true, faults: 'none', forMs: 90_000 } as const;
 	const report = await simulate(marketUrl, options, async (world) => {
 		const machines = [...MAJORITY, ...MINORITY, 'client-1', 'client-2'];
@@ -45,7 +45,7 @@ export async function runCap(
 		await world.retry(() => world.client(Stall, { on: 'client-2' }).setPrice({ amount: 10 }));
 
 		const cut = world.faults.partition(MAJORITY, MINORITY);
-		answers.push(
+		results.push(
 			...(await askBothSides(world, 'partition', {
 				'set the price to 12': (stall) => stall.setPrice({ amount: 12 }),
 				...reads,
@@ -53,7 +53,7 @@ export async function runCap(
 			})),
 		);
 		cut.rejoin();
-		answers.push(
+		results.push(
 			...(await askBothSides(world, 'healed', {
 				...reads,
 				'count the likes': (stall) => stall.likes(),
@@ -61,14 +61,14 @@ export async function runCap(
 		);
 		world.faults.heal();
 	});
-	return { report, answers };
+	return { report, results };
 }
 
 async function askBothSides(
 	world: World,
-	phase: CapAnswer['phase'],
+	phase: CapResult['phase'],
 	questions: Readonly<Record<string, Question>>,
-): Promise<CapAnswer[]> {
+): Promise<CapResult[]> {
 	const sides = [
 		['majority', world.client(Stall, { on: 'client-1' })],
 		['minority', world.client(Stall, { on: 'client-2' })],
@@ -76,15 +76,15 @@ async function askBothSides(
 	// Opens the connections, which would otherwise count for the first question.
 	for (const [, stall] of sides) await world.retry(() => stall.likes());
 	await world.sleep(SETTLE_MS);
-	const answers: CapAnswer[] = [];
+	const results: CapResult[] = [];
 	for (const [question, ask] of Object.entries(questions)) {
 		for (const [side, stall] of sides) {
 			const atMs = world.nowMs();
-			const answer = await ask(stall).then(({ amount }) => amount, codeOf);
-			answers.push({ phase, side, question, answer, atMs, tookMs: world.nowMs() - atMs });
+			const result = await ask(stall).then(({ amount }) => amount, codeOf);
+			results.push({ phase, side, question, result, atMs, tookMs: world.nowMs() - atMs });
 		}
 	}
-	return answers;
+	return results;
 }
 
 function codeOf(error: unknown): string {

@@ -14,9 +14,9 @@ export const openingDay: Simulation = simulation(
 	{ instances: 3 },
 	async (world) => {
 		/** The balance of each card according to the responses that the tills got. */
-		const told = new Map(CARDS.map((card) => [card, 0]));
+		const reported = new Map(CARDS.map((card) => [card, 0]));
 		const change = (card: string, byMinor: number) => {
-			told.set(card, (told.get(card) ?? 0) + byMinor);
+			reported.set(card, (reported.get(card) ?? 0) + byMinor);
 		};
 
 		// An invariant: checked after each transaction that the service commits.
@@ -26,7 +26,7 @@ export const openingDay: Simulation = simulation(
 
 		// Checked once at the end, after all tills have finished and all faults are repaired.
 		world.eventually('each answered sale counts, and counts once', () => {
-			for (const [card, balanceMinor] of told) {
+			for (const [card, balanceMinor] of reported) {
 				const [row] = world.rows('cards')`select * from cards where card = ${card}`;
 				assert.equal(row?.balance_minor ?? 0, balanceMinor, card);
 			}

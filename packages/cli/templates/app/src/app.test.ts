@@ -23,8 +23,8 @@ test('what was put on a card can be spent, and no more', () =>
 		const cards = fleet.client(Cards);
 		await cards.topUp({ card: 'ada', amountMinor: 1_000 });
 		assert.equal((await cards.pay({ card: 'ada', amountMinor: 700 })).balanceMinor, 300);
-		const refused = await cards.try.pay({ card: 'ada', amountMinor: 301 });
-		assert.ok(!refused.ok && refused.error.code === 'notEnough');
+		const rejected = await cards.try.pay({ card: 'ada', amountMinor: 301 });
+		assert.ok(!rejected.ok && rejected.error.code === 'notEnough');
 		assert.equal((await cards.get({ card: 'ada' })).balanceMinor, 300);
 	}));
 

@@ -4,7 +4,7 @@ import { Badge, Card, Loaded } from '../view/elements.tsx';
 import { time } from '../view/format.ts';
 import { Pager, Table } from '../view/table.tsx';
 
-const TONES = { done: 'good', refused: 'plain', unknown: 'warn' } as const;
+const TONES = { done: 'good', rejected: 'plain', unknown: 'warn' } as const;
 
 export function AuditPage() {
 	return (

@@ -2,7 +2,7 @@ import { OpenAlerts } from '../alerts/alerts-page.tsx';
 import { CallCharts } from '../metrics/call-charts.tsx';
 import { useTimeline } from '../metrics/chart.tsx';
 import { OperationChoice } from '../metrics/operation-choice.tsx';
-import { type Answer, useQuery } from '../state/api.ts';
+import { type Result, useQuery } from '../state/api.ts';
 import { parameters } from '../state/location.ts';
 import { nowMs } from '../state/time.ts';
 import { Action } from '../view/action.tsx';
@@ -11,7 +11,7 @@ import { Choice } from '../view/filters.tsx';
 import { duration } from '../view/format.ts';
 import { Table } from '../view/table.tsx';
 
-type Target = Answer<'faults'>['rows'][number];
+type Target = Result<'faults'>['rows'][number];
 
 const USUAL_SECONDS = '30';
 const FAULTS = [

@@ -24,9 +24,9 @@ const NAME_LENGTH = 17;
 const STRIP_TITLES = { database: 'database', message: 'queue', call: 'itself' };
 
 const toneOf = ({ failed }: CallStats): string => (failed > 0 ? 'failing' : 'sound');
-const brief = (figures: CallStats): string =>
-	figures.calls === 0 ? 'no calls' : `${rate(figures.perSecond)} · ${duration(figures.p99Ms)}`;
-const failures = (figures: CallStats): string => `${percent(failedShare(figures))} failed`;
+const brief = (stats: CallStats): string =>
+	stats.calls === 0 ? 'no calls' : `${rate(stats.perSecond)} · ${duration(stats.p99Ms)}`;
+const failures = (stats: CallStats): string => `${percent(failedShare(stats))} failed`;
 const described = (edge: Edge): string =>
 	`${edge.from} to ${edge.to}, ${edge.kind}: ${brief(edge)}, ${failures(edge)}`;
 

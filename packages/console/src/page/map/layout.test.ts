@@ -3,15 +3,15 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { keyOf, layOut, pathOf, type ServiceMap, stripsOf } from './layout.ts';
 
-const figures = { calls: 1, failed: 0, perSecond: 1, meanMs: 1, p50Ms: 1, p95Ms: 1, p99Ms: 1 };
+const stats = { calls: 1, failed: 0, perSecond: 1, meanMs: 1, p50Ms: 1, p95Ms: 1, p99Ms: 1 };
 // Foreign processes choose their own names.
 const names = ['a', 'b', 'c', 'constructor', '__proto__'];
 const name = fc.constantFrom(...names);
 const edge = fc
 	.record({ from: name, to: name, kind: fc.constantFrom('call', 'message', 'database') })
-	.map((one) => ({ ...figures, ...one }));
+	.map((one) => ({ ...stats, ...one }));
 const nodes: ServiceMap['nodes'] = names.map((one) => ({
-	...figures,
+	...stats,
 	name: one,
 	kind: 'service',
 	instances: 1,

@@ -62,7 +62,7 @@ export function layOut(map: ServiceMap): Layout {
 		(edge) => !strips.has(edge) && graph.hasNode(idOf(edge.from)) && graph.hasNode(idOf(edge.to)),
 	);
 	// Messages often answer calls. Laid out backwards, they leave the caller on the left.
-	const answers = new Set(
+	const results = new Set(
 		lines
 			.filter(
 				(edge) =>
@@ -74,7 +74,7 @@ export function layOut(map: ServiceMap): Layout {
 			.map(keyOf),
 	);
 	for (const edge of lines.sort((a, b) => keyOf(a).localeCompare(keyOf(b)))) {
-		const [left, right] = answers.has(keyOf(edge)) ? [edge.to, edge.from] : [edge.from, edge.to];
+		const [left, right] = results.has(keyOf(edge)) ? [edge.to, edge.from] : [edge.from, edge.to];
 		graph.setEdge(idOf(left), idOf(right), { ...LABEL, labelpos: 'c' }, keyOf(edge));
 	}
 	if (lines.length === 0) {
@@ -88,7 +88,7 @@ export function layOut(map: ServiceMap): Layout {
 		graph.edges().map((edge) => {
 			const { x, y, points } = graph.edge(edge);
 			const key = String(edge.name);
-			return [key, { x, y, points: answers.has(key) ? points.toReversed() : points }];
+			return [key, { x, y, points: results.has(key) ? points.toReversed() : points }];
 		}),
 	);
 	const { width, height } = graph.graph();

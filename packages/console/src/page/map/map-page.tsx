@@ -1,7 +1,7 @@
 import { OpenAlerts } from '../alerts/alerts-page.tsx';
 import { useQuery } from '../state/api.ts';
 import { Card, Loaded } from '../view/elements.tsx';
-import { failedShare, figureColumns, Table } from '../view/table.tsx';
+import { failedShare, statsColumns, Table } from '../view/table.tsx';
 import { ServiceGraph, tracesOf } from './graph.tsx';
 import { keyOf } from './layout.ts';
 
@@ -46,7 +46,7 @@ export function MapPage() {
 										</a>
 									),
 								],
-								...figureColumns,
+								...statsColumns,
 								['Kind', ({ kind }) => <span class="quiet">{kind}</span>],
 							]}
 						/>

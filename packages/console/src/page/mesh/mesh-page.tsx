@@ -1,4 +1,4 @@
-import { type Answer, useQuery } from '../state/api.ts';
+import { type Result, useQuery } from '../state/api.ts';
 import { linkTo, parameters } from '../state/location.ts';
 import { nowMs } from '../state/time.ts';
 import { Badge, Card, Facts, Loaded, Meter, Notice, ServiceName } from '../view/elements.tsx';
@@ -6,7 +6,7 @@ import { Choice } from '../view/filters.tsx';
 import { amount, duration } from '../view/format.ts';
 import { type Column, Table } from '../view/table.tsx';
 
-type Mesh = NonNullable<Answer<'mesh'>['mesh']>;
+type Mesh = NonNullable<Result<'mesh'>['mesh']>;
 
 /** The rows and columns of the matrix. A mesh may have 1,000 services. */
 const SERVICES_SHOWN = 25;

@@ -13,10 +13,10 @@ export function CallCharts({ timeline }: { readonly timeline: Timeline }) {
 	return (
 		<Loaded from={useQuery('history', { service, operation }, { inRange: true })}>
 			{({ stepMs, points }) => {
-				const line = (label: string, colour: string, figure: (point: CallStats) => number) => ({
+				const line = (label: string, colour: string, metric: (point: CallStats) => number) => ({
 					label,
 					colour,
-					points: points.map((point) => ({ timeMs: point.timeMs, value: figure(point) })),
+					points: points.map((point) => ({ timeMs: point.timeMs, value: metric(point) })),
 				});
 				const axes = { ...timeline, stepMs };
 				return (

@@ -1,10 +1,10 @@
-import { type Answer, useQuery } from '../state/api.ts';
+import { type Result, useQuery } from '../state/api.ts';
 import { linkTo, linkWith, parameters } from '../state/location.ts';
 import { colourAt, colourOf } from '../view/colours.ts';
 import { Card, Loaded, ServiceName } from '../view/elements.tsx';
 import { Choice } from '../view/filters.tsx';
 import { amount, bytes, duration, percent } from '../view/format.ts';
-import { figureColumns, Pager, Table } from '../view/table.tsx';
+import { statsColumns, Pager, Table } from '../view/table.tsx';
 import { CallCharts } from './call-charts.tsx';
 import { Chart, type Timeline, useTimeline } from './chart.tsx';
 import { OperationChoice } from './operation-choice.tsx';
@@ -83,7 +83,7 @@ function Operations() {
 									),
 								],
 								['Service', (row) => <ServiceName name={row.service} />],
-								...figureColumns,
+								...statsColumns,
 								['Traces', (row) => <TraceLinks {...row} />],
 							]}
 						/>
@@ -95,7 +95,7 @@ function Operations() {
 	);
 }
 
-function TraceLinks({ service, operation, p95Ms, failed }: Answer<'operations'>['rows'][number]) {
+function TraceLinks({ service, operation, p95Ms, failed }: Result<'operations'>['rows'][number]) {
 	// A percentile may be 5 % above the slowest call.
 	const minMs = (p95Ms * 0.95).toFixed(2);
 	return (
@@ -173,7 +173,7 @@ function MetricChart({
 }
 
 /** Each instance once, though it has a row for each run. It has the name of its service, if that is unambiguous. */
-function named(rows: Answer<'processes'>['rows']) {
+function named(rows: Result<'processes'>['rows']) {
 	const instances = [...new Map(rows.map(({ instance, services }) => [instance, services]))];
 	return instances
 		.map(([instance, services]) => {

@@ -1,14 +1,14 @@
 import type { CallStats } from '@flotilla/opentelemetry/queries';
 import { Chart } from '../metrics/chart.tsx';
-import { type Answer, useQuery } from '../state/api.ts';
+import { type Result, useQuery } from '../state/api.ts';
 import { linkWith, parameters } from '../state/location.ts';
 import { colourAt } from '../view/colours.ts';
 import { Badge, Card, Loaded } from '../view/elements.tsx';
 import { amount, count, duration, percent } from '../view/format.ts';
 import { type Column, failedShare, Table } from '../view/table.tsx';
 
-export type Run = Answer<'runs'>['rows'][number];
-type Operation = Answer<'operations'>['rows'][number];
+export type Run = Result<'runs'>['rows'][number];
+type Operation = Result<'operations'>['rows'][number];
 
 interface Pair<Value> {
 	readonly before: Value;
@@ -20,8 +20,8 @@ const NOTABLE_RATIO = 1.5;
 const NOTABLE_CALLS = 20;
 
 const MEASURES = [
-	{ title: 'p50', of: (figures: CallStats) => figures.p50Ms, format: duration },
-	{ title: 'p99', of: (figures: CallStats) => figures.p99Ms, format: duration },
+	{ title: 'p50', of: (stats: CallStats) => stats.p50Ms, format: duration },
+	{ title: 'p99', of: (stats: CallStats) => stats.p99Ms, format: duration },
 	{ title: 'Failed', of: failedShare, format: percent },
 ];
 

@@ -9,7 +9,7 @@ import { isLive, timeRange } from './time.ts';
 
 type Queries = (typeof Console)['definition']['queries'];
 export type Commands = (typeof Console)['definition']['commands'];
-export type Answer<Name extends keyof Queries> = OutputOf<Queries[Name]['output']>;
+export type Result<Name extends keyof Queries> = OutputOf<Queries[Name]['output']>;
 
 /** The fields of an input, also as texts from the address. The server checks them. */
 type Question<Name extends keyof Queries> = {
@@ -26,7 +26,7 @@ export interface Loading<Value> {
 }
 
 const TOKEN_NAME = 'flotilla-console-token';
-const ANSWER_MS = 20_000;
+const RESPONSE_TIMEOUT_MS = 20_000;
 
 export const token = signal(recall('sessionStorage', TOKEN_NAME) ?? '');
 export const isLockedOut = signal(false);
@@ -88,22 +88,22 @@ interface QueryOptions<Value> {
 export function useQuery<Name extends keyof Queries>(
 	name: Name,
 	input: Question<Name>,
-	{ inRange = false, everyMs = 3_000, isList, isFinal }: QueryOptions<Answer<Name>> = {},
-): Loading<Answer<Name>> {
+	{ inRange = false, everyMs = 3_000, isList, isFinal }: QueryOptions<Result<Name>> = {},
+): Loading<Result<Name>> {
 	const { minutes, fromMs, toMs } = parameters.value;
 	const key = JSON.stringify([name, input, inRange && [minutes, fromMs, toMs]]);
-	const [state, setState] = useState<Loading<Answer<Name>> & { readonly key?: string }>({});
+	const [state, setState] = useState<Loading<Result<Name>> & { readonly key?: string }>({});
 	useEffect(() => {
 		const left = new AbortController();
 		let isLoading = false;
 		const load = async (): Promise<void> => {
 			isLoading = true;
-			const signal = AbortSignal.any([left.signal, AbortSignal.timeout(ANSWER_MS)]);
+			const signal = AbortSignal.any([left.signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]);
 			try {
 				const value = (await request(
 					name + queryString({ ...(inRange && timeRange()), ...input }),
 					{ signal },
-				)) as Answer<Name>;
+				)) as Result<Name>;
 				setState({ key, value });
 				if (isFinal?.(value)) clearInterval(timer);
 			} catch (error) {

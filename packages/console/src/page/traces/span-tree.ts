@@ -105,12 +105,12 @@ export function rowsOf(nodes: readonly SpanNode[], collapsed: ReadonlySet<string
 		const { node } = row;
 		rows.push(row);
 		if (row.log || collapsed.has(node.span.spanId)) continue;
-		const telling = node.logs.filter(
+		const relevant = node.logs.filter(
 			({ fields }) => !('duration_ms' in fields) || 'error' in fields,
 		);
 		const below = [
 			...node.children.map((child) => ({ node: child })),
-			...telling.map((log) => ({ node, log })),
+			...relevant.map((log) => ({ node, log })),
 		];
 		stack.push(...below.sort((a, b) => timeOf(a) - timeOf(b)).reverse());
 	}

@@ -199,6 +199,6 @@ export function Outcome({
 	readonly failed: boolean;
 	readonly outcome: string;
 }) {
-	const answered = outcome === 'ok' ? 'good' : 'warn';
-	return <Badge tone={failed ? 'bad' : answered}>{outcome}</Badge>;
+	const responded = outcome === 'ok' ? 'good' : 'warn';
+	return <Badge tone={failed ? 'bad' : responded}>{outcome}</Badge>;
 }

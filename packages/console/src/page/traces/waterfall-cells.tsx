@@ -41,7 +41,7 @@ export function SpanCells({ node: { span, depth, parent, critical }, view }: Cel
 				</span>
 				{span.outcome !== 'ok' && (
 					<span class={`badge ${span.failed ? 'bad' : 'warn'}`}>
-						{span.failed ? 'failed' : 'refused'}
+						{span.failed ? 'failed' : 'rejected'}
 					</span>
 				)}
 			</div>

@@ -9,7 +9,7 @@ import { duration, percent, rate } from './format.ts';
 export type Column<Row> = readonly [
 	title: string,
 	cell: (row: Row) => ComponentChildren,
-	figure?: (row: Row) => number,
+	metric?: (row: Row) => number,
 ];
 
 interface TableProps<Row> {
@@ -33,13 +33,13 @@ export function Table<Row>({ rows, columns, keyOf, empty, first = Infinity }: Ta
 			<table>
 				<thead>
 					<tr>
-						{columns.map(([title, , figure]) => (
+						{columns.map(([title, , numberOf]) => (
 							<th
 								key={title}
-								class={figure && 'figure'}
+								class={numberOf && 'numeric'}
 								aria-sort={title === sortedBy ? 'descending' : undefined}
 							>
-								{figure ? (
+								{numberOf ? (
 									<button type="button" onClick={() => sortBy(title === sortedBy ? '' : title)}>
 										{title}
 									</button>
@@ -53,8 +53,8 @@ export function Table<Row>({ rows, columns, keyOf, empty, first = Infinity }: Ta
 				<tbody>
 					{sorted.slice(0, shown).map((row) => (
 						<tr key={keyOf(row)}>
-							{columns.map(([title, cell, figure]) => (
-								<td key={title} class={figure && 'figure'}>
+							{columns.map(([title, cell, numberOf]) => (
+								<td key={title} class={numberOf && 'numeric'}>
 									{cell(row)}
 								</td>
 							))}
@@ -94,7 +94,7 @@ export function Pager({ next }: { readonly next: string | undefined }) {
 export const failedShare = ({ failed, calls }: CallStats): number =>
 	calls === 0 ? 0 : failed / calls;
 
-export const figureColumns: readonly Column<CallStats>[] = [
+export const statsColumns: readonly Column<CallStats>[] = [
 	['Rate', (row) => rate(row.perSecond), (row) => row.perSecond],
 	[
 		'Failed',

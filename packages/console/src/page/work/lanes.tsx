@@ -28,8 +28,8 @@ export function Lanes({ stretches }: { readonly stretches: readonly Stretch[] })
 				<div key={service} class="lane" style={{ '--colour': colourOf(service) }}>
 					<ServiceName name={service} />
 					<div>
-						{[...Map.groupBy(own, ({ label }) => label)].map(([label, tries]) => (
-							<Line key={label} label={label} tries={tries} view={view} />
+						{[...Map.groupBy(own, ({ label }) => label)].map(([label, attempts]) => (
+							<Line key={label} label={label} attempts={attempts} view={view} />
 						))}
 					</div>
 				</div>
@@ -40,15 +40,15 @@ export function Lanes({ stretches }: { readonly stretches: readonly Stretch[] })
 
 function Line({
 	label,
-	tries,
+	attempts,
 	view,
 }: {
 	readonly label: string;
-	readonly tries: readonly Stretch[];
+	readonly attempts: readonly Stretch[];
 	readonly view: Interval;
 }) {
-	const failures = tries.filter(({ look }) => look === 'failed').length;
-	const remark = tries.find(({ look }) => look === 'compensation' || look === 'rejected')?.look;
+	const failures = attempts.filter(({ look }) => look === 'failed').length;
+	const remark = attempts.find(({ look }) => look === 'compensation' || look === 'rejected')?.look;
 	return (
 		<div class="lane-line">
 			<span>
@@ -56,7 +56,7 @@ function Line({
 				{remark && <span class="badge warn">{remark}</span>}
 			</span>
 			<div class="track">
-				{tries.map(({ time, look }) => (
+				{attempts.map(({ time, look }) => (
 					<span
 						key={time[0]}
 						class={`bar ${look}`}

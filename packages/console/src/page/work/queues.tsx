@@ -1,11 +1,11 @@
-import type { Answer } from '../state/api.ts';
+import type { Result } from '../state/api.ts';
 import { nowMs } from '../state/time.ts';
 import { Action } from '../view/action.tsx';
 import { Badge, Card, ErrorText, ServiceName } from '../view/elements.tsx';
 import { count, duration } from '../view/format.ts';
 import { type Column, Table } from '../view/table.tsx';
 
-export type Work = Answer<'work'>;
+export type Work = Result<'work'>;
 
 export const FIRST_ROWS = 5;
 

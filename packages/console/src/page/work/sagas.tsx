@@ -1,5 +1,5 @@
 import type { Trace } from '@flotilla/opentelemetry/queries';
-import { type Answer, useQuery } from '../state/api.ts';
+import { type Result, useQuery } from '../state/api.ts';
 import { linkTo } from '../state/location.ts';
 import { nowMs } from '../state/time.ts';
 import { endOf, treeOf } from '../traces/span-tree.ts';
@@ -11,7 +11,7 @@ import { Lanes, type Stretch } from './lanes.tsx';
 import { FIRST_ROWS, failureColumns, type Work } from './queues.tsx';
 
 type Saga = Work['sagas'][number];
-type Journal = NonNullable<Answer<'saga'>['saga']>;
+type Journal = NonNullable<Result<'saga'>['saga']>;
 
 const TONES: Readonly<Record<string, Tone>> = {
 	failed: 'bad',
@@ -64,9 +64,9 @@ export function SagaView({ id }: { readonly id: string }) {
 
 function WholeSaga(saga: Journal) {
 	const { id, service, command, state, attempts, error, traceId, steps, wakeAtMs } = saga;
-	const answer = useQuery('trace', { traceId }).value;
-	const trace = answer?.trace;
-	const tries = trace ? triesOf(id, trace) : [];
+	const result = useQuery('trace', { traceId }).value;
+	const trace = result?.trace;
+	const attemptCount = trace ? attemptsOf(id, trace) : [];
 	const isFailing = saga.isOpen && error !== '';
 	return (
 		<>
@@ -119,16 +119,16 @@ function WholeSaga(saga: Journal) {
 					<ErrorText text={error} />
 				</Notice>
 			)}
-			{answer && tries.length + steps.length > 0 && (
+			{result && attemptCount.length + steps.length > 0 && (
 				<Card
 					title="Steps by service"
 					note={
-						tries.length > 0
+						attemptCount.length > 0
 							? 'A red tick is a failed try'
 							: 'From the journal alone: its trace is not kept'
 					}
 				>
-					<Lanes stretches={tries.length > 0 ? tries : entriesOf(saga)} />
+					<Lanes stretches={attemptCount.length > 0 ? attemptCount : entriesOf(saga)} />
 				</Card>
 			)}
 			<Card title="Journal">
@@ -148,9 +148,9 @@ function WholeSaga(saga: Journal) {
 }
 
 /** Each try of a step, in the lanes of the services that it called. */
-function triesOf(id: string, trace: Trace): readonly Stretch[] {
-	const tries = treeOf(trace).filter(({ span }) => span.attributes['flotilla.saga.id'] === id);
-	return tries.flatMap(({ span, children }) => {
+function attemptsOf(id: string, trace: Trace): readonly Stretch[] {
+	const attempts = treeOf(trace).filter(({ span }) => span.attributes['flotilla.saga.id'] === id);
+	return attempts.flatMap(({ span, children }) => {
 		const called = children
 			.filter(
 				(child) =>

@@ -1,5 +1,5 @@
 import { limits } from '../../limits.ts';
-import { type Answer, useQuery } from '../state/api.ts';
+import { type Result, useQuery } from '../state/api.ts';
 import { parameters } from '../state/location.ts';
 import { Facts, Loaded, Notice } from '../view/elements.tsx';
 import { count } from '../view/format.ts';
@@ -9,7 +9,7 @@ import { Jobs, Readers } from './queues.tsx';
 import { SagaList, SagaView } from './sagas.tsx';
 
 const listed = ({ length }: readonly unknown[]): string =>
-	length < limits.answerRows ? `${length}` : `${length} or more`;
+	length < limits.resultRows ? `${length}` : `${length} or more`;
 
 export function WorkPage() {
 	const { id } = parameters.value;
@@ -20,7 +20,7 @@ function Overview() {
 	return <Loaded from={useQuery('work', {})}>{(work) => <AllWork {...work} />}</Loaded>;
 }
 
-function AllWork(work: Answer<'work'>) {
+function AllWork(work: Result<'work'>) {
 	const { asked, unreachable, truncated } = work;
 	const { readers, failed, jobs, sagas, transactions, locks, groups } = work;
 	if (asked === 0)
@@ -39,7 +39,7 @@ function AllWork(work: Answer<'work'>) {
 			)}
 			{truncated.length > 0 && (
 				<Notice tone="warn">
-					Only the first {limits.answerRows} {truncated.join(' and ')} are shown. The command line
+					Only the first {limits.resultRows} {truncated.join(' and ')} are shown. The command line
 					lists all of them.
 				</Notice>
 			)}

@@ -24,10 +24,10 @@ const action = (changed: object): ContractDefinition => ({
 const query = (input: z.ZodType, output: z.ZodType = Id) => operation({ input, output });
 const command = (output: z.ZodType) => action({ input: Id, output });
 const field = (a: z.ZodType) => query(object({ a }));
-const answer = (a: z.ZodType) => query(Id, object({ a }));
+const respond = (a: z.ZodType) => query(Id, object({ a }));
 const event = (data: z.ZodType, more: object = {}): ContractDefinition => ({
 	version: 1,
-	events: { told: { data, key: 'id', ...more } },
+	events: { announced: { data, key: 'id', ...more } },
 });
 
 const job = (input: z.ZodType, more: object = {}): ContractDefinition => ({
@@ -103,19 +103,19 @@ const table: readonly Row[] = [
 	['input: an input where there was none', operation({}), operation({ input: object({ a: text.optional() }) }), 'breaking get.input: is new (services)', 'compatible get.input.a: is new, optional'],
 	['input: no input any more', operation({ input: object({ a: text.optional() }) }), operation({}), 'breaking get.input.a: is gone (all)'],
 
-	['answer: a field is new', answer(text), query(Id, object({ a: text, b: text })), 'compatible get.output.b: is new, required'],
-	['answer: a field is gone', query(Id, object({ a: text, b: text })), answer(text), 'breaking get.output.b: is gone (all)'],
-	['answer: an optional field is gone', query(Id, object({ a: text, b: text.optional() })), answer(text), 'breaking get.output.b: is gone (GraphQL)'],
-	['answer: a field may be absent', answer(text), answer(text.optional()), 'breaking get.output.a: is optional now (all)'],
-	['answer: a field is always there', answer(text.optional()), answer(text), 'compatible get.output.a: is required now'],
-	['answer: a field may be null', answer(text), answer(text.nullable()), 'breaking get.output.a: also allows null (all)'],
-	['answer: another value of an enum', answer(z.enum(['a'])), answer(z.enum(['a', 'b'])), 'breaking get.output.a: also allows "b" (all)'],
-	['answer: one value less', answer(z.enum(['a', 'b'])), answer(z.enum(['a'])), 'compatible get.output.a: no longer allows "b"'],
-	['answer: a whole number becomes any number', answer(z.int()), answer(z.number()), 'breaking get.output.a: integer → number (all)'],
-	['answer: a number becomes a whole one', answer(z.number()), answer(z.int()), 'breaking get.output.a: gRPC type double → int (gRPC)', 'compatible get.output.a: number → integer'],
-	['answer: a larger maximum', answer(z.int().max(5)), answer(z.int().max(9)), 'breaking get.output.a: maximum 5 → 9 (all)'],
+	['answer: a field is new', respond(text), query(Id, object({ a: text, b: text })), 'compatible get.output.b: is new, required'],
+	['answer: a field is gone', query(Id, object({ a: text, b: text })), respond(text), 'breaking get.output.b: is gone (all)'],
+	['answer: an optional field is gone', query(Id, object({ a: text, b: text.optional() })), respond(text), 'breaking get.output.b: is gone (GraphQL)'],
+	['answer: a field may be absent', respond(text), respond(text.optional()), 'breaking get.output.a: is optional now (all)'],
+	['answer: a field is always there', respond(text.optional()), respond(text), 'compatible get.output.a: is required now'],
+	['answer: a field may be null', respond(text), respond(text.nullable()), 'breaking get.output.a: also allows null (all)'],
+	['answer: another value of an enum', respond(z.enum(['a'])), respond(z.enum(['a', 'b'])), 'breaking get.output.a: also allows "b" (all)'],
+	['answer: one value less', respond(z.enum(['a', 'b'])), respond(z.enum(['a'])), 'compatible get.output.a: no longer allows "b"'],
+	['answer: a whole number becomes any number', respond(z.int()), respond(z.number()), 'breaking get.output.a: integer → number (all)'],
+	['answer: a number becomes a whole one', respond(z.number()), respond(z.int()), 'breaking get.output.a: gRPC type double → int (gRPC)', 'compatible get.output.a: number → integer'],
+	['answer: a larger maximum', respond(z.int().max(5)), respond(z.int().max(9)), 'breaking get.output.a: maximum 5 → 9 (all)'],
 	['answer: a new field for strict readers', query(Id, z.strictObject({ a: text })), query(Id, object({ a: text, b: text })), 'breaking get.output.b: is new, required (all)'],
-	['answer: only one alternative is left', answer(oneOf(card, cash)), answer(card), 'breaking get.output.a: GraphQL type JSON → object (GraphQL)', 'breaking get.output.a: gRPC type Value → message (gRPC)', 'compatible get.output.a: no longer allows kind "cash"'],
+	['answer: only one alternative is left', respond(oneOf(card, cash)), respond(card), 'breaking get.output.a: GraphQL type JSON → object (GraphQL)', 'breaking get.output.a: gRPC type Value → message (gRPC)', 'compatible get.output.a: no longer allows kind "cash"'],
 	['answer: no answer any more', operation({}), operation({ output: undefined }), 'breaking get: status 200 → 204 (REST)', 'breaking get.output: is gone (all)'],
 	['answer: an answer where there was none', operation({ output: undefined }), operation({}), 'breaking get: status 204 → 200 (REST)', 'breaking get.output: is new (GraphQL)'],
 
@@ -123,32 +123,32 @@ const table: readonly Row[] = [
 	['recorded answer: one value less', command(object({ a: z.enum(['a', 'b']) })), command(object({ a: z.enum(['a']) })), 'breaking put.output.a: no longer allows "b" (recorded answers)'],
 	['recorded answer: a number becomes a whole one', command(object({ a: z.number() })), command(object({ a: z.int() })), 'breaking put.output.a: number → integer (recorded answers)', 'breaking put.output.a: gRPC type double → int (gRPC)'],
 
-	['event: a field is new', event(Id), event(object({ id: text, b: text })), 'breaking told.data.b: is new, required (stored events)'],
-	['event: an optional field is new', event(Id), event(object({ id: text, b: text.optional() })), 'compatible told.data.b: is new, optional'],
-	['event: a field is renamed', event(object({ id: text, b: text })), event(object({ id: text, c: text })), 'breaking told.data.b: is gone (subscribers, stored events)', 'breaking told.data.c: is new, required (stored events)'],
-	['event: a field is renamed, with a conversion', event(object({ id: text, b: text })), event(object({ id: text, c: text }), { from: (old: object) => old }), 'undecidable told.data.b: is gone (subscribers, stored events)', 'undecidable told.data.c: is new, required (stored events)', 'compatible told: schema version 1 → 2'],
-	['event: an optional field is renamed', event(Noted), event(Memo), 'breaking told.data.note: is gone (stored events)', 'compatible told.data.memo: is new, optional'],
-	['event: an old upcaster covers no new change', event(Noted, { from: first }), event(Memo, { from: first }), 'breaking told.data.note: is gone (stored events)', 'compatible told.data.memo: is new, optional'],
-	['event: another default', event(Id.extend({ a: text.default('a') })), event(Id.extend({ a: text.default('b') })), 'breaking told.data.a: default "a" → "b" (stored events)'],
-	['event: a default is removed', event(Id.extend({ a: text.default('a') })), event(Id.extend({ a: text.optional() })), 'breaking told.data.a: default "a" → none (stored events)'],
-	['event: an optional field gets a default', event(Id.extend({ a: text.optional() })), event(Id.extend({ a: text.default('a') })), 'breaking told.data.a: default none → "a" (stored events)'],
-	['event: an upcaster of the same helper is added', event(Id, { from: times(2) }), event(Id, { from: [times(3), times(2)] }), 'undecidable told: a new upcaster has the text of an old one, so check that it comes last (stored events)', 'compatible told: schema version 2 → 3'],
-	['event: parentheses of an upcaster move', event(Id, { from: ({ n }: { n: number }) => ({ n: (n + 1) * 2 }) }), event(Id, { from: ({ n }: { n: number }) => ({ n: n + 1 * 2 }) }), 'undecidable told: upcaster 1 was edited (stored events)'],
-	['event: unversioned rows get another version', event(Id, { from: first, unversioned: 1 }), event(Id, { from: first, unversioned: 2 }), 'undecidable told: unversioned 1 → 2 (stored events)'],
-	['event: an upcaster for every instance', event(Id, { reach: 'every instance' }), event(Id, { reach: 'every instance', from: first }), 'undecidable told: is lost for subscribers that are not updated yet (subscribers)', 'compatible told: schema version 1 → 2'],
-	['event: an upcaster is appended', event(Id, { from: first }), event(Id, { from: [first, second] }), 'compatible told: schema version 2 → 3'],
-	['event: an upcaster is prepended', event(Id, { from: first }), event(Id, { from: [second, first] }), 'breaking told: upcaster 1 was moved (stored events)', 'compatible told: schema version 2 → 3'],
-	['event: an upcaster is removed', event(Id, { from: first }), event(Id), 'breaking told: schema version 2 → 1 (stored events)'],
-	['event: an upcaster is edited', event(Id, { from: first }), event(Id, { from: second }), 'undecidable told: upcaster 1 was edited (stored events)'],
+	['event: a field is new', event(Id), event(object({ id: text, b: text })), 'breaking announced.data.b: is new, required (stored events)'],
+	['event: an optional field is new', event(Id), event(object({ id: text, b: text.optional() })), 'compatible announced.data.b: is new, optional'],
+	['event: a field is renamed', event(object({ id: text, b: text })), event(object({ id: text, c: text })), 'breaking announced.data.b: is gone (subscribers, stored events)', 'breaking announced.data.c: is new, required (stored events)'],
+	['event: a field is renamed, with a conversion', event(object({ id: text, b: text })), event(object({ id: text, c: text }), { from: (old: object) => old }), 'undecidable announced.data.b: is gone (subscribers, stored events)', 'undecidable announced.data.c: is new, required (stored events)', 'compatible announced: schema version 1 → 2'],
+	['event: an optional field is renamed', event(Noted), event(Memo), 'breaking announced.data.note: is gone (stored events)', 'compatible announced.data.memo: is new, optional'],
+	['event: an old upcaster covers no new change', event(Noted, { from: first }), event(Memo, { from: first }), 'breaking announced.data.note: is gone (stored events)', 'compatible announced.data.memo: is new, optional'],
+	['event: another default', event(Id.extend({ a: text.default('a') })), event(Id.extend({ a: text.default('b') })), 'breaking announced.data.a: default "a" → "b" (stored events)'],
+	['event: a default is removed', event(Id.extend({ a: text.default('a') })), event(Id.extend({ a: text.optional() })), 'breaking announced.data.a: default "a" → none (stored events)'],
+	['event: an optional field gets a default', event(Id.extend({ a: text.optional() })), event(Id.extend({ a: text.default('a') })), 'breaking announced.data.a: default none → "a" (stored events)'],
+	['event: an upcaster of the same helper is added', event(Id, { from: times(2) }), event(Id, { from: [times(3), times(2)] }), 'undecidable announced: a new upcaster has the text of an old one, so check that it comes last (stored events)', 'compatible announced: schema version 2 → 3'],
+	['event: parentheses of an upcaster move', event(Id, { from: ({ n }: { n: number }) => ({ n: (n + 1) * 2 }) }), event(Id, { from: ({ n }: { n: number }) => ({ n: n + 1 * 2 }) }), 'undecidable announced: upcaster 1 was edited (stored events)'],
+	['event: unversioned rows get another version', event(Id, { from: first, unversioned: 1 }), event(Id, { from: first, unversioned: 2 }), 'undecidable announced: unversioned 1 → 2 (stored events)'],
+	['event: an upcaster for every instance', event(Id, { reach: 'every instance' }), event(Id, { reach: 'every instance', from: first }), 'undecidable announced: is lost for subscribers that are not updated yet (subscribers)', 'compatible announced: schema version 1 → 2'],
+	['event: an upcaster is appended', event(Id, { from: first }), event(Id, { from: [first, second] }), 'compatible announced: schema version 2 → 3'],
+	['event: an upcaster is prepended', event(Id, { from: first }), event(Id, { from: [second, first] }), 'breaking announced: upcaster 1 was moved (stored events)', 'compatible announced: schema version 2 → 3'],
+	['event: an upcaster is removed', event(Id, { from: first }), event(Id), 'breaking announced: schema version 2 → 1 (stored events)'],
+	['event: an upcaster is edited', event(Id, { from: first }), event(Id, { from: second }), 'undecidable announced: upcaster 1 was edited (stored events)'],
 	['job: an optional field is renamed', job(Noted), job(Memo), 'breaking put.input.note: is gone (services)', 'compatible put.input.memo: is new, optional'],
 	['job: an optional field is renamed, with an upcaster', job(Noted), job(Memo, { from: first }), 'undecidable put.input.note: is gone (services)', 'compatible put: schema version 1 → 2', 'compatible put.input.memo: is new, optional'],
 	['job: an upcaster is removed', job(Id, { from: first }), job(Id), 'breaking put: schema version 2 → 1 (services)'],
 	['job: an upcaster does not help clients of the gateway', action({ input: Id }), action({ input: Id, from: first }), 'undecidable put.input: is not upcast at the gateway (REST, GraphQL, gRPC)', 'compatible put: schema version 1 → 2'],
-	['event: a field is gone', event(object({ id: text, b: text })), event(Id), 'breaking told.data.b: is gone (subscribers, stored events)'],
-	['event: one value less', event(object({ id: text, b: z.enum(['a', 'b']) })), event(object({ id: text, b: z.enum(['a']) })), 'breaking told.data.b: no longer allows "b" (stored events)'],
-	['event: another ordering key', event(object({ id: text, b: text })), event(object({ id: text, b: text }), { key:'b' }), 'breaking told: key id → b (subscribers)'],
-	['event: an event is gone', event(Id), { version: 1 }, 'breaking told: is gone (subscribers, stored events)'],
-	['event: an event is new', { version: 1 }, event(Id), 'compatible told: is new'],
+	['event: a field is gone', event(object({ id: text, b: text })), event(Id), 'breaking announced.data.b: is gone (subscribers, stored events)'],
+	['event: one value less', event(object({ id: text, b: z.enum(['a', 'b']) })), event(object({ id: text, b: z.enum(['a']) })), 'breaking announced.data.b: no longer allows "b" (stored events)'],
+	['event: another ordering key', event(object({ id: text, b: text })), event(object({ id: text, b: text }), { key:'b' }), 'breaking announced: key id → b (subscribers)'],
+	['event: an event is gone', event(Id), { version: 1 }, 'breaking announced: is gone (subscribers, stored events)'],
+	['event: an event is new', { version: 1 }, event(Id), 'compatible announced: is new'],
 
 	['operation: an operation is new', operation({}), operation({}, { more: { output: Id }}), 'compatible more: is new'],
 	['operation: an operation is gone', operation({}, { more: { output: Id }}), operation({}), 'breaking more: is gone (services)'],
@@ -168,8 +168,8 @@ const table: readonly Row[] = [
 	['operation: other data of an error', operation({ errors: { taken: Id }}), operation({ errors: { taken: object({ id: z.int() }) }}), 'breaking get.errors.taken.id: string → integer (all)'],
 	['operation: answers are not recorded any more', action({}), action({ idempotent: true })],
 
-	['type: a type has another name', answer(named('A',{ b: text })), answer(named('B',{ b: text })), 'breaking get.output.a: type name A → B (GraphQL)'],
-	['type: a type gets a name', answer(object({ b: text })), answer(named('B',{ b: text })), 'breaking get.output.a: type name none → B (GraphQL)'],
+	['type: a type has another name', respond(named('A',{ b: text })), respond(named('B',{ b: text })), 'breaking get.output.a: type name A → B (GraphQL)'],
+	['type: a type gets a name', respond(object({ b: text })), respond(named('B',{ b: text })), 'breaking get.output.a: type name none → B (GraphQL)'],
 	['type: a type of answers and inputs gets a required field', { version: 1, queries: { x: { output: named('A',{ b: text }) }, y: { input: named('A',{ b: text }) }}}, { version: 1, queries: { x: { output: named('A',{ b: text, c: text }) }, y: { input: named('A',{ b: text, c: text }) }}}, 'breaking A.c: is new, required (services)'],
 ];
 
@@ -179,11 +179,11 @@ for (const [what, before, after, ...expected] of table) {
 	test(what, () => {
 		const old = lockContracts([contract('things', before)]);
 		const now = lockContracts([contract('things', after)], old);
-		const told = compareLocks(old, now).map(({ verdict, place, text, affects }) => {
+		const reported = compareLocks(old, now).map(({ verdict, place, text, affects }) => {
 			const whom = affects.join(', ').replace(all, 'all');
 			return `${verdict} ${place}: ${text}${whom === '' ? '' : ` (${whom})`}`;
 		});
-		assert.deepEqual(told, expected);
+		assert.deepEqual(reported, expected);
 	});
 }
 
@@ -224,11 +224,11 @@ test('parties that do not exist are not affected', () => {
 		lockContracts([contract('things', field(a))]),
 	);
 	assert.ok(old && now);
-	const told = compareLocks(old, now, ['GraphQL', 'gRPC']).map(({ verdict, text }) => [
+	const reported = compareLocks(old, now, ['GraphQL', 'gRPC']).map(({ verdict, text }) => [
 		verdict,
 		text,
 	]);
-	assert.deepEqual(told, [['compatible', 'integer → number']]);
+	assert.deepEqual(reported, [['compatible', 'integer → number']]);
 });
 
 test('a field whose number has changed in an edited lock breaks gRPC', () => {

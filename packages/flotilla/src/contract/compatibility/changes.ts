@@ -220,8 +220,8 @@ function* operationFindings(
 	yield* upcasterFindings(name, upcasterChanges(old, now), 'services');
 	yield* inputFindings(versions, `${name}.input`, old, now);
 	const isRecorded = old.kind === 'command' && !old.idempotent && !now.idempotent;
-	const answer = { callers, isRecorded };
-	yield* outputFindings(versions, `${name}.output`, answer);
+	const result = { callers, isRecorded };
+	yield* outputFindings(versions, `${name}.output`, result);
 	for (const [code, before, after] of pairsOf(old.errors ?? {}, now.errors ?? {})) {
 		const place = `${name}.errors.${code}`;
 		// A caller whose contract lacks an error takes it for a bug of the service.
@@ -230,7 +230,7 @@ function* operationFindings(
 		else {
 			if (before !== after)
 				yield breaking(place, `status ${before} → ${after}`, gatewayOf(callers));
-			yield* outputFindings(versions, place, answer);
+			yield* outputFindings(versions, place, result);
 		}
 	}
 }
@@ -289,7 +289,7 @@ function* inputFindings(
 	if (old === undefined && !isUpcast) yield breaking(place, 'is new', ['services']);
 	const pair = { old: old ?? NOTHING, now: now ?? NOTHING };
 	for (const difference of differencesOf(versions, place, pair)) {
-		yield* judged(difference, callersOf(before), (party) => {
+		yield* evaluateAll(difference, callersOf(before), (party) => {
 			const verdict = verdictOf(difference.forward, ['fits', 'omits']);
 			if (party !== 'services' || before.kind !== 'command') return verdict;
 			// A waiting job gets the default of the day on which it runs.
@@ -302,7 +302,7 @@ function* inputFindings(
 		yield { verdict: 'undecidable', place, text: 'is not upcast at the gateway', affects: gateway };
 }
 
-interface Answer {
+interface Result {
 	readonly callers: readonly Party[];
 	/** Whether answers are kept for callers that repeat the command. */
 	readonly isRecorded: boolean;
@@ -312,7 +312,7 @@ interface Answer {
 function* outputFindings(
 	versions: Versions,
 	place: string,
-	{ callers, isRecorded }: Answer,
+	{ callers, isRecorded }: Result,
 ): Iterable<Finding> {
 	const [old, now] = [versions.old.$defs[place], versions.now.$defs[place]];
 	if (old === undefined && now === undefined) return;
@@ -326,14 +326,14 @@ function* outputFindings(
 		return;
 	}
 	for (const difference of differencesOf(versions, place, { old, now })) {
-		yield* judged(difference, callers, (party) => {
+		yield* evaluateAll(difference, callers, (party) => {
 			// A query of GraphQL names the fields that it wants.
 			const harmless =
 				party === 'GraphQL' ? (['fits', 'drops'] as const) : (['fits', 'drops', 'omits'] as const);
 			return verdictOf(difference.backward, harmless);
 		});
 		if (isRecorded)
-			yield* judged(difference, ['recorded answers'], () => storedVerdict(difference.forward));
+			yield* evaluateAll(difference, ['recorded answers'], () => storedVerdict(difference.forward));
 	}
 }
 
@@ -350,7 +350,7 @@ function* subscriberFindings(
 		yield { verdict: 'undecidable', place: name, text, affects: ['subscribers'] };
 	}
 	for (const difference of dataDifferences(versions, name)) {
-		yield* judged(difference, ['subscribers'], () =>
+		yield* evaluateAll(difference, ['subscribers'], () =>
 			softened(verdictOf(difference.backward, ['fits', 'drops', 'omits']), waits),
 		);
 	}
@@ -367,7 +367,7 @@ function* storedEventFindings(
 	const isUpcast = hasNewUpcaster(old, now);
 	for (const difference of dataDifferences(versions, name)) {
 		const fit = difference.changesMeaning ? 'fails' : difference.forward;
-		yield* judged(difference, ['stored events'], () =>
+		yield* evaluateAll(difference, ['stored events'], () =>
 			softened(verdictOf(fit, ['fits', 'omits']), isUpcast),
 		);
 	}
@@ -418,14 +418,14 @@ function storedVerdict(fit: Fit): Verdict {
 	return fit === 'fails' ? 'breaking' : 'compatible';
 }
 
-function* judged(
+function* evaluateAll(
 	{ place, text, only }: Difference,
 	parties: readonly Party[],
-	judge: (party: Party) => Verdict,
+	evaluate: (party: Party) => Verdict,
 ): Iterable<Finding> {
 	for (const party of parties) {
 		if (only !== undefined && only !== party) continue;
-		const verdict = judge(party);
+		const verdict = evaluate(party);
 		if (only !== undefined && verdict === 'compatible') continue;
 		yield { verdict, place, text, affects: verdict === 'compatible' ? [] : [party] };
 	}

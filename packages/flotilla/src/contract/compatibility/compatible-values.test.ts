@@ -154,7 +154,7 @@ test('values of one version are taken by the other one where the change counts a
 	let compatible = 0;
 	fc.assert(
 		fc.property(sample, ({ pair, before, after }) => {
-			const judged = (place: 'input' | 'output'): boolean => {
+			const evaluated = (place: 'input' | 'output'): boolean => {
 				const lockOf = (value: z.ZodType) => {
 					const given = place === 'input' ? { input: z.object({ value }) } : { output: value };
 					return lockContracts([contract('things', { version: 1, queries: { get: given } })]);
@@ -169,8 +169,8 @@ test('values of one version are taken by the other one where the change counts a
 					assert.equal(error, undefined, `${JSON.stringify(value)}: ${error?.message}`);
 				}
 			};
-			if (judged('input')) taken(pair.now.schema, before);
-			if (judged('output')) taken(pair.old.schema, after);
+			if (evaluated('input')) taken(pair.now.schema, before);
+			if (evaluated('output')) taken(pair.old.schema, after);
 		}),
 		{ numRuns: 1_000, seed: 1 },
 	);

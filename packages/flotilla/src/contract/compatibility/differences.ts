@@ -378,15 +378,15 @@ function* changedKinds(
 	place: string,
 ): Iterable<Difference> {
 	const [before, after] = [protocolKind(old), protocolKind(now)];
-	const told = (direction: 'forward' | 'backward'): Fit =>
+	const describe = (direction: 'forward' | 'backward'): Fit =>
 		worstOf(here.map((one) => one[direction])) === 'fits' ? 'fails' : 'fits';
 	for (const only of ['GraphQL', 'gRPC'] as const) {
 		if (before[only] === after[only]) continue;
 		const text = `${only} type ${before[only]} → ${after[only]}`;
 		// GraphQL answers with JSON, of which a query names the fields; only its variables have exact types.
 		const isSelected = [before, after].some(({ GraphQL }) => GraphQL === 'object');
-		const backward = only === 'gRPC' || isSelected ? told('backward') : 'fits';
-		yield { place, text, forward: told('forward'), backward, only };
+		const backward = only === 'gRPC' || isSelected ? describe('backward') : 'fits';
+		yield { place, text, forward: describe('forward'), backward, only };
 	}
 }
 

@@ -52,7 +52,7 @@ class World {
 		[...this.open.values()][at % CONNECTIONS_MAX]?.();
 	}
 
-	answer(): void {
+	respond(): void {
 		let isLost = false;
 		let onLost = (): void => {};
 		const lose = (): void => {
@@ -85,7 +85,7 @@ class World {
 		opening.resolve(connection);
 	}
 
-	refuse(): void {
+	reject(): void {
 		this.opening.shift()?.reject(new Error('The server is away.'));
 	}
 
@@ -102,8 +102,8 @@ test('a pool opens no more connections than allowed, serves every transaction, a
 		'acquire',
 		'release',
 		'lose',
-		'answer',
-		'refuse',
+		'respond',
+		'reject',
 		'crowd',
 	);
 	await fc.assert(
@@ -115,12 +115,12 @@ test('a pool opens no more connections than allowed, serves every transaction, a
 			}
 			for (let rounds = 0; world.waiting + world.inUse.length > 0; rounds++) {
 				assert.ok(rounds < 200, `${world.waiting} transactions wait for ever`);
-				world.answer();
+				world.respond();
 				world.release(0);
 				await turn();
 			}
 			const closed = world.pool.close();
-			while (world.opening.length > 0) world.answer();
+			while (world.opening.length > 0) world.respond();
 			await closed;
 			assert.equal(world.open.size, 0);
 		}),
@@ -129,12 +129,12 @@ test('a pool opens no more connections than allowed, serves every transaction, a
 
 test('while the server has no room, transactions take turns on the open connections, or fail without one', async () => {
 	const world = new World();
-	const step = async (action: 'acquire' | 'answer' | 'crowd' | 'lose' | 'release') => {
+	const step = async (action: 'acquire' | 'respond' | 'crowd' | 'lose' | 'release') => {
 		world[action](0);
 		await turn();
 		return [world.waiting, world.inUse.length, world.opening.length];
 	};
-	for (const action of ['acquire', 'answer', 'acquire'] as const) await step(action);
+	for (const action of ['acquire', 'respond', 'acquire'] as const) await step(action);
 	assert.deepEqual(await step('crowd'), [1, 1, 0]);
 	assert.deepEqual(await step('release'), [0, 1, 0]);
 	for (const action of ['acquire', 'crowd', 'lose', 'release'] as const) await step(action);

@@ -4,7 +4,7 @@ import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { defaultLimits } from '../../limits.ts';
 import type { RunOutcome } from '../session-run.ts';
-import { Contention, pauseMs } from './contention.ts';
+import { Contention, delayMs } from './contention.ts';
 
 test('transactions that have not lost yet run side by side', async () => {
 	const world = openWorld();
@@ -40,10 +40,10 @@ test('two that keep losing take turns', async () => {
 
 test('pauses grow with the losses, within a bound', () => {
 	assert.deepEqual(
-		[1, 2, 3, 10, 50].map((losses) => pauseMs(losses, 1)),
+		[1, 2, 3, 10, 50].map((losses) => delayMs(losses, 1)),
 		[2, 4, 8, 500, 500],
 	);
-	assert.equal(pauseMs(10, 0), 0);
+	assert.equal(delayMs(10, 0), 0);
 });
 
 test('one that runs alone and still loses tries again before the others', async () => {
@@ -91,8 +91,8 @@ const contentionOf = (clock: ManualClock) =>
 	});
 
 function conflict(): RunOutcome<never> {
-	const refusal = new FlotillaError('FLOTILLA_DATABASE_CONTENTION', 'It lost.');
-	return { type: 'threw', error: refusal, refusal };
+	const rejection = new FlotillaError('FLOTILLA_DATABASE_CONTENTION', 'It lost.');
+	return { type: 'threw', error: rejection, rejection };
 }
 
 function openWorld() {

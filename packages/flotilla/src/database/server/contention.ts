@@ -10,8 +10,8 @@ const LOSSES_TOGETHER_MAX = 2;
 /** How long others wait for one that runs alone. It may itself wait for a lock of another process. */
 const ALONE_MAX_MS = 250;
 
-const PAUSE_FIRST_MS = 2;
-const PAUSE_MAX_MS = 500;
+const BACKOFF_FIRST_MS = 2;
+const BACKOFF_MAX_MS = 500;
 
 export interface ContentionParts {
 	/** The name for error messages. */
@@ -45,7 +45,7 @@ export class Contention {
 		try {
 			const outcome = await attempt();
 			// It has lost against a prepared transaction or another process, whose lock is free now.
-			const isAgain = alone && outcome.type === 'threw' && isConflict(outcome.refusal);
+			const isAgain = alone && outcome.type === 'threw' && isConflict(outcome.rejection);
 			return isAgain ? await attempt() : outcome;
 		} finally {
 			this.#leave();
@@ -97,6 +97,6 @@ export class Contention {
  *
  * @param random 0 inclusive to 1 exclusive.
  */
-export function pauseMs(losses: number, random: number): number {
-	return random * backoffMs(losses, PAUSE_FIRST_MS, PAUSE_MAX_MS);
+export function delayMs(losses: number, random: number): number {
+	return random * backoffMs(losses, BACKOFF_FIRST_MS, BACKOFF_MAX_MS);
 }

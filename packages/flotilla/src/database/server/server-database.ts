@@ -16,7 +16,7 @@ import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
 import { retryOnConflict } from '../retry-on-conflict.ts';
 import { type RunOutcome, ScriptRun } from '../session-run.ts';
 import { ConnectionPool } from './connection-pool.ts';
-import { Contention, pauseMs } from './contention.ts';
+import { Contention, delayMs } from './contention.ts';
 import { Notifications } from './notifications.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
 import { type ReplicaServer, ServerReplica } from './server-replica.ts';
@@ -43,7 +43,7 @@ export interface ServerDatabaseOptions {
 	/** A read replica, which gets up to `connectionsMax` connections of its own. */
 	readonly replica?: ReplicaServer | undefined;
 	/** See `ConflictRetryOptions`. */
-	readonly isTransient?: (refusal: FlotillaError) => boolean;
+	readonly isTransient?: (rejection: FlotillaError) => boolean;
 }
 
 /**
@@ -61,7 +61,7 @@ export class ServerDatabase implements Database {
 	readonly #contention: Contention;
 	readonly #replica: ServerReplica | undefined;
 	readonly #continuedSnapshots: WeakSet<SqlStatement['strings']> = new WeakSet();
-	readonly #underWay: Set<Promise<unknown>> = new Set();
+	readonly #inFlight: Set<Promise<unknown>> = new Set();
 	#closed: Promise<void> | undefined;
 
 	/** Rejects with the error of opening the first connection. */
@@ -156,7 +156,7 @@ export class ServerDatabase implements Database {
 	}
 
 	async #close(): Promise<void> {
-		await Promise.allSettled(this.#underWay);
+		await Promise.allSettled(this.#inFlight);
 		await Promise.all([this.#pool.close(), this.#notifications.close(), this.#replica?.close()]);
 	}
 
@@ -167,8 +167,8 @@ export class ServerDatabase implements Database {
 			return Promise.reject(new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message));
 		}
 		const running = run();
-		this.#underWay.add(running);
-		const forget = (): void => void this.#underWay.delete(running);
+		this.#inFlight.add(running);
+		const forget = (): void => void this.#inFlight.delete(running);
 		running.then(forget, forget);
 		return running;
 	}
@@ -176,9 +176,9 @@ export class ServerDatabase implements Database {
 	/** Retries a transaction after conflicts. */
 	#retryOnConflict<T>(attempt: (losses: number) => Promise<RunOutcome<T>>): Promise<T> {
 		const { clock, random, isTransient } = this.#options;
-		const pause = (losses: number): Promise<void> =>
-			new Promise((resolve) => clock.setTimer(pauseMs(losses, random.next()), resolve));
-		const options = { database: this.name, pause, ...(isTransient && { isTransient }) };
+		const backoff = (losses: number): Promise<void> =>
+			new Promise((resolve) => clock.setTimer(delayMs(losses, random.next()), resolve));
+		const options = { database: this.name, backoff, ...(isTransient && { isTransient }) };
 		return retryOnConflict(options, attempt);
 	}
 

@@ -125,12 +125,12 @@ export class ServerReplica implements ReadReplica {
 		}
 	}
 
-	#inTime<T>(answer: Promise<T>): Promise<T> {
+	#inTime<T>(result: Promise<T>): Promise<T> {
 		return new Promise((resolve, reject) => {
 			const timer = this.#parts.clock.setTimer(databaseLimits.replicaTimeoutMs, () =>
 				reject(this.#unavailable('does not answer')),
 			);
-			void answer.then(resolve, reject).finally(() => timer.cancel());
+			void result.then(resolve, reject).finally(() => timer.cancel());
 		});
 	}
 

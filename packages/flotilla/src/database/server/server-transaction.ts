@@ -1,6 +1,6 @@
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlResult, SqlStatement } from '../../host/database.ts';
-import { refuseUnportableValues } from '../portable-statement.ts';
+import { rejectUnportableValues } from '../portable-statement.ts';
 import type { RunOutcome } from '../session-run.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
 
@@ -48,7 +48,7 @@ export class ServerTransaction {
 
 	/** Most snapshots have one statement. So the first one ends the snapshot, unless another one followed before. */
 	execute(statement: SqlStatement): Promise<SqlResult> {
-		refuseUnportableValues(statement);
+		rejectUnportableValues(statement);
 		const { strings } = statement;
 		if (this.#only !== undefined) {
 			this.#endedEarly = true;
@@ -128,13 +128,13 @@ export class ServerTransaction {
 		}
 	}
 
-	#sent<R>(answer: Promise<R>): Promise<R> {
+	#sent<R>(result: Promise<R>): Promise<R> {
 		this.#hasSent = true;
-		if (!this.#hasBegun) answer.then(() => (this.#hasBegun = true)).catch(() => {});
-		return answer;
+		if (!this.#hasBegun) result.then(() => (this.#hasBegun = true)).catch(() => {});
+		return result;
 	}
 }
 
 function failure(error: unknown): RunOutcome<never> {
-	return { type: 'threw', error, refusal: error };
+	return { type: 'threw', error, rejection: error };
 }

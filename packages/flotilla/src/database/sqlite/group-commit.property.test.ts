@@ -31,11 +31,11 @@ const work: fc.Arbitrary<Work> = fc.record({
 });
 
 /** The transactions that begin in each turn. */
-const program = fc.array(fc.array(work, { minLength: 1, maxLength: 12 }), { maxLength: 8 });
+const script = fc.array(fc.array(work, { minLength: 1, maxLength: 12 }), { maxLength: 8 });
 
 test('a group does exactly what its transactions would do one after another', async () => {
 	await fc.assert(
-		fc.asyncProperty(program, fc.boolean(), fc.boolean(), async (turns, rerun, deferred) => {
+		fc.asyncProperty(script, fc.boolean(), fc.boolean(), async (turns, rerun, deferred) => {
 			await using world = openWorld({ deferred, rerun: () => rerun });
 			const model = new Set<number>();
 			for (const turn of turns) {
@@ -51,13 +51,13 @@ test('a group does exactly what its transactions would do one after another', as
 test('a transaction that was rejected has left nothing, whichever COMMIT finds no room', async () => {
 	const failures = fc.infiniteStream(fc.boolean());
 	await fc.assert(
-		fc.asyncProperty(program, failures, fc.boolean(), async (turns, fails, deferred) => {
+		fc.asyncProperty(script, failures, fc.boolean(), async (turns, fails, deferred) => {
 			await using world = openWorld({ deferred, commitFails: () => fails.next().value === true });
 			const rows = new Set<number>();
 			for (const turn of turns) {
-				const answers = await world.run(turn);
+				const results = await world.run(turn);
 				for (const [index, one] of turn.entries()) {
-					if (!answers[index]?.startsWith('done')) continue;
+					if (!results[index]?.startsWith('done')) continue;
 					if (one.does === 'delete') rows.delete(one.id);
 					else rows.add(one.id);
 				}
@@ -72,17 +72,17 @@ test('a transaction that was rejected has left nothing, whichever COMMIT finds n
  * The specification: returns the expected result of a transaction, and changes the expected rows.
  */
 function predict(rows: Set<number>, { does, id }: Work): string {
-	const answer = `done ${rows.size}`;
+	const result = `done ${rows.size}`;
 	if (does === 'delete') {
 		rows.delete(id);
-		return answer;
+		return result;
 	}
 	if (does === 'insert and refuse') return rows.has(id) ? constraint : 'refused';
 	if (rows.has(id)) return constraint;
 	if (does === 'insert an orphan') return constraint;
 	if (does === 'insert and wait') return 'FLOTILLA_TX_EXTERNAL_AWAIT';
 	rows.add(id);
-	return answer;
+	return result;
 }
 
 const constraint = 'FLOTILLA_DATABASE_CONSTRAINT';
@@ -90,7 +90,7 @@ const constraint = 'FLOTILLA_DATABASE_CONSTRAINT';
 function perform(database: Database, { does, id }: Work): Promise<string> {
 	return database.transaction(async (t) => {
 		const { rows } = await t.query(sql`select count(*) as n from items`);
-		const answer = `done ${rows[0]?.n}`;
+		const result = `done ${rows[0]?.n}`;
 		const insert = () => t.query(sql`insert into items values (${id}, ${id})`);
 		switch (does) {
 			case 'delete':
@@ -110,7 +110,7 @@ function perform(database: Database, { does, id }: Work): Promise<string> {
 		}
 		if (does === 'insert and refuse') throw new Error('refused');
 		if (does === 'insert and wait') await new Promise(setImmediate);
-		return answer;
+		return result;
 	});
 }
 

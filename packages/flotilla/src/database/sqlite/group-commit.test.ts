@@ -17,10 +17,10 @@ const CORRUPT = 11;
 
 test('transactions of one turn share a COMMIT, and nobody is answered before it has returned', async () => {
 	await using world = openWorld();
-	const answers = [1, 2, 3].map((id) =>
+	const results = [1, 2, 3].map((id) =>
 		world.database.transaction((t) => insert(t, id)).then(() => world.log.push(`answer ${id}`)),
 	);
-	await Promise.all(answers);
+	await Promise.all(results);
 	assert.deepEqual(world.log, ['begin', 'commit', 'answer 1', 'answer 2', 'answer 3']);
 });
 
@@ -236,8 +236,8 @@ test('a transaction that waits for a snapshot or another transaction is found ou
 		database.transaction(() => database.transaction((t) => insert(t, 1))),
 		database.snapshot(() => database.transaction((t) => insert(t, 2))),
 	]);
-	const foreign = 'FLOTILLA_TX_EXTERNAL_AWAIT none';
-	assert.deepEqual(summary(results), ['done', foreign, foreign, foreign]);
+	const external = 'FLOTILLA_TX_EXTERNAL_AWAIT none';
+	assert.deepEqual(summary(results), ['done', external, external, external]);
 });
 
 test('a transaction cannot join a snapshot that is about to be read anyway', async () => {
@@ -272,8 +272,8 @@ test('one that waited for something else does not run again with its neighbours'
 });
 
 test('after a failed sync, closing leaves the write-ahead log alone', async () => {
-	const folder = mkdtempSync(join(tmpdir(), 'flotilla-group-commit-'));
-	const path = join(folder, 'test.sqlite');
+	const directory = mkdtempSync(join(tmpdir(), 'flotilla-group-commit-'));
+	const path = join(directory, 'test.sqlite');
 	const connection = new FaultyConnection(openSqliteWriter(path), []);
 	connection.exec('create table items (id integer primary key)');
 	const clock = {
@@ -288,7 +288,7 @@ test('after a failed sync, closing leaves the write-ahead log alone', async () =
 	const before = [readFileSync(path), readFileSync(`${path}-wal`)];
 	await database.close();
 	assert.deepEqual([readFileSync(path), readFileSync(`${path}-wal`)], before);
-	rmSync(folder, { recursive: true });
+	rmSync(directory, { recursive: true });
 });
 
 test('a statement that would end the transaction of all is refused', async () => {
@@ -326,8 +326,8 @@ test('a transaction beyond 10_000 that wait is refused as overload', async () =>
 	const admitted = Array.from({ length: 10_000 }, () =>
 		world.database.transaction((t) => t.query(sql`select 1`)),
 	);
-	const refused = world.database.transaction((t) => t.query(sql`select 1`));
-	await assert.rejects(refused, { code: 'FLOTILLA_OVERLOADED', effect: 'none' });
+	const rejected = world.database.transaction((t) => t.query(sql`select 1`));
+	await assert.rejects(rejected, { code: 'FLOTILLA_OVERLOADED', effect: 'none' });
 	await Promise.all(admitted);
 	await world.database.transaction((t) => t.query(sql`select 1`));
 });

@@ -11,14 +11,14 @@ import {
 	findPrepared,
 	insertPrepared,
 	type PreparedRecord,
-	refuseImpure,
+	rejectImpure,
 } from './prepared-record.ts';
 import type { SqliteConnection } from './sqlite-connection.ts';
 import {
 	isConstraint,
 	isDiskFailure,
 	isFatal,
-	isSurelyRefused,
+	isSurelyRejected,
 	sqliteError,
 } from './sqlite-errors.ts';
 import { Standstill } from './standstill.ts';
@@ -145,7 +145,7 @@ export class GroupCommit {
 	async prepare<T>(id: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
 		const statements: SqlStatement[] = [];
 		const execute: ExecuteStatement = (statement) => {
-			refuseImpure(statement);
+			rejectImpure(statement);
 			statements.push(statement);
 			return this.#execute(statement);
 		};
@@ -222,9 +222,9 @@ export class GroupCommit {
 			} catch (error) {
 				const { code } = this.#mapped(error);
 				// The changes were refused, for their size for example. Those of fewer jobs may pass.
-				const isRefused =
+				const isRejected =
 					code === 'FLOTILLA_DATABASE_STATEMENT' || code === 'FLOTILLA_DATABASE_CONSTRAINT';
-				if (isRefused && group.length > 1) groups.unshift(...around(group, group.length >> 1));
+				if (isRejected && group.length > 1) groups.unshift(...around(group, group.length >> 1));
 				else this.#rejectAll(group, () => this.#mapped(error));
 			} finally {
 				turn?.end();
@@ -271,7 +271,7 @@ export class GroupCommit {
 		} catch (error) {
 			return this.#commitFailed(group, error);
 		}
-		for (const job of group) answer(job);
+		for (const job of group) respond(job);
 		return [];
 	}
 
@@ -292,7 +292,7 @@ export class GroupCommit {
 
 	/** A failed COMMIT has no visible effect. Decides whether the transactions may run again. */
 	#commitFailed(group: readonly Job[], error: unknown): readonly (readonly Job[])[] {
-		if (!isSurelyRefused(error)) {
+		if (!isSurelyRejected(error)) {
 			this.#fail(error);
 			this.#rejectAll(group, () => this.#commitUnknown(error));
 			return [];
@@ -365,7 +365,7 @@ export class GroupCommit {
 		try {
 			if (this.#agreement === undefined) this.#control.commit.run([]);
 		} catch (error) {
-			if (!isSurelyRefused(error)) {
+			if (!isSurelyRejected(error)) {
 				this.#fail(error);
 				throw this.#commitUnknown(error);
 			}
@@ -465,7 +465,7 @@ export class GroupCommit {
 	}
 }
 
-function answer(job: Job): void {
+function respond(job: Job): void {
 	const { outcome } = job;
 	if (outcome?.type === 'returned') job.resolve(outcome.value);
 	else job.reject(outcome?.error);

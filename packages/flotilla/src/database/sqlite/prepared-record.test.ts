@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
-import { meanwhile } from '../../call/testing-meanwhile.ts';
+import { advancing } from '../../call/testing-advancing.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { hostLimits } from '../../host/limits.ts';
 import { NodeDatabases } from '../../node/databases.ts';
@@ -46,29 +46,29 @@ test('writers do not wait for ever for a prepared transaction', async () => {
 	const directory = await mkdtemp(join(tmpdir(), 'prepared-'));
 	const clock = new ManualClock();
 	const databases = new NodeDatabases(clock, nodeHost().random, assert.fail);
-	const database = await meanwhile(clock, databases.open('test', { directory }));
+	const database = await advancing(clock, databases.open('test', { directory }));
 	try {
-		await meanwhile(
+		await advancing(
 			clock,
 			database.exclusive((t) => t.script('create table notes (at text)')),
 		);
 		const write = (t: SqlSession) => t.query(sql`insert into notes values ('now')`);
-		await meanwhile(
+		await advancing(
 			clock,
 			database.prepare('wallets/1', (t) => t.query(sql`select 1 as one`)),
 		);
 		const writing = database.transaction(write);
 		const preparing = database.prepare('wallets/2', write);
-		const refused = { code: 'FLOTILLA_DATABASE_UNAVAILABLE', effect: 'none' };
+		const rejected = { code: 'FLOTILLA_DATABASE_UNAVAILABLE', effect: 'none' };
 		const both = Promise.all([
-			assert.rejects(writing, refused),
-			assert.rejects(preparing, refused),
+			assert.rejects(writing, rejected),
+			assert.rejects(preparing, rejected),
 		]);
-		await meanwhile(clock, both, hostLimits.preparedWaitMs / 10);
-		await meanwhile(clock, database.decide('wallets/1', 'abort'));
-		await meanwhile(clock, database.transaction(write));
+		await advancing(clock, both, hostLimits.preparedWaitMs / 10);
+		await advancing(clock, database.decide('wallets/1', 'abort'));
+		await advancing(clock, database.transaction(write));
 	} finally {
-		await meanwhile(clock, database.close());
+		await advancing(clock, database.close());
 		await rm(directory, { recursive: true });
 	}
 });

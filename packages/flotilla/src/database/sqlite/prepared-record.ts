@@ -59,7 +59,7 @@ const impure =
  *
  * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`
  */
-export function refuseImpure({ strings }: SqlStatement): void {
+export function rejectImpure({ strings }: SqlStatement): void {
 	const found = impure.exec(strings.join('?'))?.[0];
 	if (found === undefined) return;
 	throw new FlotillaError(

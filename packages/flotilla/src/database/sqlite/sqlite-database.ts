@@ -110,38 +110,38 @@ export class SqliteDatabase implements Database {
 	}
 
 	transaction<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T> {
-		const refusal = this.#refusal(this.#commits.waiting) ?? this.#options.lost?.();
-		if (refusal !== undefined) return Promise.reject(refusal);
+		const rejection = this.#rejection(this.#commits.waiting) ?? this.#options.lost?.();
+		if (rejection !== undefined) return Promise.reject(rejection);
 		return this.#commits.transaction(bindAsyncContext(work), isolation === 'read-committed');
 	}
 
 	prepare<T>(id: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
-		const refusal = this.#refusal(this.#commits.waiting) ?? this.#options.lost?.();
-		if (refusal !== undefined) return Promise.reject(refusal);
+		const rejection = this.#rejection(this.#commits.waiting) ?? this.#options.lost?.();
+		if (rejection !== undefined) return Promise.reject(rejection);
 		return this.#commits.prepare(id, bindAsyncContext(work));
 	}
 
 	decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
-		const refusal = this.#refusal(0);
-		return refusal === undefined ? this.#commits.decide(id, outcome) : Promise.reject(refusal);
+		const rejection = this.#rejection(0);
+		return rejection === undefined ? this.#commits.decide(id, outcome) : Promise.reject(rejection);
 	}
 
 	async prepared(): Promise<readonly PreparedTransaction[]> {
-		const refusal = this.#refusal(0);
-		if (refusal !== undefined) throw refusal;
+		const rejection = this.#rejection(0);
+		if (rejection !== undefined) throw rejection;
 		const found = await this.#commits.prepared();
 		return found === undefined ? [] : [{ id: found.id, ageMs: found.ageMs }];
 	}
 
 	snapshot<T>(work: (session: SqlSession) => Promise<T>): Promise<T> {
-		const refusal = this.#refusal(this.#snapshots.waiting);
-		if (refusal !== undefined) return Promise.reject(refusal);
+		const rejection = this.#rejection(this.#snapshots.waiting);
+		if (rejection !== undefined) return Promise.reject(rejection);
 		return this.#snapshots.snapshot(bindAsyncContext(work));
 	}
 
 	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T> {
-		const refusal = this.#refusal(0);
-		if (refusal !== undefined) return Promise.reject(refusal);
+		const rejection = this.#rejection(0);
+		if (rejection !== undefined) return Promise.reject(rejection);
 		return this.#commits.exclusive(bindAsyncContext(work));
 	}
 
@@ -188,7 +188,7 @@ export class SqliteDatabase implements Database {
 		afterClose?.();
 	}
 
-	#refusal(waiting: number): FlotillaError | undefined {
+	#rejection(waiting: number): FlotillaError | undefined {
 		if (this.#closed !== undefined) {
 			return new FlotillaError(
 				'FLOTILLA_DATABASE_UNAVAILABLE',

@@ -60,7 +60,7 @@ export function isConstraint(error: unknown): boolean {
 }
 
 /** Whether a COMMIT that failed with this error certainly had no effect. */
-export function isSurelyRefused(error: unknown): boolean {
+export function isSurelyRejected(error: unknown): boolean {
 	const primary = primaryCode(error);
 	return primary === CONSTRAINT || primary === FULL || primary === BUSY;
 }

@@ -31,14 +31,14 @@ export class Standstill {
 	 *
 	 * @param begin Called when it may begin. @param refuse Called instead if that takes too long.
 	 */
-	keeps(begin: () => void, refuse: () => void): boolean {
+	keeps(begin: () => void, reject: () => void): boolean {
 		this.#holds ??= this.#isPrepared();
 		if (!this.#holds) return false;
 		const waiting: Waiting = {
 			begin,
 			timer: this.#clock.setTimer(hostLimits.preparedWaitMs, () => {
 				this.#waiting.delete(waiting);
-				refuse();
+				reject();
 			}),
 		};
 		this.#waiting.add(waiting);

@@ -1,7 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlResult, SqlRow, SqlStatement, SqlValue } from '../../host/database.ts';
 import { hostLimits } from '../../host/limits.ts';
-import { refuseUnportableValues, rejectReservedVerb } from '../portable-statement.ts';
+import { rejectUnportableValues, rejectReservedVerb } from '../portable-statement.ts';
 import type { SqliteConnection, SqliteStatement, SqliteValue } from './sqlite-connection.ts';
 
 const noRows: readonly SqlRow[] = [];
@@ -29,7 +29,7 @@ export class StatementCache {
 
 	/** @throws The errors of the connection, and `FLOTILLA_DATABASE_STATEMENT`. */
 	execute(statement: SqlStatement): SqlResult {
-		refuseUnportableValues(statement);
+		rejectUnportableValues(statement);
 		const compiled = this.#compiled(statement.strings);
 		if (!this.#rejectsWrites || compiled.onlyReads) return this.#run(compiled, statement);
 		// Changing this setting makes SQLite recompile all statements, so it is used only where
@@ -42,11 +42,11 @@ export class StatementCache {
 		}
 	}
 
-	#run({ compiled, answer, sql }: Compiled, statement: SqlStatement): SqlResult {
+	#run({ compiled, resultKind, sql }: Compiled, statement: SqlStatement): SqlResult {
 		const values = statement.values.map(toSqlite);
 		// A large number that a statement stores in an integer column must fail it: see `runChecked`.
-		const isTyped = statement.hasSchema && (answer === 'rows' || !statement.values.some(isLarge));
-		switch (answer) {
+		const isTyped = statement.hasSchema && (resultKind === 'rows' || !statement.values.some(isLarge));
+		switch (resultKind) {
 			case 'changes': {
 				const changes = statement.values.some(isLarge)
 					? this.#runChecked(sql, values)
@@ -109,7 +109,7 @@ export class StatementCache {
 		}
 		const compiled = this.#connection.prepare(sql);
 		const onlyReads = verb === 'select' || verb === 'values';
-		return { compiled, sql, answer: answerOf(compiled, verb, sql), onlyReads };
+		return { compiled, sql, resultKind: resultKindOf(compiled, verb, sql), onlyReads };
 	}
 
 	#countChanges(): unknown {
@@ -121,7 +121,7 @@ export class StatementCache {
 interface Compiled {
 	readonly compiled: SqliteStatement;
 	readonly sql: string;
-	readonly answer: ResultKind;
+	readonly resultKind: ResultKind;
 	/** Whether the statement certainly does not write. */
 	readonly onlyReads: boolean;
 }
@@ -134,7 +134,7 @@ const writing: ReadonlySet<string> = new Set(['insert', 'replace', 'update', 'de
  * Determines the kind of result. SQLite does not report the number of changed rows for statements
  * with `returning`.
  */
-function answerOf(compiled: SqliteStatement, verb: string, sql: string): ResultKind {
+function resultKindOf(compiled: SqliteStatement, verb: string, sql: string): ResultKind {
 	if (!compiled.givesRows) return 'changes';
 	if (writing.has(verb)) return 'changed rows';
 	return verb === 'with' && /\breturning\b/i.test(sql) ? 'perhaps changed rows' : 'rows';

@@ -38,7 +38,7 @@ function count(state: State, { key }: { key: string }): string {
 }
 
 test('a command that fails changes nothing', () => {
-	for (const [failure, value, answer] of [
+	for (const [failure, value, result] of [
 		['threw', 1, () => assert.fail()],
 		['threw', 1, async () => assert.fail()],
 		['threw', 1, () => 7],
@@ -46,7 +46,7 @@ test('a command that fails changes nothing', () => {
 		['state-too-large', 'x'.repeat(1_048_576), () => ''],
 		['answer-too-large', 1, () => 'x'.repeat(16_384)],
 	] as const) {
-		const { executor, call } = executorOf((state) => Object.assign(state, { value }) && answer());
+		const { executor, call } = executorOf((state) => Object.assign(state, { value }) && result());
 		const before = executor.save();
 		assert.deepEqual(call('a', 'id'), { failure });
 		assert.deepEqual(executor.save(), before);

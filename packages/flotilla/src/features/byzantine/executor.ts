@@ -88,16 +88,16 @@ export class Executor implements DeterministicMachine {
 			if (checked.issues !== undefined) return failure('invalid');
 			const state = JSON.parse(this.#state, withoutPrototype);
 			const outcome = this.#handle(operation, { state, input: checked.value, member });
-			const answer = JSON.stringify(outcome);
-			if (utf8(answer).length > byzantineLimits.responseBytes) return failure('answer-too-large');
-			if (operation.kind === 'query' || 'error' in outcome) return answer;
+			const result = JSON.stringify(outcome);
+			if (utf8(result).length > byzantineLimits.responseBytes) return failure('answer-too-large');
+			if (operation.kind === 'query' || 'error' in outcome) return result;
 			const copy = copyJson(state);
 			if (copy instanceof NotJson)
 				throw new TypeError(`The state at ${copy.path}: ${copy.reason}.`);
 			const next = JSON.stringify(state);
 			if (utf8(next).length > byzantineLimits.stateBytes) return failure('state-too-large');
 			this.#state = next;
-			return answer;
+			return result;
 		} catch (error) {
 			this.#parts.threw(operation.address, error);
 			return failure('threw');

@@ -37,7 +37,7 @@ function create(parts: FeatureParts): FeatureInstance<MachineEnvironment> {
 	const join: MachineEnvironment['join'] = (definition, settings) => {
 		joined.push({ ...settings, ...definition });
 		return (_, call: CallContext) =>
-			answer(call, (members.get(call.service) as MachineMember).requests);
+			respond(call, (members.get(call.service) as MachineMember).requests);
 	};
 	return {
 		environmentOf: () => ({ join }),
@@ -77,27 +77,27 @@ async function lockState(
 	return lockIn(own);
 }
 
-async function answer(call: CallContext, requests: Requests): Promise<unknown> {
+async function respond(call: CallContext, requests: Requests): Promise<unknown> {
 	const { operation, input, command } = call;
-	const refuse = (code: ErrorCode, predicate: string): never => {
+	const reject = (code: ErrorCode, predicate: string): never => {
 		const details = { operation: operation.address };
 		throw new FlotillaError(code, `${operation.address} ${predicate}.`, {
 			effect: 'none',
 			details,
 		});
 	};
-	if (call.branch !== undefined) refuse('FLOTILLA_ATOMIC_CALL', 'belongs to a machine');
-	if (call.onlyRecorded) refuse('FLOTILLA_UNAUTHENTICATED', 'needs a token that has not expired');
+	if (call.branch !== undefined) reject('FLOTILLA_ATOMIC_CALL', 'belongs to a machine');
+	if (call.onlyRecorded) reject('FLOTILLA_UNAUTHENTICATED', 'needs a token that has not expired');
 	const id = command && call.commandId;
 	const text = JSON.stringify({ name: operation.name, input, id } satisfies MachineCall);
 	if (utf8(text).length > byzantineLimits.callBytes) {
-		refuse('FLOTILLA_BODY_TOO_LARGE', `takes calls of at most ${byzantineLimits.callBytes} bytes`);
+		reject('FLOTILLA_BODY_TOO_LARGE', `takes calls of at most ${byzantineLimits.callBytes} bytes`);
 	}
 	if (requests.queue.size >= byzantineLimits.queuedCalls) {
-		refuse('FLOTILLA_OVERLOADED', 'has too many calls that wait for the other members');
+		reject('FLOTILLA_OVERLOADED', 'has too many calls that wait for the other members');
 	}
 	const outcome = await order(text, { call, requests });
-	if ('failure' in outcome) return refuse(...failures[outcome.failure]);
+	if ('failure' in outcome) return reject(...failures[outcome.failure]);
 	if ('error' in outcome) throw new DeclaredError(operation.address, outcome.error, outcome.data);
 	return outcome.output;
 }
@@ -109,8 +109,8 @@ function order(
 	const { signal, command } = call;
 	signal.throwIfAborted();
 	if (command !== undefined) command.externalEffects++;
-	return new Promise((answered, reject) => {
-		const waiting = { call: text, answered };
+	return new Promise((responded, reject) => {
+		const waiting = { call: text, onResult: responded };
 		signal.addEventListener('abort', () => {
 			requests.queue.delete(waiting);
 			reject(signal.reason);

@@ -86,8 +86,8 @@ export class MachineMember {
 		this.#client = new CoreDriver({
 			...party(clientOf(member)),
 			core: pbft.createClient({ self: clientOf(member), members, signing: keyring }),
-			drained: ({ answers }) => {
-				for (const answer of answers) this.requests.answered(answer);
+			drained: ({ replies }) => {
+				for (const result of replies) this.requests.onResult(result);
 			},
 		});
 		this.#member = new CoreDriver({
@@ -118,7 +118,7 @@ export class MachineMember {
 		const to = memberOf(letter.to);
 		// The handlers run the commands of all callers.
 		if (to === this.#network.member) this.#network.host.clock.detach(() => this.#receive(letter));
-		else this.#network.tell(to, 'pbft', this.#keyring.seal(letter));
+		else this.#network.notify(to, 'pbft', this.#keyring.seal(letter));
 	}
 
 	#receive({ from, to, message: bytes }: PartyMessage): void {

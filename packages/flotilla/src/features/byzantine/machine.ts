@@ -28,21 +28,21 @@ export function replicatedStateMachine<C extends Contract, State extends object>
 	{ protocol, initial }: StateMachineOptions<State>,
 	handlers: StateMachineHandlers<C, NoInfer<State>>,
 ): Service {
-	const refuse = (reason: string): never => {
+	const reject = (reason: string): never => {
 		throw new FlotillaError(
 			'FLOTILLA_SERVICE_INVALID',
 			`The machine '${contract.name}' ${reason}.`,
 		);
 	};
-	if (protocol !== 'pbft') refuse(`must have the protocol 'pbft', not '${protocol}'`);
+	if (protocol !== 'pbft') reject(`must have the protocol 'pbft', not '${protocol}'`);
 	if (Object(initial) !== initial || copyJson(initial) instanceof NotJson) {
-		refuse("needs a JSON object as 'initial'");
+		reject("needs a JSON object as 'initial'");
 	}
-	if (contract.events.size > 0) refuse('cannot emit events');
+	if (contract.events.size > 0) reject('cannot emit events');
 	for (const { name, streaming, upcasters } of contract.operations.values()) {
-		if (streaming) refuse(`cannot stream the answer of '${name}'`);
+		if (streaming) reject(`cannot stream the answer of '${name}'`);
 		// Its log has no schema versions, and all parties must execute an entry alike.
-		if (upcasters.length > 0) refuse(`cannot upcast the input of '${name}'`);
+		if (upcasters.length > 0) reject(`cannot upcast the input of '${name}'`);
 	}
 	const { commands = {}, queries = {} }: { commands?: object; queries?: object } = handlers;
 	return {

@@ -8,7 +8,7 @@ import { byzantineLimits } from './limits.ts';
 export interface Waiting {
 	/** The JSON of a `MachineCall`, of at most `callBytes`. */
 	readonly call: string;
-	readonly answered: (outcome: Outcome) => void;
+	readonly onResult: (outcome: Outcome) => void;
 }
 
 interface RequestsParts {
@@ -28,7 +28,7 @@ export class Requests {
 	readonly queue: Set<Waiting> = new Set();
 	readonly #parts: RequestsParts;
 	readonly #repliedNumbers = new Map<string, number>();
-	#underWay: Waiting[] = [];
+	#inFlight: Waiting[] = [];
 	#number = 0;
 
 	constructor(parts: RequestsParts) {
@@ -37,7 +37,7 @@ export class Requests {
 
 	add(waiting: Waiting): void {
 		this.queue.add(waiting);
-		if (this.#underWay.length === 0) this.#sendNext();
+		if (this.#inFlight.length === 0) this.#sendNext();
 	}
 
 	/** Notes the reply of one member. Liars alone cannot raise the number. */
@@ -51,12 +51,12 @@ export class Requests {
 	}
 
 	/** Takes a result on which f + 1 members agree. */
-	answered({ number, result }: { readonly number: number; readonly result: Uint8Array }): void {
+	onResult({ number, result }: { readonly number: number; readonly result: Uint8Array }): void {
 		if (number !== this.#number) return;
 		const { nonce, outcomes } = JSON.parse(textOf(result));
 		// Otherwise an earlier process of this member has used the number.
 		if (nonce === this.#parts.nonce) {
-			for (const [at, { answered }] of this.#underWay.splice(0).entries()) answered(outcomes[at]);
+			for (const [at, { onResult }] of this.#inFlight.splice(0).entries()) onResult(outcomes[at]);
 			this.#sendNext();
 		} else this.#send();
 	}
@@ -67,16 +67,16 @@ export class Requests {
 			sizeBytes += utf8(waiting.call).length;
 			if (sizeBytes > byzantineLimits.callBytes) break;
 			this.queue.delete(waiting);
-			this.#underWay.push(waiting);
+			this.#inFlight.push(waiting);
 		}
 		this.#send();
 	}
 
 	#send(): void {
-		if (this.#underWay.length === 0) return;
+		if (this.#inFlight.length === 0) return;
 		const { nonce, step } = this.#parts;
 		const operation = utf8(
-			`{"nonce":"${nonce}","calls":[${this.#underWay.map(({ call }) => call)}]}`,
+			`{"nonce":"${nonce}","calls":[${this.#inFlight.map(({ call }) => call)}]}`,
 		);
 		step({ kind: 'call', number: ++this.#number, operation });
 	}

@@ -12,7 +12,7 @@ import { workLimits } from '../../work/limits.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Emission } from '../events/emission.ts';
 import type { Inbound } from './definition.ts';
-import { judge, type Verdict } from './judge.ts';
+import { evaluate, type Verdict } from './evaluate.ts';
 import { connectorLimits } from './limits.ts';
 
 export interface InboxParts {
@@ -24,7 +24,7 @@ export interface InboxParts {
 
 type Outcome = 'emitted' | 'duplicate' | 'skipped' | 'failed';
 
-interface Judged {
+interface Evaluated {
 	readonly message: BrokerMessage;
 	readonly verdict: Verdict;
 }
@@ -54,13 +54,13 @@ export class Inbox {
 	 * @throws {FlotillaError} `FLOTILLA_EVENT_UNREADABLE` at a newer schema version, after taking the messages before it.
 	 */
 	async take(after: string | undefined, messages: readonly BrokerMessage[]): Promise<boolean> {
-		const judged = this.#judge(messages);
-		for (const [index, { verdict }] of judged.entries()) {
+		const evaluated = this.#evaluate(messages);
+		for (const [index, { verdict }] of evaluated.entries()) {
 			if (verdict.kind !== 'failed' || !verdict.isNewer) continue;
-			if (index > 0) await this.#advance(after, judged.slice(0, index));
+			if (index > 0) await this.#advance(after, evaluated.slice(0, index));
 			throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', verdict.error);
 		}
-		return this.#advance(after, judged);
+		return this.#advance(after, evaluated);
 	}
 
 	/** Moves the cursor past a message without decoding it, and keeps the message for an operator. */
@@ -68,10 +68,10 @@ export class Inbox {
 		return this.#advance(after, [{ message, verdict: { kind: 'failed', error } }]);
 	}
 
-	async #advance(after: string | undefined, judged: readonly Judged[]): Promise<boolean> {
+	async #advance(after: string | undefined, evaluated: readonly Evaluated[]): Promise<boolean> {
 		const { inbound, host, unit } = this.#parts;
-		const { cursor } = (judged.at(-1) as Judged).message;
-		const outcomes = await this.#enter(judged, async (t) => {
+		const { cursor } = (evaluated.at(-1) as Evaluated).message;
+		const outcomes = await this.#enter(evaluated, async (t) => {
 			const { changes } = await t.run`
 				insert into feed_cursors (topic, place) values (${inbound.topic}, ${cursor})
 				on conflict (topic) do update set place = ${cursor} where feed_cursors.place = ${after ?? ''}`;
@@ -97,20 +97,20 @@ export class Inbox {
 		const rows = await this.#rows(sql`
 			select place, head, body from feed_rejected where place in (${list(cursors)}) order by entry`);
 		if (rows.length === 0) return [];
-		const judged = this.#judge(rows.map(messageOf));
-		const outcomes = await this.#enter(judged, async (t) => {
-			const places = list(judged.map(({ message }) => message.cursor));
+		const evaluated = this.#evaluate(rows.map(messageOf));
+		const outcomes = await this.#enter(evaluated, async (t) => {
+			const places = list(evaluated.map(({ message }) => message.cursor));
 			const { changes } =
 				await t.run`update feed_rejected set entry = entry where place in (${places})`;
-			if (changes < judged.length) return false;
-			for (const { message, verdict } of judged) {
+			if (changes < evaluated.length) return false;
+			for (const { message, verdict } of evaluated) {
 				if (verdict.kind !== 'failed') await forget(t, message.cursor);
 			}
 			return true;
 		});
 		// A concurrent request has removed one of them.
 		if (outcomes.length === 0) return this.retry(cursors);
-		return judged.flatMap(({ message: { cursor }, verdict }) =>
+		return evaluated.flatMap(({ message: { cursor }, verdict }) =>
 			verdict.kind === 'failed' ? { cursor, error: verdict.error } : [],
 		);
 	}
@@ -125,20 +125,20 @@ export class Inbox {
 		return wasThere;
 	}
 
-	#judge(messages: readonly BrokerMessage[]): readonly Judged[] {
+	#evaluate(messages: readonly BrokerMessage[]): readonly Evaluated[] {
 		const { inbound, unit } = this.#parts;
-		return messages.map((message) => ({ message, verdict: judge(inbound, message, unit.limits) }));
+		return messages.map((message) => ({ message, verdict: evaluate(inbound, message, unit.limits) }));
 	}
 
 	/** Enters messages in one transaction, if `claim` agrees in it. */
 	async #enter(
-		judged: readonly Judged[],
+		evaluated: readonly Evaluated[],
 		claim: (t: Writer) => Promise<boolean>,
 	): Promise<readonly Outcome[]> {
 		const { unit, host } = this.#parts;
 		const root = TraceContext.root(host.random);
 		const context = { ...backgroundContext(root) };
-		const enterOne = async (t: Writer, { message, verdict }: Judged): Promise<Outcome> => {
+		const enterOne = async (t: Writer, { message, verdict }: Evaluated): Promise<Outcome> => {
 			if (verdict.kind === 'failed') await this.#keep(t, message, verdict.error);
 			if (verdict.kind !== 'accepted') return verdict.kind;
 			const { changes } = await t.run`
@@ -155,9 +155,9 @@ export class Inbox {
 		await unit.transaction(context, undefined, async (t) => {
 			outcomes = [];
 			if (!(await claim(t))) return;
-			for (const one of judged) outcomes.push(await enterOne(t, one));
+			for (const one of evaluated) outcomes.push(await enterOne(t, one));
 		});
-		this.#report(judged, outcomes);
+		this.#report(evaluated, outcomes);
 		return outcomes;
 	}
 
@@ -178,7 +178,7 @@ export class Inbox {
 		throw new FlotillaError('FLOTILLA_OVERLOADED', message);
 	}
 
-	#report(judged: readonly Judged[], outcomes: readonly Outcome[]): void {
+	#report(evaluated: readonly Evaluated[], outcomes: readonly Outcome[]): void {
 		const { unit, telemetry, inbound } = this.#parts;
 		const service = unit.database.name;
 		for (const [outcome, { length }] of Map.groupBy(outcomes, (one) => one)) {
@@ -186,7 +186,7 @@ export class Inbox {
 			telemetry.metrics.counter('flotilla.connector.messages', help, { service, outcome }).value +=
 				length;
 		}
-		for (const { message, verdict } of outcomes.length === 0 ? [] : judged) {
+		for (const { message, verdict } of outcomes.length === 0 ? [] : evaluated) {
 			if (verdict.kind !== 'failed') continue;
 			// The error stays out of the log: it may quote personal data.
 			reportFailure(telemetry, service, {

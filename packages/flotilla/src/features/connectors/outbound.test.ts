@@ -49,7 +49,7 @@ const users = service(Users, { migrations: [] }, ({ tx }) => ({
 
 for (const older of ['emitter', 'outbound']) {
 	test(`personal fields never reach a broker, even if the ${older} is of an older release`, async () => {
-		await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
+		await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
 		const known =
 			older === 'outbound' ? contract('users', { version: 1, events: { joined: event } }) : Users;
 		const out = outboundConnector('out', {
@@ -65,7 +65,7 @@ for (const older of ['emitter', 'outbound']) {
 		let endpoints: readonly Endpoint[] = [];
 		const start = async (name: string, services: Parameters<typeof app>[1]) => {
 			const fleet = await run(app('shop', services), {
-				dataDir: join(folder.path, name),
+				dataDir: join(directory.path, name),
 				serve: [name],
 				logLevel: 'error',
 				broker: { open: () => client as BrokerClient },
@@ -87,7 +87,7 @@ for (const older of ['emitter', 'outbound']) {
 }
 
 test('a renamed personal field never reaches a broker under its old name', async () => {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
 	const Renamed = contract('users', {
 		version: 1,
 		events: {
@@ -112,12 +112,12 @@ test('a renamed personal field never reaches a broker under its old name', async
 	const transport = { listen: { host: '127.0.0.1', port: 0 }, token: 'the token of this test' };
 	let endpoints: readonly Endpoint[] = [];
 	await using emitter = await run(app('shop', [users]), {
-		dataDir: join(folder.path, 'users'),
+		dataDir: join(directory.path, 'users'),
 		logLevel: 'error',
 		transport: { ...transport, registry: { instancesOf: () => endpoints } },
 	});
 	await using relaying = await run(app('shop', [out], { external: [Renamed] }), {
-		dataDir: join(folder.path, 'out'),
+		dataDir: join(directory.path, 'out'),
 		logLevel: 'error',
 		broker: { open: () => client as BrokerClient },
 		transport: { ...transport, registry: { instancesOf: () => [emitter.address as Endpoint] } },

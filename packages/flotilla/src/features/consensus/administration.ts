@@ -1,4 +1,4 @@
-import { pause } from '../../call/pause.ts';
+import { sleep } from '../../call/sleep.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import { parseBody } from '../../transport/frame.ts';
@@ -39,7 +39,7 @@ export interface MemberReplacement {
 	readonly waits?: (reason: string) => void;
 }
 
-interface Answer extends Pick<MemberState, 'name' | 'address' | 'error'> {
+interface Result extends Pick<MemberState, 'name' | 'address' | 'error'> {
 	readonly report?: Report;
 }
 
@@ -48,8 +48,8 @@ const askEveryMs = 100;
 /** Asks every member for its state. @throws {FlotillaError} `FLOTILLA_CONFIGURATION` */
 export function inspectMembers(access: GroupAccess): Promise<readonly MemberState[]> {
 	return withLinks(access, async (links) => {
-		const answers = await survey(links, access);
-		return answers.map((answer) => stateOf(answer, writerOf(answers)?.report));
+		const results = await survey(links, access);
+		return results.map((response) => stateOf(response, writerOf(results)?.report));
 	});
 }
 
@@ -63,20 +63,20 @@ export function replaceMember(access: GroupAccess, wanted: MemberReplacement): P
 	const untilMs = clock.monotonicMs() + wanted.timeoutMs;
 	const known = { members: { ...access.members } };
 	let hasBegun = false;
-	let told = '';
+	let reported = '';
 	// A successor with the old name must not pass for the old member when it misses a question.
 	const successorIds = new Set<string>();
 	return withLinks(access, async (links) => {
 		for (;;) {
-			const answers = await survey(links, known);
-			for (const { name, address } of answers) known.members[name] = address;
-			const writer = writerOf(answers);
-			const successor = answers.find(({ name }) => name === wanted.by)?.report;
+			const results = await survey(links, known);
+			for (const { name, address } of results) known.members[name] = address;
+			const writer = writerOf(results);
+			const successor = results.find(({ name }) => name === wanted.by)?.report;
 			if (successor !== undefined) successorIds.add(successor.id);
-			const { waitsFor, change } = nextStep(answers, { ...wanted, successorIds });
+			const { waitsFor, change } = nextStep(results, { ...wanted, successorIds });
 			if (waitsFor === undefined) return;
-			if (waitsFor !== told) wanted.waits?.(waitsFor);
-			told = waitsFor;
+			if (waitsFor !== reported) wanted.waits?.(waitsFor);
+			reported = waitsFor;
 			if (writer !== undefined && change !== undefined) {
 				await links.request(writer.address, 'replace', JSON.stringify(change)).catch((error) => {
 					if (!hasBegun && isFlotillaError(error, 'FLOTILLA_UNAVAILABLE')) throw error;
@@ -88,30 +88,30 @@ export function replaceMember(access: GroupAccess, wanted: MemberReplacement): P
 				const effect = hasBegun ? 'unknown' : 'none';
 				throw new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', message, { effect });
 			}
-			await pause(clock, askEveryMs, undefined);
+			await sleep(clock, askEveryMs, undefined);
 		}
 	});
 }
 
 function nextStep(
-	answers: readonly Answer[],
+	results: readonly Result[],
 	{ member, by, successorIds }: MemberReplacement & { readonly successorIds: ReadonlySet<string> },
 ): { readonly waitsFor?: string; readonly change?: Replacement } {
-	const refuse = (reason: string): never => {
+	const reject = (reason: string): never => {
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', `${member} was not replaced: ${reason}.`);
 	};
-	const writer = writerOf(answers)?.report;
+	const writer = writerOf(results)?.report;
 	if (writer === undefined) return { waitsFor: 'a leader' };
-	const successor = answers.find(({ name }) => name === by) ?? refuse(`${by} has no address`);
+	const successor = results.find(({ name }) => name === by) ?? reject(`${by} has no address`);
 	const add = successor.report?.id;
 	const remove = writer.ids.find((id) => nameOf(id) === member && !successorIds.has(id));
 	const names = writer.ids.map(nameOf);
-	if (remove !== undefined && by !== member && names.includes(by)) refuse(`${by} is a member`);
+	if (remove !== undefined && by !== member && names.includes(by)) reject(`${by} is a member`);
 	if (add !== undefined && writer.ids.includes(add)) {
 		return isVoter(by, writer) ? {} : { waitsFor: `${by} to catch up` };
 	}
 	if (remove === undefined && !names.includes(by) && names.length === writer.founders.length) {
-		refuse(`the members are ${names.join(', ')}`);
+		reject(`the members are ${names.join(', ')}`);
 	}
 	if (add !== undefined) {
 		// It may have entered after the leader's answer.
@@ -130,7 +130,7 @@ async function withLinks<T>(access: GroupAccess, use: (links: MemberLinks) => Pr
 }
 
 async function survey(links: MemberLinks, { members }: Pick<GroupAccess, 'members'>) {
-	const ask = async ([name, address]: readonly [string, string]): Promise<Answer> => {
+	const ask = async ([name, address]: readonly [string, string]): Promise<Result> => {
 		try {
 			const report = parseBody(await links.request(address, 'report', '')) as Report;
 			if (nameOf(report.id) === name) return { name, address, report };
@@ -139,20 +139,20 @@ async function survey(links: MemberLinks, { members }: Pick<GroupAccess, 'member
 			return { name, address, error: (error as Error).message };
 		}
 	};
-	const answers = await Promise.all(Object.entries(members).map(ask));
-	const writer = writerOf(answers);
-	const named = (writer ? [writer] : answers).flatMap(
+	const results = await Promise.all(Object.entries(members).map(ask));
+	const writer = writerOf(results);
+	const named = (writer ? [writer] : results).flatMap(
 		({ report }) => report?.status?.members ?? [],
 	);
 	const others = new Map(named.map(({ name, address }) => [name, address]));
-	for (const { name } of answers) others.delete(name);
-	answers.push(...(await Promise.all([...others].map(ask))));
-	return answers.sort((one, other) => (one.name < other.name ? -1 : 1));
+	for (const { name } of results) others.delete(name);
+	results.push(...(await Promise.all([...others].map(ask))));
+	return results.sort((one, other) => (one.name < other.name ? -1 : 1));
 }
 
-function writerOf(answers: readonly Answer[]): Answer | undefined {
-	const termOf = ({ report }: Answer): number => report?.status?.term ?? 0;
-	const writers = answers.filter(({ report }) => report?.status?.isWriter);
+function writerOf(results: readonly Result[]): Result | undefined {
+	const termOf = ({ report }: Result): number => report?.status?.term ?? 0;
+	const writers = results.filter(({ report }) => report?.status?.isWriter);
 	return writers.sort((one, other) => termOf(other) - termOf(one))[0];
 }
 
@@ -161,7 +161,7 @@ function isVoter(member: string, { status }: Report): boolean {
 }
 
 function stateOf(
-	{ name, address, error, report }: Answer,
+	{ name, address, error, report }: Result,
 	writer: Report | undefined,
 ): MemberState {
 	const { term, appliedIndex } = report?.status ?? {};

@@ -58,21 +58,21 @@ function checkAgreement(
 	own: Report,
 	{ listedAs, other, isFounded }: { listedAs: string; other: Report; isFounded: boolean },
 ): void {
-	const refuse = (reason: string): never => {
+	const reject = (reason: string): never => {
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', `The members disagree: ${reason}.`);
 	};
 	const name = nameOf(own.id);
-	if (nameOf(other.id) !== listedAs) refuse(`${nameOf(other.id)} has the address of ${listedAs}`);
+	if (nameOf(other.id) !== listedAs) reject(`${nameOf(other.id)} has the address of ${listedAs}`);
 	if (other.group !== own.group)
-		refuse(`${name} runs ${own.group}, but ${listedAs} runs ${other.group}`);
+		reject(`${name} runs ${own.group}, but ${listedAs} runs ${other.group}`);
 	if (other.protocol !== own.protocol) {
-		refuse(`${name} runs ${own.protocol}, but ${listedAs} runs ${other.protocol}`);
+		reject(`${name} runs ${own.protocol}, but ${listedAs} runs ${other.protocol}`);
 	}
 	// The lists differ during a replacement, but never in length.
 	if (
 		isFounded ? own.listed.length !== other.listed.length : `${own.listed}` !== `${other.listed}`
 	) {
-		refuse(
+		reject(
 			`${name} lists ${own.listed.join(', ')}, but ${listedAs} lists ${other.listed.join(', ')}`,
 		);
 	}

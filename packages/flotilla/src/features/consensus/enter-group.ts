@@ -1,4 +1,4 @@
-import { pause } from '../../call/pause.ts';
+import { sleep } from '../../call/sleep.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { parseBody } from '../../transport/frame.ts';
@@ -22,7 +22,7 @@ export async function enterGroup(
 	const { host, member } = network;
 	const { group } = identity;
 	const own = { ...identity, listed: [...network.members.keys()].sort(), ids: [] };
-	let stopAnswering: (() => void) | undefined;
+	let stopResponding: (() => void) | undefined;
 	try {
 		for (let round = 0; !signal?.aborted; round++) {
 			const { reports, errors } = await survey(network, own);
@@ -31,7 +31,7 @@ export async function enterGroup(
 				// Others must learn only an id that survives a crash.
 				await host.disk.makeDirectory(directory);
 				await writeIdentity({ host, directory }, identity);
-				stopAnswering = network.handle('report', () => JSON.stringify(own));
+				stopResponding = network.handle('report', () => JSON.stringify(own));
 			}
 			if ('founders' in verdict) {
 				const entered = { ...identity, ...verdict, replaces: undefined };
@@ -43,10 +43,10 @@ export async function enterGroup(
 				network.log('warn', `this member waits for ${verdict.waitsFor}`, { group, errors });
 			}
 			askForReplacement(network, own, reports);
-			await pause(host.clock, askEveryMs, undefined);
+			await sleep(host.clock, askEveryMs, undefined);
 		}
 	} finally {
-		stopAnswering?.();
+		stopResponding?.();
 	}
 	const message = `The member ${member} stopped before it had entered the group ${group}.`;
 	throw new FlotillaError('FLOTILLA_CANCELLED', message, { effect: 'none' });
@@ -76,6 +76,6 @@ function askForReplacement(
 	const body = JSON.stringify({ remove: replaces, add: id } satisfies Replacement);
 	const fellows = [...reports.values()].filter((other) => `${other.founders}` === `${founders}`);
 	for (const to of new Set(fellows.flatMap(({ ids }) => ids))) {
-		if (to !== replaces) network.tell(to, 'replace', body);
+		if (to !== replaces) network.notify(to, 'replace', body);
 	}
 }

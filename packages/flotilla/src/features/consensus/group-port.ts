@@ -48,7 +48,7 @@ export class GroupPort {
 
 	send(to: string, message: Uint8Array): void {
 		const { network, identity } = this.#parts;
-		network.tell(to, `log/${this.#origin}`, joined([utf8(`${identity.id} ${to}\n`), message]));
+		network.notify(to, `log/${this.#origin}`, joined([utf8(`${identity.id} ${to}\n`), message]));
 	}
 
 	close(): void {

@@ -46,11 +46,11 @@ export async function readIdentity(
 	expected: Pick<Identity, 'id' | 'group' | 'protocol'>,
 ): Promise<Identity | undefined> {
 	const text = await readWhole(host.disk, directory, fileName);
-	const foreign = (reason: string) =>
+	const mismatch = (reason: string) =>
 		new FlotillaError('FLOTILLA_DATA_MISMATCH', `The folder ${directory} ${reason}.`);
 	if (text === undefined) {
 		const hasLog = (await host.disk.list(directory))?.some((name) => name.startsWith('log-'));
-		if (hasLog) throw foreign(`has a log, but no ${fileName} that names its member`);
+		if (hasLog) throw mismatch(`has a log, but no ${fileName} that names its member`);
 		return undefined;
 	}
 	const { format: found, checksum, ...rest } = parsed(text);
@@ -59,13 +59,13 @@ export async function readIdentity(
 		throw new FlotillaError('FLOTILLA_DATA_NEWER', message);
 	}
 	if (checksum !== hex(host.crypto.digest(JSON.stringify(rest)))) {
-		throw foreign(`has a damaged ${fileName}`);
+		throw mismatch(`has a damaged ${fileName}`);
 	}
 	const identity = rest as Identity;
 	const [owner, self] = [identity, expected].map(
 		({ id, protocol, group }) => `the member ${nameOf(id)} of the ${protocol} group ${group}`,
 	);
-	if (owner !== self) throw foreign(`belongs to ${owner}, not to ${self}`);
+	if (owner !== self) throw mismatch(`belongs to ${owner}, not to ${self}`);
 	// The last process may have ended between a rename and its sync.
 	await host.disk.syncDirectory(directory);
 	return identity;

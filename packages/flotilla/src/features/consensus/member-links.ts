@@ -1,4 +1,4 @@
-import { pause } from '../../call/pause.ts';
+import { sleep } from '../../call/sleep.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Host } from '../../host/host.ts';
@@ -38,10 +38,10 @@ export class MemberLinks {
 	}
 
 	/** Sends a message, which may get lost. */
-	tell(address: string, handler: string, body: Body): void {
+	notify(address: string, handler: string, body: Body): void {
 		try {
 			const { connection, waiting } = this.#linkTo(address);
-			if (connection !== undefined) connection.tell(handler, body);
+			if (connection !== undefined) connection.notify(handler, body);
 			else if (waiting.push([handler, body]) > consensusLimits.queuedMessages) waiting.shift();
 		} catch {
 			// The member does not read, or this one stops. The protocols repeat their messages.
@@ -93,9 +93,9 @@ export class MemberLinks {
 			(connection) => {
 				link.connection = connection;
 				if (this.#isClosed) connection.close();
-				for (const message of link.waiting.splice(0)) this.tell(address, ...message);
+				for (const message of link.waiting.splice(0)) this.notify(address, ...message);
 			},
-			() => pause(host.clock, reconnectMs, undefined).then(forget),
+			() => sleep(host.clock, reconnectMs, undefined).then(forget),
 		);
 		return link;
 	}

@@ -10,18 +10,18 @@ export function checkMembers(
 	const names = Object.keys(members);
 	if (!sizes.includes(names.length)) {
 		const allowed = `${sizes.slice(0, -1).join(', ')} or ${sizes.at(-1)}`;
-		refuse(
+		reject(
 			`A group needs ${allowed} members, but the list has ${names.length}: ${names.join(', ')}`,
 		);
 	}
-	if (!names.includes(member)) refuse(`'${member}' is not among the members ${names.join(', ')}`);
+	if (!names.includes(member)) reject(`'${member}' is not among the members ${names.join(', ')}`);
 	for (const [name, address] of Object.entries(members)) {
 		if (!/^[\w-]{1,63}$/.test(name)) {
-			refuse(`The name of the member '${name}' must have 1 to 63 letters, digits, '-' or '_'`);
+			reject(`The name of the member '${name}' must have 1 to 63 letters, digits, '-' or '_'`);
 		}
 		parseAddress(address);
 		const first = names.find((other) => members[other] === address);
-		if (first !== name) refuse(`The members ${first} and ${name} have one address, ${address}`);
+		if (first !== name) reject(`The members ${first} and ${name} have one address, ${address}`);
 	}
 }
 
@@ -31,9 +31,9 @@ export function parseAddress(address: string): Address {
 	const host = match?.[1] ?? match?.[2];
 	const port = Number(match?.[3]);
 	if (host !== undefined && port >= 1 && port <= 65_535) return { host, port };
-	return refuse(`The address '${address}' of a member must be host:port, such as a.internal:7400`);
+	return reject(`The address '${address}' of a member must be host:port, such as a.internal:7400`);
 }
 
-function refuse(reason: string): never {
+function reject(reason: string): never {
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', `${reason}.`);
 }

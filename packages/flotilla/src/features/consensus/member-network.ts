@@ -5,7 +5,7 @@ import type { LogLevel } from '../../host/logs.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
 import type { Body } from '../../transport/frame.ts';
 import {
-	answering,
+	responding,
 	checkHandlerName,
 	type PeerHandler,
 	type RequestHandler,
@@ -51,7 +51,7 @@ export class MemberNetwork {
 				listen: { host: listenHost ?? own.host, port: own.port },
 				// A party of a machine has the token and may lie. Each of its connections can hold a frame.
 				connectionsKept: consensusLimits.connections,
-				refused: ({ message: error }, remote) =>
+				rejected: ({ message: error }, remote) =>
 					network.log('warn', 'a connection was refused', { remote, error }),
 			});
 		} catch (error) {
@@ -80,15 +80,15 @@ export class MemberNetwork {
 		if (this.#handlers.has(name)) throw new TypeError(`The handler '${name}' exists already.`);
 		const failed = (error: unknown): void =>
 			this.log('error', 'a request of a member failed', { handler: name, error: errorText(error) });
-		this.#handlers.set(name, answering(handler, failed));
+		this.#handlers.set(name, responding(handler, failed));
 		return () => void this.#handlers.delete(name);
 	}
 
 	/** Sends a message, which may get lost. */
-	tell(member: string, handler: string, body: Body): void {
+	notify(member: string, handler: string, body: Body): void {
 		if (body.length > formatLimits.frameBytes) {
 			this.log('error', 'a message exceeds a frame, and was dropped', { handler, to: member });
-		} else this.#links.tell(this.addressOf(member), handler, body);
+		} else this.#links.notify(this.addressOf(member), handler, body);
 	}
 
 	/** @throws {FlotillaError} The error of the connection or the handler. */

@@ -1,5 +1,5 @@
 import type { Formats, LogCore, LogEffects, LogInput, Status } from '@flotilla/protocols';
-import { pause } from '../../call/pause.ts';
+import { sleep } from '../../call/sleep.ts';
 import { hex } from '../../context/hex.ts';
 import { Applier } from './applier.ts';
 import { CoreDriver } from './core-driver.ts';
@@ -111,7 +111,7 @@ export class RunningReplica implements Replica {
 	propose(data: Uint8Array, base: string): Proposed {
 		const id = this.#nextId();
 		const decided = this.#waiters.proposal(id);
-		if (this.#isStopped) this.#waiters.refused({ id, reason: 'not-leader' });
+		if (this.#isStopped) this.#waiters.rejected({ id, reason: 'not-leader' });
 		else this.#driver.step({ kind: 'propose', id, base, data });
 		return { id, decided };
 	}
@@ -159,7 +159,7 @@ export class RunningReplica implements Replica {
 			this.#applier.add(decided);
 		}
 		for (const read of effects.readable) this.#waiters.readable(read);
-		for (const refusal of effects.refused) this.#waiters.refused(refusal);
+		for (const rejection of effects.rejected) this.#waiters.rejected(rejection);
 		for (const request of effects.piecesToLoad) this.#snapshots.serve(request, snapshot);
 		for (const piece of effects.piecesToStore) this.#snapshots.store(piece);
 		if (effects.startsOver && snapshot !== undefined) {
@@ -178,7 +178,7 @@ export class RunningReplica implements Replica {
 	#advanced(): void {
 		const { network, group, changed } = this.#parts;
 		const { leader, term } = this.#seen;
-		this.#waiters.answerReads(this.#applier.position.index, network.host.clock.monotonicMs());
+		this.#waiters.resolveReads(this.#applier.position.index, network.host.clock.monotonicMs());
 		const role = `${leader} ${term} ${this.#isWriter}`;
 		if (role === this.#announced) return;
 		this.#announced = role;
@@ -195,7 +195,7 @@ export class RunningReplica implements Replica {
 		const untilMs = clock.monotonicMs() + handOverMs;
 		const hasSuccessor = (): boolean => (this.#seen.leader ?? identity.id) !== identity.id;
 		while (!this.#isStopped && !hasSuccessor() && clock.monotonicMs() < untilMs) {
-			await pause(clock, 5, undefined);
+			await sleep(clock, 5, undefined);
 		}
 	}
 

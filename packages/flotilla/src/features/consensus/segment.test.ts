@@ -46,6 +46,6 @@ test('a blank sector before a later batch is damage', () => {
 
 test('an empty file, and a batch of another log, are damage', () => {
 	assert.equal(decode(new Uint8Array()).rest, 'damaged');
-	const foreign = encodeBatch([], { ...end, chain: 1n, crypto }).bytes;
-	assert.equal(decode(joined([whole, foreign])).rest, 'damaged');
+	const unrelated = encodeBatch([], { ...end, chain: 1n, crypto }).bytes;
+	assert.equal(decode(joined([whole, unrelated])).rest, 'damaged');
 });

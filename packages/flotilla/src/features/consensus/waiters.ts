@@ -1,8 +1,8 @@
-import type { Decided, Refusal } from '@flotilla/protocols';
+import type { Decided, Rejection } from '@flotilla/protocols';
 import { type Effect, FlotillaError } from '../../errors/flotilla-error.ts';
 import { consensusLimits } from './limits.ts';
 
-const reasons: Readonly<Record<Refusal['reason'], string>> = {
+const reasons: Readonly<Record<Rejection['reason'], string>> = {
 	'not-leader': 'is not the writer',
 	busy: 'has too much undecided work, or hands its role over',
 	'no-quorum': 'reaches no majority',
@@ -44,7 +44,7 @@ export class Waiters {
 		else waiter?.reject(this.error('made a change on a state that is out of date'));
 	}
 
-	refused({ id, reason }: Refusal): void {
+	rejected({ id, reason }: Rejection): void {
 		const code = reason === 'too-large' ? 'FLOTILLA_BODY_TOO_LARGE' : 'FLOTILLA_UNAVAILABLE';
 		const waiter = take(this.#proposals, id) ?? take(this.#reads, id);
 		waiter?.reject(new FlotillaError(code, `${this.#subject} ${reasons[reason]}.`));
@@ -55,7 +55,7 @@ export class Waiters {
 		if (read !== undefined) read.index = index;
 	}
 
-	answerReads(appliedIndex: number, nowMs: number): void {
+	resolveReads(appliedIndex: number, nowMs: number): void {
 		for (const [id, { index, sinceMs }] of this.#reads) {
 			if (index <= appliedIndex) take(this.#reads, id)?.resolve();
 			else if (nowMs - sinceMs >= consensusLimits.responseTimeoutMs) {

@@ -1,4 +1,4 @@
-import { within } from '../../call/pause.ts';
+import { within } from '../../call/sleep.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { FeatureParts } from '../../service/feature.ts';
 import { type Fields, fieldsOf, isObject, whole } from '../../transport/fields.ts';
@@ -82,9 +82,9 @@ export class Exchange {
 		try {
 			for (let from = 0; from < SHARDS; ) {
 				const body = JSON.stringify({ service, from, digests: this.store.digests });
-				const answer = fieldsOf(await peers.request({ service, instance }, digestsHandler, body));
-				await this.take(answer);
-				from = Math.max(from + 1, whole(answer, 'next'));
+				const result = fieldsOf(await peers.request({ service, instance }, digestsHandler, body));
+				await this.take(result);
+				from = Math.max(from + 1, whole(result, 'next'));
 			}
 		} catch (error) {
 			telemetry.log('info', 'CRDTs could not be compared', {

@@ -93,7 +93,7 @@ test('a refused change appends nothing, even if its transaction commits', async 
 	const ofLength = (length: number) => ({
 		moved: { by: 1, note: 'x'.repeat(length - '{"by":1,"note":""}'.length) },
 	});
-	const refused: readonly [() => unknown, RegExp][] = [
+	const rejected: readonly [() => unknown, RegExp][] = [
 		[
 			() => [ofLength(20), ofLength(5_000_000)],
 			/account\/moved was not emitted: its data is longer than 1048576/,
@@ -105,7 +105,7 @@ test('a refused change appends nothing, even if its transaction commits', async 
 		[() => [{ moved: { by: 1 }, closed: { id: 'a' } }], /exactly one of: moved, named/],
 		[async () => [], /without awaiting/],
 	];
-	for (const [decide, message] of refused) {
+	for (const [decide, message] of rejected) {
 		await tx((t) => assert.rejects(Account.change(t, 'a', decide as never), message));
 	}
 	await assert.rejects(

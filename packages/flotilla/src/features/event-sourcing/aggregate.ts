@@ -11,7 +11,7 @@ import type {
 } from './definition.ts';
 import { eventSourcing } from './feature.ts';
 import { type Model, stateJson } from './fold.ts';
-import { refuseAggregate, repositoriesMember } from './model.ts';
+import { throwInvalidAggregate, repositoriesMember } from './model.ts';
 
 /**
  * Defines an aggregate. List it in the options of its service: `service(Orders, { migrations, aggregates: [Order] }, …)`.
@@ -36,7 +36,7 @@ export function aggregate<S extends Schema, E extends AggregateEvents>(
 			t;
 		return (
 			handle[repositoriesMember]?.get(made) ??
-			refuseAggregate(name, 'the service that uses it does not list it in `aggregates`')
+			throwInvalidAggregate(name, 'the service that uses it does not list it in `aggregates`')
 		);
 	};
 	const made: Aggregate<OutputOf<S>, E> & { readonly '~model': Model } = {
@@ -54,16 +54,16 @@ export function aggregate<S extends Schema, E extends AggregateEvents>(
 
 function compile(name: string, definition: AggregateDefinition<Schema, AggregateEvents>): Model {
 	const { evolve, retired = [], revision = 0 } = definition;
-	if (!isMemberName(name)) refuseAggregate(name, `its name must be ${memberNameRule}`);
+	if (!isMemberName(name)) throwInvalidAggregate(name, `its name must be ${memberNameRule}`);
 	const events = new Map<string, LoggedType>();
 	for (const [event, given] of Object.entries(definition.events)) {
 		if (!isMemberName(event))
-			refuseAggregate(name, `the name '${event}' must be ${memberNameRule}`);
-		if (typeof evolve[event] !== 'function') refuseAggregate(name, `\`evolve\` lacks '${event}'`);
+			throwInvalidAggregate(name, `the name '${event}' must be ${memberNameRule}`);
+		if (typeof evolve[event] !== 'function') throwInvalidAggregate(name, `\`evolve\` lacks '${event}'`);
 		events.set(event, privateType(name, event, given));
 	}
 	const used = retired.find((event) => event in evolve);
-	if (used !== undefined) refuseAggregate(name, `'${used}' is retired, but still in \`evolve\``);
+	if (used !== undefined) throwInvalidAggregate(name, `'${used}' is retired, but still in \`evolve\``);
 	const state = compiled(name, 'its state', () => wireSchema(definition.state));
 	const initial = compiled(name, '`initial`', () =>
 		stateJson(state, definition.initial, 'a new stream'),
@@ -77,11 +77,11 @@ function privateType(aggregateName: string, name: string, given: AggregateEvent)
 	const known = ['data', 'from', 'unversioned', 'personal', 'description', 'key', 'erases'];
 	const unknown = Object.keys(options).find((key) => !known.includes(key));
 	if (unknown !== undefined)
-		refuseAggregate(aggregateName, `'${name}' has the unknown key '${unknown}'`);
+		throwInvalidAggregate(aggregateName, `'${name}' has the unknown key '${unknown}'`);
 	const { unversioned, personal } = options;
 	const upcasters = upcastersOf(options);
 	const problem = problemOfUpcasters({ upcasters, unversioned });
-	if (problem !== undefined) refuseAggregate(aggregateName, `in '${name}', ${problem}`);
+	if (problem !== undefined) throwInvalidAggregate(aggregateName, `in '${name}', ${problem}`);
 	const data = compiled(aggregateName, `the data of '${name}'`, () => wireSchema(options.data));
 	const erases = 'erases' in options && options.erases === true;
 	return {
@@ -99,6 +99,6 @@ function compiled<T>(name: string, part: string, make: () => T): T {
 	try {
 		return make();
 	} catch (error) {
-		return refuseAggregate(name, `${part} is unusable (${(error as Error).message})`);
+		return throwInvalidAggregate(name, `${part} is unusable (${(error as Error).message})`);
 	}
 }

@@ -12,7 +12,7 @@ import type { EventStore } from './administration.ts';
 import { checkRenamed, findDeletedEvent } from './event-names.ts';
 import type { Model } from './fold.ts';
 import { aggregatesMigration } from './migration.ts';
-import { modelOf, refuseAggregate, repositoriesMember } from './model.ts';
+import { modelOf, throwInvalidAggregate, repositoriesMember } from './model.ts';
 import { Repository } from './repository.ts';
 import { Sealer } from './sealer.ts';
 import { codeHashOf, SnapshotCache } from './snapshots.ts';
@@ -38,7 +38,7 @@ class EventSourcing implements FeatureInstance {
 		const { units, host } = this.#parts;
 		const unit =
 			units.get(contract.name) ??
-			refuseAggregate(
+			throwInvalidAggregate(
 				first.name,
 				`the service '${contract.name}' has no database; give it \`migrations: []\``,
 			);
@@ -46,7 +46,7 @@ class EventSourcing implements FeatureInstance {
 		const repositories = new Map<AnyAggregate, Repository>();
 		for (const made of aggregates) {
 			if (aggregates.find(({ name }) => name === made.name) !== made) {
-				refuseAggregate(made.name, `the service '${contract.name}' has two of this name`);
+				throwInvalidAggregate(made.name, `the service '${contract.name}' has two of this name`);
 			}
 			const model = withContract(modelOf(made), contract);
 			const codeHash = codeHashOf(host.crypto, model);
@@ -138,12 +138,12 @@ export function withContract(model: Model, contract: Contract): Model {
 		const published = contract.events.get(own.name);
 		if (published === undefined) {
 			if (own.erases)
-				refuseAggregate(model.name, `'${own.name}' erases, so the contract must have it too`);
+				throwInvalidAggregate(model.name, `'${own.name}' erases, so the contract must have it too`);
 			checkPersonal(own, contract);
 			return own;
 		}
 		if (published.reach !== 'durable') {
-			refuseAggregate(
+			throwInvalidAggregate(
 				model.name,
 				`${published.address} is not stored: its reach is 'every instance'`,
 			);
@@ -157,7 +157,7 @@ export function withContract(model: Model, contract: Contract): Model {
 			upcasters.every((one, index) => one === published.upcasters[index]) &&
 			(published.erases || !own.erases);
 		if (isSame) return { ...published, data: own.data };
-		return refuseAggregate(
+		return throwInvalidAggregate(
 			model.name,
 			`'${own.name}' differs from ${published.address}. Use the same schema and leave the options to the contract, or choose another name`,
 		);

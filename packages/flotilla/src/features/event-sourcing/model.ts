@@ -9,7 +9,7 @@ export function modelOf(made: AnyAggregate): Model {
 	return (made as AnyAggregate & { readonly '~model': Model })['~model'];
 }
 
-export function refuseAggregate(name: string, reason: string): never {
+export function throwInvalidAggregate(name: string, reason: string): never {
 	throw new FlotillaError(
 		'FLOTILLA_SERVICE_INVALID',
 		`The aggregate '${name}' is invalid: ${reason}.`,

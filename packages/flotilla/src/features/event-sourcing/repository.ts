@@ -60,7 +60,7 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 		const { session, context } = log.access;
 		return log.inTurn(async () => {
 			const head = await (isShared ? lockHead : readHead)(session, stream);
-			if (expect !== undefined) refuseStale(context, { id, version: head.version }, expect);
+			if (expect !== undefined) rejectStale(context, { id, version: head.version }, expect);
 			let replay = await this.#load(log.access, head);
 			const emitted = decidedEvents(model, decide(replay.state(), head.version)).map(
 				({ type, data }) => ({ type, event: log.emission.make(type, data, id) }),
@@ -224,7 +224,7 @@ async function linked(
 	return events;
 }
 
-function refuseStale(
+function rejectStale(
 	context: Context,
 	current: { readonly id: string; readonly version: number },
 	expect: number,

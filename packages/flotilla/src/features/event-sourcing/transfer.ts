@@ -53,23 +53,23 @@ export async function importEvent(
 	const { session, crypto } = log.access;
 	const { secret, ...event } = parseLine(line);
 	const { stream, version, hash } = event;
-	const refuse = (reason: string): never => {
+	const reject = (reason: string): never => {
 		throw new FlotillaError('FLOTILLA_INPUT_INVALID', `Version ${version} of ${stream} ${reason}.`);
 	};
 	const model =
 		models.find(({ name }) => stream.startsWith(`${name}/`)) ??
-		refuse('belongs to no aggregate of this service');
+		reject('belongs to no aggregate of this service');
 	if (!new RegExp(`^(${service}@\\d+|${model.name})/`).test(event.event))
-		refuse(`is the event ${event.event}, which is not of ${service}`);
-	await importSecret(log.access, { ...event, secret }, refuse);
+		reject(`is the event ${event.event}, which is not of ${service}`);
+	await importSecret(log.access, { ...event, secret }, reject);
 	const head = await lockHead(session, stream);
 	if (version <= head.version) {
 		const [known] = await readStream(session, stream, { after: version - 1, until: version });
-		return known?.hash !== hash && refuse('is another event in this log');
+		return known?.hash !== hash && reject('is another event in this log');
 	}
-	if (version !== head.version + 1) refuse(`cannot follow version ${head.version}`);
-	if (eventHash(crypto, head.hash, event) !== hash) refuse('does not match its hash');
-	if (event.emittedAtMs < head.emittedAtMs) refuse(`is older than version ${head.version}`);
+	if (version !== head.version + 1) reject(`cannot follow version ${head.version}`);
+	if (eventHash(crypto, head.hash, event) !== hash) reject('does not match its hash');
+	if (event.emittedAtMs < head.emittedAtMs) reject(`is older than version ${head.version}`);
 	const { name } = readEvent(model, event);
 	await log.append([event]);
 	moveHead(session, event);
@@ -81,15 +81,15 @@ export async function importEvent(
 async function importSecret(
 	{ session, crypto }: LogAccess,
 	{ person, personal = '', secret }: ExportedEvent,
-	refuse: (reason: string) => never,
+	reject: (reason: string) => never,
 ): Promise<void> {
 	if (person === undefined || secret === undefined) return;
 	// No hash covers the key, and a wrong one could never be replaced.
 	if (secret !== erasedSecret && decryptText(crypto, secret, personal) === undefined)
-		refuse('has a key that does not decrypt it');
+		reject('has a key that does not decrypt it');
 	const own = await ensureSecret(session, person, secret);
 	if (own === secret || own === erasedSecret) return;
-	refuse(
+	reject(
 		secret === erasedSecret
 			? `is about ${person}, who was erased there. Erase that person here first`
 			: `is about ${person}, who has another key here`,

@@ -8,7 +8,7 @@ import { eventLimits } from '../events/limits.ts';
 import { readData } from '../events/stored-data.ts';
 import { latest, parseToken, tokenText } from '../events/token.ts';
 import type { FollowedLog } from './followed-log.ts';
-import { retryWhileAway } from './insist.ts';
+import { retryWhileUnavailable } from './retry-while-unavailable.ts';
 import { streamingLimits } from './limits.ts';
 import type { Page, PageEvent, PageRequest } from './log-pages.ts';
 
@@ -30,18 +30,18 @@ export async function* streamEvents(
 	const { emitter, log } = parts;
 	const types = typesOf(emitter, only);
 	const wanted = { events: [...types.keys()], count: eventLimits.readBatchSize };
-	let after = await retryWhileAway(parts, () => positionBefore(from, parts));
+	let after = await retryWhileUnavailable(parts, () => positionBefore(from, parts));
 	for (let isLive = false; ; ) {
 		// Live streams of different keys share their pages.
 		const request: PageRequest = { ...wanted, after, key: isLive ? undefined : key };
-		const page = await retryWhileAway(parts, () => log.page(request));
+		const page = await retryWhileUnavailable(parts, () => log.page(request));
 		if (after > page.head) throw invalid(emitter, `it ends at position ${page.head}`);
 		if (after + 1 < page.first) throw expired(emitter, after);
 		after = yield* eventsOf(page, { ...parts, types, key });
 		isLive = after === page.head;
 		if (!isLive) continue;
 		// A head before the cursor may be that of a restored log, which the next page shows.
-		while ((log.head ?? after) === after) await retryWhileAway(parts, () => log.changed());
+		while ((log.head ?? after) === after) await retryWhileUnavailable(parts, () => log.changed());
 	}
 }
 

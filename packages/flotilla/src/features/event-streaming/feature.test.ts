@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { meanwhile } from '../../call/testing-meanwhile.ts';
+import { advancing } from '../../call/testing-advancing.ts';
 import type { EventReaderOptions } from '../../service/event-stream.ts';
 import { eventLimits } from '../events/limits.ts';
 import { streamingLimits } from './limits.ts';
@@ -72,7 +72,7 @@ test('a waiting stream fails when its log is restored from an older backup', asy
 	await notes.call(({ tx }) =>
 		tx(async (t) => void (await t.run`delete from flotilla_log where position > 1`)),
 	);
-	await meanwhile(notes.clock, next, 100);
+	await advancing(notes.clock, next, 100);
 });
 
 test('a stream fails where retention has overtaken it, having read no more than a page ahead', async () => {

@@ -110,13 +110,13 @@ class Streams implements FeatureInstance {
 		}
 	}
 
-	#handler(answer: (log: ServedLog, fields: Fields) => Promise<object>): PeerHandler {
+	#handler(result: (log: ServedLog, fields: Fields) => Promise<object>): PeerHandler {
 		return checkingPeer<PeerHandler>(async (body, peer) => {
 			const fields = fieldsOf(body);
 			checkServes(peer, text(fields, 'reader'), 'read events for it');
 			checkReads(this.#parts.peers.mesh, text(fields, 'reader'), text(fields, 'emitter'));
 			const log = this.#logs.get(text(fields, 'emitter'));
-			if (log !== undefined) return JSON.stringify(await answer(log, fields));
+			if (log !== undefined) return JSON.stringify(await result(log, fields));
 			const message = `${fields.emitter} does not run in this process, or has no log.`;
 			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 		});

@@ -52,10 +52,10 @@ export class FollowedLog {
 	/** Resolves when `head` may have changed, within some seconds. Never rejects. */
 	changed(): Promise<void> {
 		this.#poll ??= this.#ask('log-head', { known: this.#head })
-			.then((answer) => {
-				this.#head = whole(answer, 'position');
+			.then((result) => {
+				this.#head = whole(result, 'position');
 			})
-			.catch(() => this.#pause())
+			.catch(() => this.#sleep())
 			.finally(() => (this.#poll = undefined));
 		return this.#poll;
 	}
@@ -91,7 +91,7 @@ export class FollowedLog {
 		return page;
 	}
 
-	#pause(): Promise<void> {
+	#sleep(): Promise<void> {
 		this.#head = undefined;
 		return new Promise((resolve) => {
 			this.#parts.clock.setTimer(streamingLimits.backoffMaxMs, resolve).keepAlive(false);

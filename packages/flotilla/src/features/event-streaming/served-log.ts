@@ -105,12 +105,12 @@ export class ServedLog {
 			: streamingLimits.longPollMs;
 		// It watches before it looks, so no commit falls between the two.
 		using commits = this.#commits.watch('');
-		for (let tries = 0; !this.#isClosed; ) {
+		for (let attempts = 0; !this.#isClosed; ) {
 			const found = await this.#look(readHead);
 			if ((await isDone(found)) || clock.monotonicMs() >= endMs) return found;
 			// Positions follow a commit within moments, and nothing announces them.
 			const isSoon = found.unnumbered !== undefined;
-			await commits.idle(isSoon ? backoffMs(++tries, 2, pollMs) : pollMs);
+			await commits.idle(isSoon ? backoffMs(++attempts, 2, pollMs) : pollMs);
 		}
 		const message = `This instance of ${this.#database.name} is stopping.`;
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);

@@ -35,7 +35,7 @@ type NotesEnvironment = Environment<typeof Notes, Record<never, never>>;
 /** A service on real files, with a clock that the test turns. It runs the functions of a test as its handlers. */
 export class TestedNotes implements AsyncDisposable {
 	readonly clock: ManualClock = new ManualClock();
-	readonly #folder = mkdtempDisposable(join(tmpdir(), 'notes-'));
+	readonly #directory = mkdtempDisposable(join(tmpdir(), 'notes-'));
 	readonly #works: (() => Promise<void>)[] = [];
 	fleet!: Fleet;
 	environment!: NotesEnvironment;
@@ -56,7 +56,7 @@ export class TestedNotes implements AsyncDisposable {
 	}
 
 	async path(): Promise<string> {
-		return (await this.#folder).path;
+		return (await this.#directory).path;
 	}
 
 	/** Runs a function in a call, and settles like the function. */
@@ -95,6 +95,6 @@ export class TestedNotes implements AsyncDisposable {
 
 	async [Symbol.asyncDispose](): Promise<void> {
 		await this.fleet?.close();
-		await (await this.#folder).remove();
+		await (await this.#directory).remove();
 	}
 }

@@ -7,13 +7,13 @@ import { Telemetry } from '../../telemetry/telemetry.ts';
 import { Announcements } from './announcements.ts';
 import { eventLimits } from './limits.ts';
 
-function open(tell: (emitter: string) => Promise<void>) {
+function open(notify: (emitter: string) => Promise<void>) {
 	const clock = new ManualClock();
 	const logs = { write: () => {}, flush: async () => {} };
 	const announcements = new Announcements({
 		host: { ...nodeHost(), clock, logs },
 		telemetry: new Telemetry({ clock, logs }),
-		tell: ({ emitter }) => tell(emitter),
+		notify: ({ emitter }) => notify(emitter),
 	});
 	return { announcements, clock };
 }
@@ -21,10 +21,10 @@ function open(tell: (emitter: string) => Promise<void>) {
 const to = (emitter: string) => ({ subscriber: 'mail', version: 1, events: [], emitter });
 
 test('an emitter hears of its subscriber again in time, although another one is away', async () => {
-	let told = 0;
+	let reported = 0;
 	const { announcements, clock } = open(async (emitter) => {
 		if (emitter === 'stock@1') throw new Error('it is away');
-		told++;
+		reported++;
 	});
 	for (const emitter of ['orders@1', 'stock@1'])
 		void announcements.announce(to(emitter)).catch(() => {});
@@ -32,14 +32,14 @@ test('an emitter hears of its subscriber again in time, although another one is 
 		clock.advance(500);
 		await new Promise(setImmediate);
 	}
-	assert.equal(told, 2);
+	assert.equal(reported, 2);
 	announcements.close();
 });
 
 test('a renewal that fails is repeated soon', async () => {
-	let told = 0;
+	let reported = 0;
 	const { announcements, clock } = open(async () => {
-		if (++told === 1) throw new Error('its database is away');
+		if (++reported === 1) throw new Error('its database is away');
 	});
 	announcements.renewLater(to('orders@1'));
 	for (const [passedMs, expected] of [
@@ -49,7 +49,7 @@ test('a renewal that fails is repeated soon', async () => {
 	] as const) {
 		clock.advance(passedMs);
 		await new Promise(setImmediate);
-		assert.equal(told, expected);
+		assert.equal(reported, expected);
 	}
 	announcements.close();
 });
@@ -58,8 +58,8 @@ test('a process that stops before its emitters know of it says so', async () => 
 	const { announcements, clock } = open(() => Promise.reject(new Error('it is away')));
 	const known = announcements.announce(to('stock@1'));
 	announcements.close();
-	const refused = assert.rejects(known, (error) => isFlotillaError(error, 'FLOTILLA_UNAVAILABLE'));
+	const rejected = assert.rejects(known, (error) => isFlotillaError(error, 'FLOTILLA_UNAVAILABLE'));
 	await new Promise(setImmediate);
 	clock.advance(1_000);
-	await refused;
+	await rejected;
 });

@@ -9,7 +9,7 @@ export interface AnnouncementsParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	/** Sends a subscription to its emitter once; rejects if the emitter did not record it. */
-	readonly tell: (subscription: SubscribeMessage) => Promise<void>;
+	readonly notify: (subscription: SubscribeMessage) => Promise<void>;
 }
 
 const againAfterMs = 250;
@@ -60,12 +60,12 @@ export class Announcements {
 		subscription: SubscribeMessage,
 		{ recorded, stopped }: { readonly recorded?: () => void; readonly stopped?: () => void },
 	): BackgroundTask {
-		const { host, telemetry, tell } = this.#parts;
+		const { host, telemetry, notify } = this.#parts;
 		const { subscriber, emitter } = subscription;
 		const task = new BackgroundTask({
 			clock: host.clock,
 			intervalMs: eventLimits.subscriptionRenewIntervalMs,
-			run: () => tell(subscription).then(recorded),
+			run: () => notify(subscription).then(recorded),
 			onError: (error) => {
 				const fields = { service: subscriber, emitter, error: (error as Error).message };
 				telemetry.log('debug', 'an emitter has not recorded its subscriber yet', fields);

@@ -47,8 +47,8 @@ test('erasures, projections and aggregates refuse an event that may be lost', as
 	const prices = service(Prices, { migrations: [], aggregates: [Price] }, () => ({
 		commands: { change: () => {} },
 	}));
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
-	await assert.rejects(run(app('shop', [prices]), { dataDir: folder.path }), /is not stored/);
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
+	await assert.rejects(run(app('shop', [prices]), { dataDir: directory.path }), /is not stored/);
 	const gone = { ...changed, reach: 'every instance', erases: true } as const;
 	const People = contract('people', { version: 1, events: { gone } });
 	const people = service(People, { migrations: [] }, () => ({}));
@@ -57,7 +57,7 @@ test('erasures, projections and aggregates refuse an event that may be lost', as
 });
 
 test('a subscriber that hangs loses the events beyond its limit, and a metric counts them', async () => {
-	await using folder = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
+	await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-'));
 	let begun = 0;
 	const gate = Promise.withResolvers<void>();
 	const prices = service(Prices, { needs: { prices: Prices }, migrations: [] }, ({ tx }) => ({
@@ -77,7 +77,7 @@ test('a subscriber that hangs loses the events beyond its limit, and a metric co
 			},
 		},
 	}));
-	await using fleet = await run(app('shop', [prices]), { dataDir: folder.path, logLevel: 'warn' });
+	await using fleet = await run(app('shop', [prices]), { dataDir: directory.path, logLevel: 'warn' });
 	const change = async (count: number): Promise<void> => {
 		await fleet.client(Prices).change({ count });
 		await new Promise(setImmediate);

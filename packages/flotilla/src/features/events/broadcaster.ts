@@ -46,7 +46,7 @@ export class Broadcaster {
 	send(events: readonly LogEvent[]): void {
 		for (const event of events) {
 			for (const { reader, events: wanted } of this.#readers) {
-				if (wanted?.includes(event.event)) void this.#tell(reader, event);
+				if (wanted?.includes(event.event)) void this.#notify(reader, event);
 			}
 		}
 	}
@@ -70,7 +70,7 @@ export class Broadcaster {
 		for (const { reader } of this.#readers) void peers.instances?.service(reader).endpoints;
 	}
 
-	async #tell(subscriber: string, event: LogEvent): Promise<void> {
+	async #notify(subscriber: string, event: LogEvent): Promise<void> {
 		const { peers, telemetry } = this.#parts;
 		if (peers.mesh?.denial(subscriber, serviceName(event.event), ofEvents)) return;
 		const body = encodeEvent({ subscriber, ...event });

@@ -76,7 +76,7 @@ export class Emission {
 		}
 		const { limits } = this.#parts;
 		if (this.#count >= limits.eventsPerTransaction) {
-			throw refusal(
+			throw rejection(
 				type,
 				`its transaction has ${limits.eventsPerTransaction} events already (limit 'eventsPerTransaction')`,
 			);
@@ -90,21 +90,21 @@ export class Emission {
 function eventOf(type: LoggedType, data: unknown, key: string, parts: EmissionParts): LogEvent {
 	const { context, clock, random, limits } = parts;
 	const stored = storedJson(type.data, data, limits, 'eventLength');
-	if ('problem' in stored) throw refusal(type, stored.problem);
+	if ('problem' in stored) throw rejection(type, stored.problem);
 	const fields = data as Record<string, string>;
 	// An erasure has the person as its ordering key.
 	if (
 		type.personal &&
 		(fields[type.personal.of] as string).length > formatLimits.orderingKeyLength
 	) {
-		throw refusal(
+		throw rejection(
 			type,
 			`the id of its person exceeds ${formatLimits.orderingKeyLength} characters`,
 		);
 	}
 	const orderingKey = type.key === undefined ? key : (fields[type.key] as string);
 	if (orderingKey.length > formatLimits.orderingKeyLength) {
-		throw refusal(type, `its ordering key exceeds ${formatLimits.orderingKeyLength} characters`);
+		throw rejection(type, `its ordering key exceeds ${formatLimits.orderingKeyLength} characters`);
 	}
 	return {
 		id: uuidV7(clock, random),
@@ -117,7 +117,7 @@ function eventOf(type: LoggedType, data: unknown, key: string, parts: EmissionPa
 	};
 }
 
-function refusal(type: LoggedType, reason: string): FlotillaError {
+function rejection(type: LoggedType, reason: string): FlotillaError {
 	const message = `The event ${type.address} was not emitted: ${reason}.`;
 	return new FlotillaError('FLOTILLA_OUTPUT_INVALID', message, { effect: 'none' });
 }

@@ -47,12 +47,12 @@ export function checkHandlesErasure(
 /** Refuses personal fields that cannot be erased. */
 export function checkPersonal({ address, data, personal }: LoggedType, contract: Contract): void {
 	if (personal === undefined) return;
-	const refuse = (reason: string): never => {
+	const reject = (reason: string): never => {
 		const message = `The personal fields of the event ${address} are invalid: ${reason}.`;
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 	};
 	if (!isRequiredText(data.json, personal.of)) {
-		refuse(`\`of\` is '${personal.of}', but must name a required string field of its data`);
+		reject(`\`of\` is '${personal.of}', but must name a required string field of its data`);
 	}
 	const known = knownFields(data.json);
 	const wrong = personal.fields.find((name) => {
@@ -60,9 +60,9 @@ export function checkPersonal({ address, data, personal }: LoggedType, contract:
 		return field?.required !== false || field.schemas.some((schema) => 'default' in Object(schema));
 	});
 	if (wrong !== undefined)
-		refuse(
+		reject(
 			`'${wrong}' must be an optional field of its data without a default, because an erasure removes it`,
 		);
 	if (erasuresOf(contract).length === 0)
-		refuse(`the contract ${contract.name} has no event with \`erases: true\``);
+		reject(`the contract ${contract.name} has no event with \`erases: true\``);
 }

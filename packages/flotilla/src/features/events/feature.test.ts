@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
-import { meanwhile } from '../../call/testing-meanwhile.ts';
+import { advancing } from '../../call/testing-advancing.ts';
 import { contract } from '../../contract/contract.ts';
 import { staticRegistry } from '../../host/registry.ts';
 import { defaultLimits } from '../../limits.ts';
@@ -27,14 +27,14 @@ const orders = service(Orders, { migrations: [] }, ({ tx }) => ({
 
 test('a subscriber that does not answer holds up the end of an emitter for so long only', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'transport-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'transport-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const clock = new ManualClock();
 	const mail = await listenRaw(opened);
-	const fleet = await meanwhile(
+	const fleet = await advancing(
 		clock,
 		run(app('tested', [orders]), {
-			dataDir: join(folder, 'data'),
+			dataDir: join(directory, 'data'),
 			host: { ...nodeHost(), clock, logs: { write: () => {}, flush: async () => {} } },
 			transport: {
 				registry: staticRegistry({ mail: [mail] }),
@@ -44,20 +44,20 @@ test('a subscriber that does not answer holds up the end of an emitter for so lo
 		}),
 	);
 	const subscriber = opened.use(
-		await meanwhile(clock, enterRaw(fleet.address as { port: number }, 'mail@1', 'orders@1')),
+		await advancing(clock, enterRaw(fleet.address as { port: number }, 'mail@1', 'orders@1')),
 	);
 	const subscription = { subscriber: 'mail', version: 1, emitter: 'orders@1' };
 	const events = ['orders@1/placed'];
 	subscriber.send([frameKind.request, 1, { ...subscription, events }, 'subscribe']);
-	assert.equal((await meanwhile(clock, subscriber.next()))?.kind, frameKind.reply);
-	await meanwhile(clock, fleet.client(Orders).place());
-	const asked = await meanwhile(clock, mail.admit('mail'), 1);
-	while ((await meanwhile(clock, asked.next(), 1))?.kind !== frameKind.request);
+	assert.equal((await advancing(clock, subscriber.next()))?.kind, frameKind.reply);
+	await advancing(clock, fleet.client(Orders).place());
+	const asked = await advancing(clock, mail.admit('mail'), 1);
+	while ((await advancing(clock, asked.next(), 1))?.kind !== frameKind.request);
 	// The instance replies to pings, so its connection stays open, but it does not answer.
 	const beat = setInterval(() => asked.send([frameKind.pong, 0, '']), 1);
 	opened.defer(() => clearInterval(beat));
 	const startMs = clock.monotonicMs();
-	await meanwhile(clock, fleet.close(), 10);
+	await advancing(clock, fleet.close(), 10);
 	const tookMs = clock.monotonicMs() - startMs;
 	assert.ok(
 		tookMs >= defaultLimits.drainMs && tookMs < defaultLimits.drainMs * 1.5,
@@ -67,11 +67,11 @@ test('a subscriber that does not answer holds up the end of an emitter for so lo
 
 test('a subscription to a service that does not run here, or in another version, is refused', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'messaging-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'messaging-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const fleet = opened.use(
 		await run(app('tested', [orders]), {
-			dataDir: join(folder, 'data'),
+			dataDir: join(directory, 'data'),
 			logLevel: 'error',
 			transport: {
 				registry: staticRegistry({}),
@@ -99,8 +99,8 @@ test('a subscription to a service that does not run here, or in another version,
 
 test('an instance forges neither the events nor the subscriptions of a service that it does not run', async () => {
 	await using opened = new AsyncDisposableStack();
-	const folder = await mkdtemp(join(tmpdir(), 'messaging-'));
-	opened.defer(() => rm(folder, { recursive: true, force: true }));
+	const directory = await mkdtemp(join(tmpdir(), 'messaging-'));
+	opened.defer(() => rm(directory, { recursive: true, force: true }));
 	const delivered: string[] = [];
 	const Mail = contract('mail', { version: 1 });
 	const mail = service(Mail, { needs: { orders: Orders }, migrations: [] }, () => ({
@@ -108,7 +108,7 @@ test('an instance forges neither the events nor the subscriptions of a service t
 	}));
 	const fleet = opened.use(
 		await run(app('tested', [orders, mail]), {
-			dataDir: join(folder, 'data'),
+			dataDir: join(directory, 'data'),
 			logLevel: 'error',
 			transport: {
 				registry: staticRegistry({}),

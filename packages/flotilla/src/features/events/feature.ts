@@ -82,7 +82,7 @@ class Messaging implements FeatureInstance {
 		this.#announcements = new Announcements({
 			host,
 			telemetry,
-			tell: async (subscription) => {
+			notify: async (subscription) => {
 				const to = { service: subscription.emitter };
 				await peers.request(to, 'subscribe', encodeSubscribe(subscription));
 			},
@@ -106,7 +106,7 @@ class Messaging implements FeatureInstance {
 
 	implemented(service: Service, implementation: AnyImplementation): void {
 		const { app, units, host, telemetry } = this.#parts;
-		refuseOlderEvents(app, service, implementation);
+		rejectOlderEvents(app, service, implementation);
 		checkErasure(service, implementation);
 		const { name } = service.contract;
 		const logger = loggerOf(telemetry, name);
@@ -335,7 +335,7 @@ function durableEvents({ events }: Contract): readonly string[] {
 }
 
 /** Nobody emits the events of an older version, so its subscribers would wait for ever. */
-function refuseOlderEvents(
+function rejectOlderEvents(
 	{ services }: FeatureParts['app'],
 	{ contract, needs }: Service,
 	{ on = {} }: AnyImplementation,

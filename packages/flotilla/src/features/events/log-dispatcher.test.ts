@@ -195,9 +195,9 @@ test('closing waits for the delivery in progress and starts no other', async () 
 test('a database that fails for a while delays events, and loses none', async () => {
 	await using world = await openWorld({ isHasty: true });
 	const seen: string[] = [];
-	world.refuse = 7;
+	world.reject = 7;
 	await world.start(async ({ id }) => {
-		if (seen.push(id) === 2) world.refuse = 3;
+		if (seen.push(id) === 2) world.reject = 3;
 	});
 	await world.emit(['a', 'b', 'c']);
 	await world.passed(3);
@@ -210,11 +210,11 @@ test('an event that was just committed is delivered without a read', async () =>
 	await world.start(async ({ id }) => void seen.push(id));
 	await world.emit(['a']);
 	while (seen.length < 1) await world.turn();
-	world.refuse = Number.POSITIVE_INFINITY;
+	world.reject = Number.POSITIVE_INFINITY;
 	for (const key of ['b', 'c', 'b']) await world.emit([key]);
 	while (seen.length < 4) await world.turn();
 	assert.deepEqual(seen, ['a 0', 'b 0', 'c 0', 'b 0']);
-	world.refuse = 0;
+	world.reject = 0;
 });
 
 test('metrics tell how many events wait, and since when', async () => {
@@ -259,7 +259,7 @@ async function openWorld({ isHasty = false, wrongMs = (): number => 0 } = {}) {
 
 class World {
 	/** The number of following database accesses that fail. */
-	refuse = 0;
+	reject = 0;
 	readonly telemetry: Telemetry;
 	readonly #directory: string;
 	readonly #clock: Clock;
@@ -343,8 +343,8 @@ class World {
 	#faulty(): Database {
 		const database = this.#database;
 		const attempt = <T>(use: () => Promise<T>): Promise<T> => {
-			if (this.refuse === 0) return use();
-			this.refuse--;
+			if (this.reject === 0) return use();
+			this.reject--;
 			const message = 'It was lost on purpose.';
 			return Promise.reject(new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message));
 		};

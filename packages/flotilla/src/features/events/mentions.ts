@@ -2,7 +2,7 @@ import type { Context } from '../../context/context.ts';
 import { issue } from '../../database/issue.ts';
 import { sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { eraseAnswers, type RecordKey } from '../../work/idempotency-store.ts';
+import { eraseResults, type RecordKey } from '../../work/idempotency-store.ts';
 import { destroySecret, erasedSecret, readSecrets } from './personal-fields.ts';
 
 /**
@@ -49,7 +49,7 @@ export async function erasePerson(session: SqlSession, person: string): Promise<
 }
 
 async function eraseMentions(session: SqlSession, person: string): Promise<void> {
-	await eraseAnswers(
+	await eraseResults(
 		session,
 		sql`select scope, key from flotilla_mentions where person = ${person}`,
 	);

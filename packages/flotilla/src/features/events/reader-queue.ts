@@ -117,7 +117,7 @@ export class ReaderQueue {
 	readonly #unsettled: KeyQueue[] = [];
 	/** The number of events in memory. */
 	#held = 0;
-	#underWay = 0;
+	#inFlight = 0;
 	/** Whether keys may be parked; unknown before the first look. */
 	#mayHaveParked = true;
 	/** The time of the next look at the parked keys, on the wall clock. */
@@ -201,7 +201,7 @@ export class ReaderQueue {
 		this.#ready.length = 0;
 		for (const { timer } of this.#queues.values()) timer?.cancel();
 		await this.#task.close();
-		if (this.#underWay > 0) await new Promise<void>((resolve) => (this.#idle = resolve));
+		if (this.#inFlight > 0) await new Promise<void>((resolve) => (this.#idle = resolve));
 		await this.#savePosition().catch(() => {});
 	}
 
@@ -276,7 +276,7 @@ export class ReaderQueue {
 	}
 
 	#run(): void {
-		while (this.#underWay < this.#parts.limits.subscriberConcurrency && this.#task.isActive) {
+		while (this.#inFlight < this.#parts.limits.subscriberConcurrency && this.#task.isActive) {
 			const queue = this.#ready.shift();
 			if (queue === undefined) return;
 			void this.#deliverFirst(queue, queue.waiting[0] as StoredEvent);
@@ -285,7 +285,7 @@ export class ReaderQueue {
 
 	async #deliverFirst(queue: KeyQueue, event: StoredEvent): Promise<void> {
 		const { database, subscriber, faults } = this.#parts;
-		this.#underWay++;
+		this.#inFlight++;
 		try {
 			await this.#attempt(queue, event);
 			if (faults?.strikes('point.delivery-repeated') === true) await subscriber.deliver(event);
@@ -298,9 +298,9 @@ export class ReaderQueue {
 		} catch (error) {
 			this.#failed(queue, event, error);
 		}
-		this.#underWay--;
+		this.#inFlight--;
 		this.#run();
-		if (this.#underWay === 0) this.#idle?.();
+		if (this.#inFlight === 0) this.#idle?.();
 	}
 
 	#attempt({ isRetry }: KeyQueue, event: StoredEvent): Promise<void> {

@@ -17,7 +17,7 @@ function shopWith(events: Readonly<Record<string, EventDefinition>>, canMail = f
 	const Orders = contract('orders', { version: 1, commands: { place: {} }, events });
 	const Mail = contract('mail', { version: 1 });
 	const seen: unknown[] = [];
-	const told = Promise.withResolvers<void>();
+	const reported = Promise.withResolvers<void>();
 	const orders = service(Orders, { migrations: [] }, ({ tx }) => ({
 		commands: { place: () => tx((t) => t.emit.placed?.({ id: 'o1' } as never) as never) },
 	}));
@@ -29,13 +29,13 @@ function shopWith(events: Readonly<Record<string, EventDefinition>>, canMail = f
 					(data: unknown) => {
 						if (!canMail) throw new Error('the mail server is away');
 						seen.push(data);
-						told.resolve();
+						reported.resolve();
 					},
 				]),
 			),
 		},
 	}));
-	return { app: app('tested', [orders, mail]), Orders, seen, told: told.promise };
+	return { app: app('tested', [orders, mail]), Orders, seen, reported: reported.promise };
 }
 
 test('a start is refused while an event waits that the contract can no longer read', async () => {
@@ -62,7 +62,7 @@ test('a start is refused while an event waits that the contract can no longer re
 		const from = ({ id }: Readonly<Record<string, unknown>>) => ({ number: id });
 		const cured = shopWith({ placed: { ...changed, from } }, true);
 		const last = await start(cured);
-		await cured.told;
+		await cured.reported;
 		await last.close();
 		assert.deepEqual(cured.seen, [{ number: 'o1' }]);
 		await (await start(renamed)).close();

@@ -16,16 +16,16 @@ import { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { StoredEvent } from './log.ts';
 import { subscriptionsOf } from './subscriber.ts';
 
-const Told = z.object({ key: z.string() });
+const Reported = z.object({ key: z.string() });
 const newsWith = (data: z.ZodObject, from?: (old: Readonly<Record<string, unknown>>) => object) =>
-	contract('news', { version: 1, events: { told: { data, key: 'key', ...(from && { from }) } } });
+	contract('news', { version: 1, events: { announced: { data, key: 'key', ...(from && { from }) } } });
 const Reader = contract('reader', { version: 1 });
 
 const traceparent = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
 
 const event: StoredEvent = {
 	id: 'an id',
-	event: 'news@1/told',
+	event: 'news@1/announced',
 	orderingKey: 'k',
 	data: '{"key":"k","unknown":1}',
 	context: JSON.stringify({ traceparent }),
@@ -35,8 +35,8 @@ const event: StoredEvent = {
 
 /** A subscriber on a real database, and a wall clock that the test can advance. */
 async function openReader(
-	told: (data: unknown, delivery: { readonly id: string }) => unknown,
-	news = newsWith(Told),
+	reported: (data: unknown, delivery: { readonly id: string }) => unknown,
+	news = newsWith(Reported),
 ) {
 	const directory = await mkdtemp(join(tmpdir(), 'flotilla-subscription-'));
 	const real = nodeHost();
@@ -63,7 +63,7 @@ async function openReader(
 	});
 	const subscriber = subscriptionsOf({
 		service: service(Reader, { needs: { news }, migrations: [] }, () => ({})),
-		implementation: { on: { news: { told } } },
+		implementation: { on: { news: { announced: reported } } },
 		unit,
 		host,
 		telemetry,
@@ -119,7 +119,7 @@ test('data is what the schema says, and what does not match is refused', async (
 });
 
 test('an event that waited while its schema changed arrives, in its old form or converted', async () => {
-	const Priced = Told.extend({ currency: z.string() });
+	const Priced = Reported.extend({ currency: z.string() });
 	const heard: unknown[] = [];
 	const hear = (data: unknown) => void heard.push(data);
 	await using lenient = await openReader(hear, newsWith(Priced));

@@ -151,7 +151,7 @@ function subscriberOf(
 	subscribed: ReadonlyMap<string, Subscribed>,
 ): Subscriber {
 	const service = parts.service.contract.name;
-	let broadcastsUnderWay = 0;
+	let broadcastsInFlight = 0;
 	return {
 		service,
 		deliver: async (event) => {
@@ -160,13 +160,13 @@ function subscriberOf(
 				parts.host.clock.detach(() => deliver(parts, parts.unit as UnitOfWork, one, event));
 			if (one.type.reach === 'durable') return run();
 			// No emitter waits for these, so nothing else bounds them.
-			if (broadcastsUnderWay >= eventLimits.broadcastsInFlight) {
+			if (broadcastsInFlight >= eventLimits.broadcastsInFlight) {
 				return countLost(parts.telemetry, { event: event.event, subscriber: service }, 1);
 			}
-			broadcastsUnderWay++;
+			broadcastsInFlight++;
 			// The failure is in the log, and nothing retries.
 			await run().catch(() => {});
-			broadcastsUnderWay--;
+			broadcastsInFlight--;
 		},
 	};
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
-import { meanwhile } from '../../call/testing-meanwhile.ts';
+import { advancing } from '../../call/testing-advancing.ts';
 import { contract } from '../../contract/contract.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import type { Fleet } from '../../run/fleet.ts';
@@ -48,7 +48,7 @@ interface World extends AsyncDisposable {
 
 /** Orders that send letters by a mailer, in one process with a clock of their own. */
 async function openWorld(deliver: Deliver): Promise<World> {
-	const folder = await mkdtemp(join(tmpdir(), 'jobs-'));
+	const directory = await mkdtemp(join(tmpdir(), 'jobs-'));
 	const clock = new ManualClock();
 	// A multiple of ten minutes.
 	clock.advance(600_000 - (clock.wallMs() % 600_000));
@@ -79,10 +79,10 @@ async function openWorld(deliver: Deliver): Promise<World> {
 	const logs = { write: () => {}, flush: async () => {} };
 	const start = (): Promise<Fleet> =>
 		run(app('tested', [orders, mailer]), {
-			dataDir: join(folder, 'data'),
+			dataDir: join(directory, 'data'),
 			host: { ...nodeHost(), clock, logs },
 		});
-	let fleet = await meanwhile(clock, start());
+	let fleet = await advancing(clock, start());
 	return {
 		clock,
 		collected,
@@ -92,7 +92,7 @@ async function openWorld(deliver: Deliver): Promise<World> {
 		place: async (to, given) => {
 			options = given;
 			const principal = { subject: 'ada', issuer: 'test', scopes: [] };
-			await meanwhile(clock, fleet.client(Orders, { principal }).place({ to: [...to] }));
+			await advancing(clock, fleet.client(Orders, { principal }).place({ to: [...to] }));
 		},
 		until: async (isTrue, stepMs = 0) => {
 			const endMs = clock.monotonicMs() + 86_400_000;
@@ -103,13 +103,13 @@ async function openWorld(deliver: Deliver): Promise<World> {
 			}
 		},
 		restart: async (afterMs = 0) => {
-			await meanwhile(clock, fleet.close());
+			await advancing(clock, fleet.close());
 			clock.advance(afterMs);
-			fleet = await meanwhile(clock, start());
+			fleet = await advancing(clock, start());
 		},
 		[Symbol.asyncDispose]: async () => {
-			await meanwhile(clock, fleet.close());
-			await rm(folder, { recursive: true, force: true });
+			await advancing(clock, fleet.close());
+			await rm(directory, { recursive: true, force: true });
 		},
 	};
 }
@@ -169,17 +169,17 @@ test('a job whose command refuses is not called again', async () => {
 
 test('a job that cannot run is refused when it is sent, and the transaction fails', async () => {
 	await using world = await openWorld(() => {});
-	const refused = async (options: object, reason: RegExp): Promise<void> => {
+	const rejected = async (options: object, reason: RegExp): Promise<void> => {
 		await assert.rejects(world.place(['bob'], options), (error: Error) => {
 			assert.match(String(error.cause), reason);
 			return true;
 		});
 	};
-	await refused({ delayMs: -1 }, /`delayMs` is -1/);
-	await refused({ delayMs: Number.NaN }, /`delayMs` is NaN/);
-	await refused({ at: new Date('tomorrow') }, /`at` is Invalid Date/);
-	await refused({ at: new Date(), delayMs: 1 }, /both/);
-	await refused({ key: '' }, /`key` is '', but must be a text of 1 to 255 characters/);
+	await rejected({ delayMs: -1 }, /`delayMs` is -1/);
+	await rejected({ delayMs: Number.NaN }, /`delayMs` is NaN/);
+	await rejected({ at: new Date('tomorrow') }, /`at` is Invalid Date/);
+	await rejected({ at: new Date(), delayMs: 1 }, /both/);
+	await rejected({ key: '' }, /`key` is '', but must be a text of 1 to 255 characters/);
 	await assert.rejects(world.place([7 as never]), /to/);
 });
 
@@ -193,26 +193,26 @@ test('a command runs at its times; those at which the app was closed are made up
 });
 
 test('a schedule that cannot be kept is refused at the start', async () => {
-	const folder = await mkdtemp(join(tmpdir(), 'jobs-'));
-	const refuses = async (schedules: object, reason: RegExp, migrations?: []): Promise<void> => {
+	const directory = await mkdtemp(join(tmpdir(), 'jobs-'));
+	const rejects = async (schedules: object, reason: RegExp, migrations?: []): Promise<void> => {
 		const wrong = service(Mailer, { ...(migrations && { migrations }) }, () => ({
 			commands: { deliver: () => {}, collect: () => {} },
 			schedules,
 		}));
-		const starting = run(app('tested', [wrong]), { dataDir: join(folder, 'data') });
+		const starting = run(app('tested', [wrong]), { dataDir: join(directory, 'data') });
 		await assert.rejects(starting, { code: 'FLOTILLA_SERVICE_INVALID', message: reason });
 	};
 	try {
-		await refuses({ collect: { cron: '0 3 * *', timeZone: 'UTC' } }, /'collect'.*4 fields/, []);
-		await refuses({ deliver: { everyMs: 10_000 } }, /without an input/, []);
-		await refuses({ nothing: { everyMs: 10_000 } }, /no such command/, []);
+		await rejects({ collect: { cron: '0 3 * *', timeZone: 'UTC' } }, /'collect'.*4 fields/, []);
+		await rejects({ deliver: { everyMs: 10_000 } }, /without an input/, []);
+		await rejects({ nothing: { everyMs: 10_000 } }, /no such command/, []);
 	} finally {
-		await rm(folder, { recursive: true, force: true });
+		await rm(directory, { recursive: true, force: true });
 	}
 });
 
 test('a service can enqueue jobs to itself', async () => {
-	const folder = await mkdtemp(join(tmpdir(), 'jobs-'));
+	const directory = await mkdtemp(join(tmpdir(), 'jobs-'));
 	const delivered = Promise.withResolvers<string>();
 	const mailer = service(Mailer, { needs: { self: Mailer }, migrations: [] }, ({ tx }) => ({
 		commands: {
@@ -221,11 +221,11 @@ test('a service can enqueue jobs to itself', async () => {
 		},
 	}));
 	try {
-		const options = { dataDir: join(folder, 'data'), logLevel: 'error' } as const;
+		const options = { dataDir: join(directory, 'data'), logLevel: 'error' } as const;
 		await using fleet = await run(app('tested', [mailer]), options);
 		await fleet.client(Mailer).collect();
 		assert.equal(await delivered.promise, 'bob');
 	} finally {
-		await rm(folder, { recursive: true, force: true });
+		await rm(directory, { recursive: true, force: true });
 	}
 });

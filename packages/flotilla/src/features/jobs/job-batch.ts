@@ -70,11 +70,11 @@ export class JobBatch {
 		const { limits } = this.#parts;
 		if (this.#parts.isFull()) {
 			const reason = `this service has ${limits.pendingJobs} unfinished jobs (limit 'pendingJobs')`;
-			throw refusal('FLOTILLA_OVERLOADED', command, reason);
+			throw rejection('FLOTILLA_OVERLOADED', command, reason);
 		}
 		if (this.#jobs.length >= limits.jobsPerTransaction) {
 			const reason = `its transaction has ${limits.jobsPerTransaction} jobs already (limit 'jobsPerTransaction')`;
-			throw refusal('FLOTILLA_INPUT_INVALID', command, reason);
+			throw rejection('FLOTILLA_INPUT_INVALID', command, reason);
 		}
 		this.#jobs.push(jobOf(command, input, options, this.#parts));
 	}
@@ -88,7 +88,7 @@ function jobOf(
 ): NewJob {
 	const nowMs = clock.wallMs();
 	const problem = problemOfOptions(options, nowMs);
-	if (problem !== undefined) throw refusal('FLOTILLA_INPUT_INVALID', command, problem);
+	if (problem !== undefined) throw rejection('FLOTILLA_INPUT_INVALID', command, problem);
 	const { key, priority = 'background', tenant } = options;
 	const principal =
 		tenant === undefined
@@ -98,7 +98,7 @@ function jobOf(
 		command.input === undefined
 			? { json: '' }
 			: storedJson(command.input, input, limits, 'jobInputLength');
-	if ('problem' in stored) throw refusal('FLOTILLA_INPUT_INVALID', command, stored.problem);
+	if ('problem' in stored) throw rejection('FLOTILLA_INPUT_INVALID', command, stored.problem);
 	return {
 		id: uuidV7(clock, random),
 		service: command.service,
@@ -120,7 +120,7 @@ function dueOf({ delayMs = 0, at }: EnqueueOptions): NewJob['due'] {
 	return delayMs === 0 ? 'now' : { afterMs: Math.ceil(delayMs) };
 }
 
-function refusal(
+function rejection(
 	code: 'FLOTILLA_INPUT_INVALID' | 'FLOTILLA_OVERLOADED',
 	{ address }: Operation,
 	reason: string,

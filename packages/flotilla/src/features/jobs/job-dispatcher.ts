@@ -1,4 +1,4 @@
-import { pause } from '../../call/pause.ts';
+import { sleep } from '../../call/sleep.ts';
 import { taskLease } from '../../database/lease.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
@@ -42,7 +42,7 @@ export class JobDispatcher {
 	readonly #clock: Clock;
 	readonly #queue: JobQueue;
 	readonly #task: BackgroundTask;
-	readonly #underWay = new Set<Promise<void>>();
+	readonly #inFlight = new Set<Promise<void>>();
 	/**
 	 * The time of the last reading, on the clock of the database. An earlier one next means that the clock was
 	 * set back. Then, and when this instance begins, jobs that have failed run again at once, and schedules are
@@ -74,7 +74,7 @@ export class JobDispatcher {
 			},
 			onInactive: () => {
 				this.#queue.clear();
-				return Promise.all(this.#underWay);
+				return Promise.all(this.#inFlight);
 			},
 		});
 	}
@@ -121,7 +121,7 @@ export class JobDispatcher {
 				'read-committed',
 			);
 			if (!this.#task.isActive) return 0;
-			this.#tellJump(nowMs - this.#clock.monotonicMs());
+			this.#reportJump(nowMs - this.#clock.monotonicMs());
 			if (nowMs < this.#readAtMs) {
 				await this.#begin(nowMs);
 				this.#readAtMs = nowMs;
@@ -144,7 +144,7 @@ export class JobDispatcher {
 	}
 
 	/** Jobs follow the clock, because it may be right now: after a correction, or a sleep of the machine. */
-	#tellJump(offsetMs: number): void {
+	#reportJump(offsetMs: number): void {
 		const { database, telemetry } = this.#parts;
 		const jumpMs = offsetMs - (this.#offsetMs ?? offsetMs);
 		this.#offsetMs = offsetMs;
@@ -171,8 +171,8 @@ export class JobDispatcher {
 		for (;;) {
 			const next = this.#queue.next(this.#clock.monotonicMs());
 			if (typeof next === 'number') return next;
-			const ending = this.#finish(next).finally(() => this.#underWay.delete(ending));
-			this.#underWay.add(ending);
+			const ending = this.#finish(next).finally(() => this.#inFlight.delete(ending));
+			this.#inFlight.add(ending);
 		}
 	}
 
@@ -217,7 +217,7 @@ export class JobDispatcher {
 				if (this.#closing !== undefined) return;
 				this.#log('the outcome of a job could not be recorded', job, { error: String(error) });
 			}
-			await pause(this.#clock, databaseLimits.pollIntervalMs, undefined);
+			await sleep(this.#clock, databaseLimits.pollIntervalMs, undefined);
 		}
 	}
 

@@ -55,9 +55,9 @@ test('of the jobs with one key for one service, one runs at a time', () => {
 
 test('a command with a limit for each second starts so many in every second', () => {
 	const rates = fc.constantFrom(0.5, 1, 3, 10, 100);
-	const pausesMs = fc.array(fc.nat(400), { minLength: 20, maxLength: 60 });
+	const delaysMs = fc.array(fc.nat(400), { minLength: 20, maxLength: 60 });
 	fc.assert(
-		fc.property(rates, pausesMs, (perSecond, pauses) => {
+		fc.property(rates, delaysMs, (perSecond, delays) => {
 			const queue = new JobQueue(
 				() => ({ concurrency: 64, perSecond }),
 				defaultLimits.jobConcurrency,
@@ -65,7 +65,7 @@ test('a command with a limit for each second starts so many in every second', ()
 			const startedAtMs: number[] = [];
 			let nowMs = 0;
 			let entry = 0;
-			for (const pauseMs of pauses) {
+			for (const delayMs of delays) {
 				queue.accept(Array.from({ length: 64 }, () => job(++entry)));
 				for (let next = queue.next(nowMs); typeof next !== 'number'; next = queue.next(nowMs)) {
 					startedAtMs.push(nowMs);
@@ -73,7 +73,7 @@ test('a command with a limit for each second starts so many in every second', ()
 				}
 				const waitMs = queue.next(nowMs);
 				assert.ok(typeof waitMs === 'number' && waitMs < 1_000 / perSecond + 0.01);
-				nowMs += Math.min(pauseMs, waitMs);
+				nowMs += Math.min(delayMs, waitMs);
 			}
 			const windowMs = Math.max(1_000, 1_000 / perSecond);
 			for (const fromMs of startedAtMs) {

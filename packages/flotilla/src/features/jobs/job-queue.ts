@@ -36,7 +36,7 @@ export class JobQueue {
 	/** The ids of all jobs in memory, waiting or running. */
 	readonly #held = new Set<string>();
 	/** The ids of jobs that have ended since the last reading began, which may have found them. */
-	readonly #endedMeanwhile = new Set<string>();
+	readonly #endedConcurrently = new Set<string>();
 	readonly #runningKeys = new Set<string>();
 	#running = 0;
 
@@ -48,7 +48,7 @@ export class JobQueue {
 
 	/** Called before due jobs are read from the database. Returns which ones are wanted. */
 	reading(): { readonly count: number; readonly without: readonly string[] } {
-		this.#endedMeanwhile.clear();
+		this.#endedConcurrently.clear();
 		const full = [...this.#lanes.values()].filter(isFull);
 		return {
 			// The database still has those in memory.
@@ -68,7 +68,7 @@ export class JobQueue {
 	accept(jobs: readonly Job[]): void {
 		for (const lane of this.#lanes.values()) lane.hasMore = isFull(lane);
 		for (const job of jobs.toSorted(inOrder)) {
-			if (this.#held.has(job.id) || this.#endedMeanwhile.has(job.id)) continue;
+			if (this.#held.has(job.id) || this.#endedConcurrently.has(job.id)) continue;
 			const lane = this.#laneOf(job.operation);
 			if (isFull(lane)) lane.hasMore = true;
 			else {
@@ -109,7 +109,7 @@ export class JobQueue {
 		this.#laneOf(job.operation).running--;
 		this.#running--;
 		this.#held.delete(job.id);
-		this.#endedMeanwhile.add(job.id);
+		this.#endedConcurrently.add(job.id);
 		const key = keyOf(job);
 		if (key !== undefined) this.#runningKeys.delete(key);
 	}

@@ -96,14 +96,14 @@ function timesOfDay(cron: Cron, offsetAt: OffsetAt): (afterMs: number) => number
 			const time = wallTimeOf(atMs + offsetMs);
 			if (has(time) && (cron.isHourly || !isRepeated(atMs, offsetMs))) return atMs;
 			if (!cron.isHourly && makesUp(atMs, offsetMs)) return atMs;
-			atMs += pauseOf(cron, time);
+			atMs += delayOf(cron, time);
 		}
 		return undefined;
 	};
 }
 
 /** The time from one without a match to the next that may have one, or may follow on a turn of the clocks. */
-function pauseOf(cron: Cron, time: WallTime): number {
+function delayOf(cron: Cron, time: WallTime): number {
 	const leftMs = (24 - time.hour) * hourMs - time.minute * minuteMs;
 	if (!cron.isOn(time) && leftMs > 2 * turnMaxMs) return leftMs - turnMaxMs;
 	if (!cron.isOn(time) || !cron.hours.has(time.hour)) return (60 - time.minute) * minuteMs;

@@ -1,4 +1,4 @@
-import { pause, within } from '../../call/pause.ts';
+import { sleep, within } from '../../call/sleep.ts';
 import { Cancellation, unlessCancelled } from '../../context/cancellation.ts';
 import type { ErrorCode } from '../../errors/error-table.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
@@ -130,7 +130,7 @@ export class Claimant {
 				await unlessCancelled(this.ended, ticket.wait(this.ended.signal));
 				break;
 			} catch {
-				await pause(clock, hostLimits.lockPollIntervalMs, this.ended);
+				await sleep(clock, hostLimits.lockPollIntervalMs, this.ended);
 			}
 		}
 		late?.cancel();

@@ -1,4 +1,4 @@
-import { pause, within } from '../../call/pause.ts';
+import { sleep, within } from '../../call/sleep.ts';
 import { backgroundContext } from '../../context/background.ts';
 import type { Context } from '../../context/context.ts';
 import { currentContext, runInContext } from '../../context/current.ts';
@@ -74,7 +74,7 @@ export class Election {
 					this.#log('warn', 'this instance cannot stand for election', { error: errorText(error) });
 				hasWarned = true;
 			}
-			await pause(host.clock, databaseLimits.pollIntervalMs, cancellation);
+			await sleep(host.clock, databaseLimits.pollIntervalMs, cancellation);
 		}
 	}
 

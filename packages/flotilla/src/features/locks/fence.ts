@@ -38,16 +38,16 @@ export class Fences implements TransactionPart {
 
 	async #check(context: Context, session: SqlSession, held: HeldLock): Promise<void> {
 		const { database, locks } = this.#parts;
-		const refusal = (problem: string): TypeError =>
+		const rejection = (problem: string): TypeError =>
 			new TypeError(`'t.fence' of '${database.name}' ${problem}. Nothing was written.`);
 		const claimant = locks.claimantOf(held);
-		if (claimant === undefined) throw refusal("needs a result of this service's own 'lock'");
+		if (claimant === undefined) throw rejection("needs a result of this service's own 'lock'");
 		if (claimant.isReleased) {
 			const { name } = partsOf(claimant.claim.name);
-			throw refusal(`got the lock '${name}' after its release`);
+			throw rejection(`got the lock '${name}' after its release`);
 		}
 		if (context instanceof CallContext && context.branch !== undefined) {
-			throw refusal("cannot take part in 'atomic', which commits after the release of the lock");
+			throw rejection("cannot take part in 'atomic', which commits after the release of the lock");
 		}
 		const { rows } = await session.query(this.#selectHolder(claimant.claim));
 		if (rows.length === 0)

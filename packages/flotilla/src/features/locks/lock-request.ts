@@ -39,16 +39,16 @@ export function lockRequest(
 ): LockRequest {
 	const stored = storedName('lock', name);
 	const { ttlMs = limits.lockTtlMs, waitMs = limits.lockWaitMs, ...unknown } = options;
-	const refuse = (problem: string): never => {
+	const reject = (problem: string): never => {
 		throw new TypeError(`The lock '${name}' was not taken: ${problem}.`);
 	};
 	const { min: minMs, max: maxMs } = limitTable.lockTtlMs;
-	for (const key of Object.keys(unknown)) refuse(`'${key}' is neither 'ttlMs' nor 'waitMs'`);
+	for (const key of Object.keys(unknown)) reject(`'${key}' is neither 'ttlMs' nor 'waitMs'`);
 	if (!Number.isInteger(ttlMs) || ttlMs < minMs || ttlMs > maxMs) {
-		refuse(`'ttlMs' is ${ttlMs}, but must be a whole number from ${minMs} to ${maxMs}`);
+		reject(`'ttlMs' is ${ttlMs}, but must be a whole number from ${minMs} to ${maxMs}`);
 	}
 	if (!Number.isFinite(waitMs) || waitMs < 0 || waitMs > maxMs) {
-		refuse(`'waitMs' is ${waitMs}, but must be a number from 0 to ${maxMs}`);
+		reject(`'waitMs' is ${waitMs}, but must be a number from 0 to ${maxMs}`);
 	}
 	if (options.waitMs !== undefined && waitMs > remainingMs) {
 		const message = `The lock '${name}' was not taken: 'waitMs' is ${waitMs}, but the call has only ${Math.floor(remainingMs)} ms left.`;

@@ -67,14 +67,14 @@ const atlas = service(
 );
 
 test('a projection gets personal fields, and after an erasure no file keeps a byte of them', async () => {
-	using folder = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
 	await using fleet = await run(app('town', [people, atlas]), {
-		dataDir: folder.path,
+		dataDir: directory.path,
 		logLevel: 'error',
 	});
 	const home = { id: 'ada', street: '12 St James Square' };
 	const filesWithStreet = () =>
-		globSync(join(folder.path, '**')).filter(
+		globSync(join(directory.path, '**')).filter(
 			(path) => statSync(path).isFile() && readFileSync(path).includes(home.street),
 		);
 	await fleet.client(People).move(home);
@@ -101,11 +101,11 @@ test('the error of a failing projection quotes no personal field', async () => {
 	});
 	const logged = Promise.withResolvers<LogRecord>();
 	const host = { ...nodeHost(), logs: { write: logged.resolve, flush: async () => {} } };
-	using folder = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
 	await using fleet = await run(
 		app('town', [{ ...people, uses: [projections], projections: [failing] }]),
 		{
-			dataDir: folder.path,
+			dataDir: directory.path,
 			logLevel: 'error',
 			host,
 		},
@@ -115,7 +115,7 @@ test('the error of a failing projection quotes no personal field', async () => {
 });
 
 test('a slow stream does not hand out fields that were erased while it held their page', async () => {
-	using folder = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'erasure-'));
 	const clock = new ManualClock();
 	let stream!: AsyncIterator<{ readonly data: unknown }>;
 	const slow = service(
@@ -127,7 +127,7 @@ test('a slow stream does not hand out fields that were erased while it held thei
 		},
 	);
 	await using fleet = await run(app('town', [people, slow]), {
-		dataDir: folder.path,
+		dataDir: directory.path,
 		logLevel: 'error',
 		host: { ...nodeHost(), clock },
 	});

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { meanwhile } from '../../call/testing-meanwhile.ts';
+import { advancing } from '../../call/testing-advancing.ts';
 import { contract } from '../../contract/contract.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import { Notes, TestedNotes } from '../event-streaming/testing-notes.ts';
@@ -84,7 +84,7 @@ test('a poison event stops its projection just before it, visibly, until the han
 	const swallowing = notes.call(({ read }) =>
 		read((t) => t.all(Line)`select line from ${all}`.catch(() => []), { after: token }),
 	);
-	await assert.rejects(meanwhile(notes.clock, swallowing, 100), {
+	await assert.rejects(advancing(notes.clock, swallowing, 100), {
 		code: 'FLOTILLA_PROJECTION_BEHIND',
 	});
 	const metrics = notes.fleet.telemetry.metrics.prometheusText();
@@ -116,7 +116,7 @@ test('queries read the old version until the new one is built, and those of new 
 	const marks = select(notes, sql`select mark as line from ${all}`);
 	assert.equal(await shown(notes, await notes.write(['d'])), 'a1 b1 c1 d1');
 	poison.clear();
-	assert.equal(await meanwhile(notes.clock, marks, 1), '! ! ! !');
+	assert.equal(await advancing(notes.clock, marks, 1), '! ! ! !');
 	assert.equal(await shown(notes), 'a2 b2 c2 d2');
 });
 
@@ -172,17 +172,17 @@ test('a start refuses a projection that is invalid, or has changed within its ve
 	);
 	await assert.rejects(notes.start({ projections: [lines(1), lines(1)] }), /lists it twice/);
 	const Other = contract('other', { version: 1, events: { done: { data: Line, key: 'line' } } });
-	const foreign = {
+	const unrelated = {
 		version: 1,
 		tables: {},
 		from: { other: Other },
 		on: { other: { done: () => {} } },
 	};
 	await assert.rejects(
-		notes.start({ projections: [projection('foreign', foreign)] }),
+		notes.start({ projections: [projection('foreign', unrelated)] }),
 		/lacks other@1 in its needs/,
 	);
-	assert.throws(() => projection('a; drop', foreign), /its name must be/);
+	assert.throws(() => projection('a; drop', unrelated), /its name must be/);
 	assert.throws(() => lines(0), /its version/);
 	assert.throws(() => lines(2, { more: ', at timestamp' }), /not portable/);
 });

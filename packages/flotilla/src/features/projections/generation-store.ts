@@ -13,7 +13,7 @@ import {
 	maintained,
 	unneeded,
 } from './generations.ts';
-import { refuseProjection } from './invalid-projection.ts';
+import { throwInvalidProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
 import { type GenerationId, storedName } from './table-names.ts';
 
@@ -208,7 +208,7 @@ function withoutTables(
 			structureOf(known.definition) !== structureOf(definitionOf(projection))
 		) {
 			const reason = `its tables or events have changed, so raise its version from ${known.version}`;
-			refuseProjection(projection.name, reason);
+			throwInvalidProjection(projection.name, reason);
 		}
 		return known === undefined;
 	});

@@ -6,10 +6,10 @@ import { pipelined } from './pipelined.ts';
 
 test('only a step that has more to do than its statement holds up the next one', async () => {
 	const sent: string[] = [];
-	const answer = Promise.withResolvers<{ rows: []; changes: number }>();
+	const result = Promise.withResolvers<{ rows: []; changes: number }>();
 	const query = ({ strings }: { readonly strings: readonly string[] }) => {
 		sent.push(strings.join());
-		return answer.promise;
+		return result.promise;
 	};
 	const ended = pipelined(writer({ query }, defaultLimits), [
 		(t) => t.run`a`,
@@ -18,7 +18,7 @@ test('only a step that has more to do than its statement holds up the next one',
 	]);
 	await new Promise(setImmediate);
 	assert.deepEqual(sent, ['a', 'b']);
-	answer.resolve({ rows: [], changes: 1 });
+	result.resolve({ rows: [], changes: 1 });
 	await ended;
 	assert.deepEqual(sent, ['a', 'b', 'c', 'd']);
 });

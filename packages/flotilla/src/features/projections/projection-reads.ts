@@ -5,13 +5,13 @@ import type { Clock } from '../../host/clock.ts';
 import type { SqlSession, SqlStatement } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
 import type { SnapshotRequest } from '../../work/unit-of-work.ts';
-import { retryWhileAway } from '../event-streaming/insist.ts';
+import { retryWhileUnavailable } from '../event-streaming/retry-while-unavailable.ts';
 import { readHead } from '../event-streaming/log-positions.ts';
 import type { ChangeSignal } from '../events/change-signal.ts';
 import { latest, parseToken } from '../events/token.ts';
 import type { GenerationStore } from './generation-store.ts';
 import { type Cursors, type Generation, readable } from './generations.ts';
-import { refuseProjection } from './invalid-projection.ts';
+import { throwInvalidProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
 import type { ProjectionRuntime, Source } from './runtime.ts';
 import { projectionsNamed, replacePlaceholders, storedName } from './table-names.ts';
@@ -66,9 +66,9 @@ export class ProjectionReads {
 		const endMs = clock.monotonicMs() + this.#parts.limits.projectionWaitMs;
 		const wanted = request.after === undefined ? {} : await this.#positionsOf(request);
 		using moved = moves.watch('');
-		let refusal: FlotillaError | undefined;
+		let rejection: FlotillaError | undefined;
 		let last = { obstacle: '', sinceMs: 0 };
-		for (let isFirst = true; refusal === undefined; isFirst = false) {
+		for (let isFirst = true; rejection === undefined; isFirst = false) {
 			const attempt: Attempt = { wanted };
 			try {
 				const result = await request.take((session) => work(this.#over(session, attempt)));
@@ -90,7 +90,7 @@ export class ProjectionReads {
 				stalled(behind);
 			if (isFirst) {
 				this.#checkTokens(request, (error) => {
-					refusal = error;
+					rejection = error;
 					moved.wake();
 				});
 			}
@@ -100,20 +100,20 @@ export class ProjectionReads {
 				: databaseLimits.pollIntervalMs;
 			await moved.wait(Math.min(leftMs, pollMs), request.cancellation);
 		}
-		throw refusal;
+		throw rejection;
 	}
 
 	/**
 	 * Refuses tokens beyond the end of their logs: a made-up one would hold its call for seconds, and then count as a
 	 * failure of this service. The read does not wait for this check, because the emitter may be away.
 	 */
-	#checkTokens({ after = [] }: SnapshotRequest, refuse: (error: FlotillaError) => void): void {
+	#checkTokens({ after = [] }: SnapshotRequest, reject: (error: FlotillaError) => void): void {
 		for (const { service, place } of [after].flat().map(parseToken)) {
 			const log = this.#logOf(service);
 			if (log === undefined || typeof place !== 'number' || place <= (log.head ?? 0)) continue;
 			const compare = (head: number): void => {
 				const message = `A token names position ${place}, but the log of ${service} ends before it.`;
-				if (head < place) refuse(new FlotillaError('FLOTILLA_POSITION_INVALID', message));
+				if (head < place) reject(new FlotillaError('FLOTILLA_POSITION_INVALID', message));
 			};
 			log.position({ place: latest }).then(compare, () => {});
 		}
@@ -148,7 +148,7 @@ export class ProjectionReads {
 					typeof place === 'number'
 						? place
 						: ((await this.#latestOfReplica(service, place, request)) ??
-							(await retryWhileAway({ clock, cancellation }, () => log.position({ place }))));
+							(await retryWhileUnavailable({ clock, cancellation }, () => log.position({ place }))));
 				wanted[service] = Math.max(position, wanted[service] ?? 0);
 			}
 			return wanted;
@@ -186,16 +186,16 @@ export class ProjectionReads {
 
 	#choose(runtime: ProjectionRuntime, all: readonly Generation[], attempt: Attempt): Generation {
 		const { projection, sources } = runtime;
-		const refuse = (reason: string): never => {
+		const reject = (reason: string): never => {
 			attempt.obstacle = `'${projection.name}' ${reason}`;
 			throw this.#behind(attempt.obstacle);
 		};
-		const generation = readable(all, projection) ?? refuse('is still being built');
+		const generation = readable(all, projection) ?? reject('is still being built');
 		for (const { name } of sources) {
 			const [has = 0, needs = 0] = [generation.cursors[name], attempt.wanted[name]];
 			if (has >= needs) continue;
 			attempt.behind = runtime;
-			refuse(`has read ${name} up to position ${has}, not ${needs}`);
+			reject(`has read ${name} up to position ${has}, not ${needs}`);
 		}
 		if (generation.version !== projection.version) attempt.borrowed = projection.name;
 		return generation;
@@ -207,7 +207,7 @@ export class ProjectionReads {
 		const runtimes = projectionsNamed(strings.join('?')).map(
 			(name) =>
 				this.#parts.runtimes.find(({ projection }) => projection.name === name) ??
-				refuseProjection(
+				throwInvalidProjection(
 					name,
 					`'${this.#parts.store.database.name}' reads it, but does not list it in \`projections\``,
 				),

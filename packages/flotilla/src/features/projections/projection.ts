@@ -4,7 +4,7 @@ import { problemOfRetryPolicy } from '../../work/retry-policy.ts';
 import { checkHandlesErasure } from '../events/erasure-rules.ts';
 import type { Projection, ProjectionDefinition, ProjectionHandler } from './definition.ts';
 import { projections } from './feature.ts';
-import { refuseProjection } from './invalid-projection.ts';
+import { throwInvalidProjection } from './invalid-projection.ts';
 import { placeholder, tablePieces } from './table-names.ts';
 
 /**
@@ -26,12 +26,12 @@ export function projection<Table extends string, const From extends Needs>(
 	definition: ProjectionDefinition<Table, From>,
 ): Projection<Table> {
 	const { version, tables: layout, retry } = definition;
-	if (!isName(name, 24)) refuseProjection(name, `its name must be 1 to 24 ${nameRule}`);
+	if (!isName(name, 24)) throwInvalidProjection(name, `its name must be 1 to 24 ${nameRule}`);
 	if (!Number.isInteger(version) || version < 1 || version > 9_999) {
-		refuseProjection(name, 'its version must be a whole number from 1 to 9999');
+		throwInvalidProjection(name, 'its version must be a whole number from 1 to 9999');
 	}
 	const problem = problemOfRetryPolicy(retry);
-	if (problem !== undefined) refuseProjection(name, problem);
+	if (problem !== undefined) throwInvalidProjection(name, problem);
 	checkTables(name, layout);
 	const tables = tablePieces(Object.keys(layout), (table) => placeholder(name, table));
 	const handlers = handlersOf(name, definition);
@@ -56,10 +56,10 @@ function isName(name: string, lengthMax: number): boolean {
 function checkTables(name: string, layout: Projection['layout']): void {
 	for (const [table, { columns }] of Object.entries(layout)) {
 		if (!isName(table, 20)) {
-			refuseProjection(name, `the name of its table '${table}' must be 1 to 20 ${nameRule}`);
+			throwInvalidProjection(name, `the name of its table '${table}' must be 1 to 20 ${nameRule}`);
 		}
 		const problem = columns ? portabilityProblem(columns) : '`columns` is missing';
-		if (problem !== undefined) refuseProjection(name, `in its table '${table}', ${problem}`);
+		if (problem !== undefined) throwInvalidProjection(name, `in its table '${table}', ${problem}`);
 	}
 }
 
@@ -72,13 +72,13 @@ function handlersOf(
 		for (const [event, apply] of Object.entries(events)) {
 			const type = from[source]?.events.get(event);
 			if (type?.reach !== 'durable')
-				refuseProjection(name, `the log of '${source}' has no event '${event}'`);
-			if (handlers.has(type.address)) refuseProjection(name, `it handles ${type.address} twice`);
+				throwInvalidProjection(name, `the log of '${source}' has no event '${event}'`);
+			if (handlers.has(type.address)) throwInvalidProjection(name, `it handles ${type.address} twice`);
 			handlers.set(type.address, { type, apply });
 		}
 		const emitter = from[source];
 		if (emitter) checkHandlesErasure(`The projection '${name}'`, emitter, Object.keys(events));
 	}
-	if (handlers.size === 0) refuseProjection(name, 'it handles no event');
+	if (handlers.size === 0) throwInvalidProjection(name, 'it handles no event');
 	return handlers;
 }

@@ -11,7 +11,7 @@ import type { ProjectionProgress } from './admin-contract.ts';
 import { type Projection, projectionsOf } from './definition.ts';
 import { GenerationStore } from './generation-store.ts';
 import { readable } from './generations.ts';
-import { refuseProjection } from './invalid-projection.ts';
+import { throwInvalidProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
 import { progressOf } from './progress.ts';
 import { ProjectionReads } from './projection-reads.ts';
@@ -177,21 +177,21 @@ function withSources(
 		log: new FollowedLog({ reader: contract.name, emitter, peers, clock }),
 	}));
 	return projections.map((projection, place) => {
-		const refuse = (reason: string): never =>
-			refuseProjection(projection.name, `'${contract.name}' ${reason}`);
+		const reject = (reason: string): never =>
+			throwInvalidProjection(projection.name, `'${contract.name}' ${reason}`);
 		if (
 			projections.findIndex(
 				({ name, version }) => name === projection.name && version === projection.version,
 			) < place
 		)
-			refuse('lists it twice');
+			reject('lists it twice');
 		const types = [...projection.handlers.values()].map(({ type }) => type);
 		const sources = [...Map.groupBy(types, (type) => type.service)].map(([name, own]): Source => {
 			const { log } =
 				logs.find(
 					({ emitter }) =>
 						emitter.name === name && own.every(({ version }) => version === emitter.version),
-				) ?? refuse(`lacks ${name}@${own[0]?.version} in its needs`);
+				) ?? reject(`lacks ${name}@${own[0]?.version} in its needs`);
 			return { name, log, events: own.map(({ address }) => address) };
 		});
 		return { projection, sources };

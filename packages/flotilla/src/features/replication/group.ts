@@ -55,7 +55,7 @@ export class Group {
 			purged: () => this.#planCompaction(),
 		});
 		for (const name of leaderRequests) {
-			network.handle(`replication/${name}`, (body) => this.#answer(name, body));
+			network.handle(`replication/${name}`, (body) => this.#respond(name, body));
 		}
 	}
 
@@ -84,7 +84,7 @@ export class Group {
 		const warning = this.network.host.clock.setTimer(replicationLimits.quorumTimeoutMs, () =>
 			this.network.log('warn', 'this member waits for a majority', {}),
 		);
-		await this.#untilAnswered(() => this.current());
+		await this.#untilResponse(() => this.current());
 		warning.cancel();
 	}
 
@@ -97,7 +97,7 @@ export class Group {
 		this.#nextRead ??= Promise.resolve().then(async () => {
 			this.#nextRead = undefined;
 			const askedMs = this.network.host.clock.monotonicMs();
-			await this.wait.insist(
+			await this.wait.retry(
 				() => this.#replica?.read() ?? Promise.reject(new Error('The log is not open yet.')),
 			);
 			this.#currentAtMs = Math.max(this.#currentAtMs, askedMs);
@@ -126,7 +126,7 @@ export class Group {
 	/** Resolves when this member has applied the entry. Throws like `current`. */
 	async reached(index: number): Promise<void> {
 		if (this.stores.appliedIndex() >= index) return;
-		await this.wait.insist(async () => {
+		await this.wait.retry(async () => {
 			while (this.stores.appliedIndex() < index) await this.#advanced.promise;
 		});
 	}
@@ -135,7 +135,7 @@ export class Group {
 	async takeTurn(database: string, ttlMs: number): Promise<string> {
 		const id = this.#idPrefix + (this.#idCount++).toString(36);
 		const request = encodeLine({ database, member: this.network.member, id, lastsMs: ttlMs });
-		const grant = decodeLine<Grant>(await this.wait.insist(() => this.#ask('turn', request)));
+		const grant = decodeLine<Grant>(await this.wait.retry(() => this.#ask('turn', request)));
 		this.clock.follow(grant.atMs);
 		await this.reached(grant.index);
 		return id;
@@ -148,16 +148,16 @@ export class Group {
 
 	/** Sends an entry to each leader until `outcome` resolves. Throws like `current`; the entry may still count. */
 	propose<T>(entry: Uint8Array, outcome: Promise<T>): Promise<T> {
-		return this.wait.insist(() => this.#ask('propose', entry).then(() => outcome), outcome);
+		return this.wait.retry(() => this.#ask('propose', entry).then(() => outcome), outcome);
 	}
 
 	/** Makes all members purge a database, as soon as a majority answers. */
 	async purge(database: string): Promise<void> {
 		const entry = encodeEntry({ kind: 'purge', database });
-		await this.#untilAnswered(() => this.wait.insist(() => this.#ask('propose', entry)));
+		await this.#untilResponse(() => this.wait.retry(() => this.#ask('propose', entry)));
 	}
 
-	async #untilAnswered(ask: () => Promise<unknown>): Promise<void> {
+	async #untilResponse(ask: () => Promise<unknown>): Promise<void> {
 		while (!this.#isClosed) {
 			try {
 				await ask();
@@ -186,14 +186,14 @@ export class Group {
 	#ask(name: LeaderRequest, body: Uint8Array): Promise<Uint8Array> {
 		const { member, members } = this.network;
 		const leader = this.status?.leader ?? member;
-		if (leader === member) return this.#answer(name, body);
+		if (leader === member) return this.#respond(name, body);
 		const added = members.has(leader)
 			? undefined
 			: this.status?.members.find((one) => one.name === leader);
 		return this.network.request(added ? wayTo(added) : leader, `replication/${name}`, body);
 	}
 
-	async #answer(name: LeaderRequest, body: Uint8Array): Promise<Uint8Array> {
+	async #respond(name: LeaderRequest, body: Uint8Array): Promise<Uint8Array> {
 		if (this.#leader !== undefined) return this.#leader[name](body);
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', `${this.network.member} does not lead.`);
 	}

@@ -24,7 +24,7 @@ export class MajorityWait {
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`; soon if this member has long been without a leader.
 	 */
-	insist<T>(request: () => Promise<T>, outcome?: Promise<T>): Promise<T> {
+	retry<T>(request: () => Promise<T>, outcome?: Promise<T>): Promise<T> {
 		const { promise, resolve, reject } = Promise.withResolvers<T>();
 		let retry: Timer | undefined;
 		let latest: Promise<T> | undefined;

@@ -68,8 +68,8 @@ export class Member implements GroupMember {
 	/** Also rejects with `FLOTILLA_DATA_MISMATCH`, if the database has entries of a log that is gone. */
 	async open(name: string): Promise<Database> {
 		const store = await this.#group.stores.open(name);
-		if (store.index > 0 && !(await this.#parts.host.disk.list(this.#logFolder))?.length) {
-			const message = `Database ${name} has entry ${store.index} of a log that is missing from ${this.#logFolder}.`;
+		if (store.index > 0 && !(await this.#parts.host.disk.list(this.#logDirectory))?.length) {
+			const message = `Database ${name} has entry ${store.index} of a log that is missing from ${this.#logDirectory}.`;
 			throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 		}
 		return new ReplicatedDatabase(this.#group, store);
@@ -77,7 +77,7 @@ export class Member implements GroupMember {
 
 	/** Waits until this member has caught up with a majority. Throws like `startReplica`. */
 	join(): Promise<void> {
-		return this.#group.join(this.#logFolder, this.#options);
+		return this.#group.join(this.#logDirectory, this.#options);
 	}
 
 	/** Lists the process in the roster while it takes calls, and describes the group to operators. */
@@ -134,7 +134,7 @@ export class Member implements GroupMember {
 		};
 	}
 
-	get #logFolder(): string {
+	get #logDirectory(): string {
 		return `${this.#parts.directory}/log`;
 	}
 }

@@ -33,6 +33,6 @@ export class Notices {
 	#flush(): void {
 		const body = encodeLine([...this.#unsent.values()]);
 		this.#unsent.clear();
-		for (const member of this.#others()) this.#network.tell(member, handler, body);
+		for (const member of this.#others()) this.#network.notify(member, handler, body);
 	}
 }

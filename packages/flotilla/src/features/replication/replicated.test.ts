@@ -40,12 +40,12 @@ test('an entry of a newer format is refused', () => {
 });
 
 test('members find each other without a registry, show their group, and refuse foreign folders', async (t) => {
-	const folder = await mkdtemp(`${tmpdir()}/flotilla-tower-`);
-	t.after(() => rm(folder, { recursive: true }));
+	const directory = await mkdtemp(`${tmpdir()}/flotilla-tower-`);
+	t.after(() => rm(directory, { recursive: true }));
 	const members = await freeAddresses(['a', 'b', 'c']);
 	const start = (member: string, data = member) =>
 		run(tower, {
-			dataDir: `${folder}/${data}`,
+			dataDir: `${directory}/${data}`,
 			logLevel: 'error',
 			serve: member === 'c' ? [] : ['bell'],
 			transport: { token: 'the token of this test' },
@@ -73,13 +73,13 @@ test('members find each other without a registry, show their group, and refuse f
 	}
 	const code = 'FLOTILLA_DATA_MISMATCH';
 	await assert.rejects(start('a', 'b'), { code });
-	await assert.rejects(run(tower, { dataDir: `${folder}/a` }), {
+	await assert.rejects(run(tower, { dataDir: `${directory}/a` }), {
 		code,
 		message: /belongs to a member/,
 	});
-	await assert.rejects(migrateApp(tower, { dataDir: `${folder}/a` }), { code });
-	await (await run(tower, { dataDir: `${folder}/alone` })).close();
+	await assert.rejects(migrateApp(tower, { dataDir: `${directory}/a` }), { code });
+	await (await run(tower, { dataDir: `${directory}/alone` })).close();
 	await assert.rejects(start('a', 'alone'), { code, message: /not replicated/ });
-	await rm(`${folder}/a/replicated/log`, { recursive: true });
+	await rm(`${directory}/a/replicated/log`, { recursive: true });
 	await assert.rejects(start('a'), { code, message: /log that is missing/ });
 });

@@ -25,15 +25,15 @@ export function replicated(options: ReplicatedOptions): Replicated {
 		snapshotAfterEntries: true,
 	});
 	const { member, protocol = 'raft', snapshotAfterEntries: entries = 1 } = options;
-	if (!member || !options.members) refuse("Replicated databases need both 'member' and 'members'");
+	if (!member || !options.members) reject("Replicated databases need both 'member' and 'members'");
 	const members =
 		typeof options.members === 'string' ? parseMembers(options.members) : options.members;
 	checkMembers({ member, members });
 	if (protocol !== 'raft' && protocol !== 'paxos') {
-		refuse(`'protocol' is '${protocol}', but must be 'raft' or 'paxos'`);
+		reject(`'protocol' is '${protocol}', but must be 'raft' or 'paxos'`);
 	}
 	if (!Number.isInteger(entries) || entries < 1 || entries > 100_000) {
-		refuse(`'snapshotAfterEntries' is ${entries}, but must be a whole number from 1 to 100000`);
+		reject(`'snapshotAfterEntries' is ${entries}, but must be a whole number from 1 to 100000`);
 	}
 	const checked = { ...options, members, protocol };
 	return {
@@ -49,13 +49,13 @@ export function parseMembers(list: string): Record<string, string> {
 	const members = new Map<string, string>();
 	for (const item of list.split(',')) {
 		const [, name, address] = /^\s*([^=]+)=(\S+)\s*$/.exec(item) ?? [];
-		if (!name || !address) refuse(`'${item}' in 'members' must be NAME=HOST:PORT`);
-		if (members.has(name)) refuse(`'members' names ${name} twice`);
+		if (!name || !address) reject(`'${item}' in 'members' must be NAME=HOST:PORT`);
+		if (members.has(name)) reject(`'members' names ${name} twice`);
 		members.set(name, address);
 	}
 	return Object.fromEntries(members);
 }
 
-function refuse(reason: string): never {
+function reject(reason: string): never {
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', `${reason}.`);
 }

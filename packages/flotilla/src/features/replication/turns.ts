@@ -10,7 +10,7 @@ export interface TurnRequest {
 }
 
 interface Waiter extends TurnRequest {
-	readonly answer: (isGranted: boolean) => void;
+	readonly respond: (isGranted: boolean) => void;
 }
 
 /**
@@ -34,9 +34,9 @@ export class Turns {
 
 	/** Resolves when the turn begins; with false if the member has asked again before. */
 	take(request: TurnRequest): Promise<boolean> {
-		return new Promise((answer) => {
-			this.#waiting.get(request.member)?.answer(false);
-			this.#waiting.set(request.member, { ...request, answer });
+		return new Promise((respond) => {
+			this.#waiting.get(request.member)?.respond(false);
+			this.#waiting.set(request.member, { ...request, respond });
 			if (this.#holder?.request.member === request.member) this.release(this.#holder.request.id);
 			this.#grant();
 		});
@@ -68,7 +68,7 @@ export class Turns {
 
 	/** Refuses all that wait. */
 	close(): void {
-		for (const { answer } of this.#waiting.values()) answer(false);
+		for (const { respond } of this.#waiting.values()) respond(false);
 		this.#waiting.clear();
 		this.#holder?.timer.cancel();
 	}
@@ -79,6 +79,6 @@ export class Turns {
 		this.#waiting.delete(request.member);
 		const timer = this.#clock.setTimer(request.lastsMs, () => this.release(request.id));
 		this.#holder = { request, timer };
-		request.answer(true);
+		request.respond(true);
 	}
 }

@@ -75,15 +75,15 @@ export class Attempt {
 	readonly #names = new Map<string, number>();
 	readonly #takenSignals = new Set<number>();
 	#ending: Ending | undefined;
-	#underWay = 0;
+	#inFlight = 0;
 	#isLooking = false;
 	/** Whether a transaction is about to commit an outcome, which comes before those that are noted meanwhile. */
 	#isCommitting = false;
 	/** Whether a look outside is under way. */
 	#isEndingWait = false;
 	/** When the next wait is over, and the number of signals that had come; `undefined` before a look outside. */
-	#pause: { readonly untilMs: number; readonly signalled: number } | undefined;
-	#pauseTimer: Timer | undefined;
+	#suspension: { readonly untilMs: number; readonly signalled: number } | undefined;
+	#sleepTimer: Timer | undefined;
 	#writing: Promise<unknown> = Promise.resolve();
 
 	constructor(parts: AttemptParts) {
@@ -105,7 +105,7 @@ export class Attempt {
 		this.#look();
 		const ending = await this.#ended.promise;
 		if (search) search.cancel();
-		this.#pauseTimer?.cancel();
+		this.#sleepTimer?.cancel();
 		return ending === 'can be compensated' ? this.#compensate() : ending;
 	}
 
@@ -126,7 +126,7 @@ export class Attempt {
 				await this.#write();
 			});
 		}
-		return this.#answer(step, async () => {
+		return this.#respond(step, async () => {
 			if (this.#journal.find(step) === undefined) {
 				this.#journal.note({ step, state: 'begun', value: '', isCompensable });
 			}
@@ -154,7 +154,7 @@ export class Attempt {
 				),
 			);
 		}
-		return this.#answer(step, async () => {
+		return this.#respond(step, async () => {
 			await this.#transact(step, work, (result) => {
 				return {
 					step,
@@ -183,9 +183,9 @@ export class Attempt {
 
 	#wait(name: string, wait: Wait): Promise<unknown> {
 		const step = this.#stepOf(name);
-		return this.#answer(step, async () => {
+		return this.#respond(step, async () => {
 			this.#waits.set(step, wait);
-			this.#pause = undefined;
+			this.#suspension = undefined;
 		});
 	}
 
@@ -206,7 +206,7 @@ export class Attempt {
 	 * Answers a step from the journal, or by `perform`. Its promise stays pending if this attempt will not know the
 	 * outcome.
 	 */
-	#answer(step: string, perform: () => Promise<void>): Promise<unknown> {
+	#respond(step: string, perform: () => Promise<void>): Promise<unknown> {
 		const asked = Promise.withResolvers<unknown>();
 		// A saga may leave a step without awaiting it.
 		asked.promise.catch(() => {});
@@ -219,13 +219,13 @@ export class Attempt {
 	}
 
 	async #perform(step: string, perform: () => Promise<void>): Promise<void> {
-		this.#underWay++;
+		this.#inFlight++;
 		try {
 			await perform().catch((error: unknown) => this.#fail(step, error));
 		} catch (error) {
 			this.#end({ type: 'failed', error, retry: this.#policies.get(step) });
 		}
-		this.#underWay--;
+		this.#inFlight--;
 		this.#look();
 	}
 
@@ -252,7 +252,7 @@ export class Attempt {
 	}
 
 	/** Tells the code an outcome from the journal. */
-	#tell({ step, state, value }: Entry): void {
+	#report({ step, state, value }: Entry): void {
 		const asked = this.#asked.get(step);
 		this.#asked.delete(step);
 		this.#known.delete(step);
@@ -272,28 +272,28 @@ export class Attempt {
 		this.#isLooking = true;
 		this.#parts.clock.defer(() => {
 			this.#isLooking = false;
-			this.#judge();
+			this.#evaluate();
 		});
 	}
 
-	#judge(): void {
+	#evaluate(): void {
 		// The end of the transaction is another reason to look.
 		if (this.#isCommitting) return;
 		const next = this.#next();
 		if (next !== undefined) {
 			// One in each turn, so that the code reacts to it before it learns the next one.
-			this.#tell(next);
+			this.#report(next);
 			this.#look();
 		} else if (this.#mayEndWait) {
 			void this.#perform('', () => this.#endWait());
-		} else if (this.#underWay > 0) {
+		} else if (this.#inFlight > 0) {
 			return;
 		} else if (this.#parts.isCompensating) {
 			this.#checkCompensation();
 		} else if (this.#ending !== undefined) {
 			this.#ended.resolve(this.#ending);
-		} else if (this.#pause !== undefined) {
-			this.#ended.resolve({ type: 'waits', ...this.#pause });
+		} else if (this.#suspension !== undefined) {
+			this.#ended.resolve({ type: 'waits', ...this.#suspension });
 		}
 	}
 
@@ -308,7 +308,7 @@ export class Attempt {
 
 	get #mayEndWait(): boolean {
 		const isOpen = this.#ending === undefined && this.#waits.size > 0;
-		return isOpen && this.#pause === undefined && !this.#isEndingWait;
+		return isOpen && this.#suspension === undefined && !this.#isEndingWait;
 	}
 
 	/** Looks outside, and ends the wait that was over first. Pauses if there is none. */
@@ -336,7 +336,7 @@ export class Attempt {
 		if (first === undefined) return undefined;
 		const { wait, atMs, signal } = first;
 		if (signal === undefined && atMs > nowMs) {
-			this.#pauseUntil(atMs, atMs - nowMs, signalled);
+			this.#sleepUntil(atMs, atMs - nowMs, signalled);
 			return undefined;
 		}
 		if (signal !== undefined) {
@@ -362,13 +362,13 @@ export class Attempt {
 	}
 
 	/** Waits. If steps run meanwhile, the attempt goes on, and looks outside again. */
-	#pauseUntil(untilMs: number, forMs: number, signalled: number): void {
-		this.#pause = { untilMs, signalled };
-		this.#pauseTimer?.cancel();
-		this.#pauseTimer = this.#parts.clock.setTimer(
+	#sleepUntil(untilMs: number, forMs: number, signalled: number): void {
+		this.#suspension = { untilMs, signalled };
+		this.#sleepTimer?.cancel();
+		this.#sleepTimer = this.#parts.clock.setTimer(
 			Math.min(forMs, databaseLimits.pollIntervalMs),
 			() => {
-				this.#pause = undefined;
+				this.#suspension = undefined;
 				this.#look();
 			},
 		);

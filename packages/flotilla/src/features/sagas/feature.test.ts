@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { callHandler } from '../../admin/testing-handlers.ts';
 import { madeKeys } from '../../call/made-keys.ts';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
-import { meanwhile } from '../../call/testing-meanwhile.ts';
+import { advancing } from '../../call/testing-advancing.ts';
 import type { Client } from '../../contract/client.ts';
 import { contract } from '../../contract/contract.ts';
 import { sql } from '../../database/sql.ts';
@@ -47,7 +47,7 @@ const Trips = contract('trips', {
 		/** Books a trip by a job. */
 		bookLater: { input: Trip },
 		/** Gives signals to a trip. */
-		tell: { input: z.object({ id: z.string(), names: z.array(z.string()), data: z.json() }) },
+		notify: { input: z.object({ id: z.string(), names: z.array(z.string()), data: z.json() }) },
 	},
 });
 
@@ -94,7 +94,7 @@ async function openWorld(
 	book: Book,
 	before?: (environment: Environment<typeof Trips, typeof needs>) => Promise<unknown>,
 ): Promise<World> {
-	const folder = await mkdtemp(join(tmpdir(), 'sagas-'));
+	const directory = await mkdtemp(join(tmpdir(), 'sagas-'));
 	const clock = new ManualClock();
 	const seen: string[] = [];
 	const world = { failures: 0 };
@@ -123,7 +123,7 @@ async function openWorld(
 				return environment.saga((s) => book(s, trip, { ...environment, of: call }));
 			},
 			bookLater: (trip) => environment.tx((t) => t.enqueue.trips.book(trip)),
-			tell: ({ id, names, data }) =>
+			notify: ({ id, names, data }) =>
 				environment.tx((t) => {
 					for (const name of names) t.signal(id, name, data);
 				}),
@@ -139,19 +139,19 @@ async function openWorld(
 	};
 	const start = (): Promise<Fleet> =>
 		run(app('tested', [seats, trips], { features: [feature({ name: 'spy', create: spy })] }), {
-			dataDir: join(folder, 'data'),
+			dataDir: join(directory, 'data'),
 			host: { ...nodeHost(), clock, logs },
 		});
-	let fleet = await meanwhile(clock, start());
+	let fleet = await advancing(clock, start());
 	return Object.assign(world, {
 		clock,
 		seats: seen,
 		fleet: () => fleet,
 		trips: () => fleet.client(Trips),
-		during: <T>(work: Promise<T>, stepMs = 1) => meanwhile(clock, work, stepMs),
+		during: <T>(work: Promise<T>, stepMs = 1) => advancing(clock, work, stepMs),
 		restart: async () => {
-			await meanwhile(clock, fleet.close(), 1_000);
-			fleet = await meanwhile(clock, start());
+			await advancing(clock, fleet.close(), 1_000);
+			fleet = await advancing(clock, start());
 		},
 		records: async () => {
 			const found = ofServices
@@ -159,18 +159,18 @@ async function openWorld(
 				?.database.snapshot((session) =>
 					session.query(sql`select count(*) as records from flotilla_once`),
 				);
-			return Number((await meanwhile(clock, Promise.resolve(found)))?.rows[0]?.records);
+			return Number((await advancing(clock, Promise.resolve(found)))?.rows[0]?.records);
 		},
 		operate: async (what: Parameters<World['operate']>[0]) => {
 			const queue = { database: database as Database, clock, wake: () => {} };
 			const ask = (operation: string, id?: string): Promise<readonly Shown[]> =>
 				callHandler(administerSagas(new Map([['trips', queue]])), operation, { id });
-			const [saga] = await meanwhile(clock, ask('list'));
-			return (await meanwhile(clock, ask(what, saga?.id ?? '')))[0];
+			const [saga] = await advancing(clock, ask('list'));
+			return (await advancing(clock, ask(what, saga?.id ?? '')))[0];
 		},
 		[Symbol.asyncDispose]: async () => {
-			await meanwhile(clock, fleet.close(), 1_000);
-			await rm(folder, { recursive: true, force: true });
+			await advancing(clock, fleet.close(), 1_000);
+			await rm(directory, { recursive: true, force: true });
 		},
 	});
 }
@@ -223,10 +223,10 @@ test('a saga calls services only in its steps, but its handler may ask a query b
 	await using world = await openWorld(
 		async (s, trip, parts) => {
 			const { seats } = parts.call;
-			const refused = { code: 'FLOTILLA_CALL_OUTSIDE_STEP', effect: 'none' };
+			const rejected = { code: 'FLOTILLA_CALL_OUTSIDE_STEP', effect: 'none' };
 			const failures = await Promise.allSettled([
-				assert.rejects(seats.look(), refused),
-				hold(s, parts, 'ada').then(() => assert.rejects(seats.hold(trip), refused)),
+				assert.rejects(seats.look(), rejected),
+				hold(s, parts, 'ada').then(() => assert.rejects(seats.hold(trip), rejected)),
 			]);
 			return { text: failures.map(({ status }) => status).join() };
 		},
@@ -277,13 +277,13 @@ test('a saga sleeps and waits across restarts, and goes on when it is told', asy
 	});
 	const startMs = world.clock.wallMs();
 	await world.restart();
-	const tell = world.trips().tell({ id, names: ['courier'], data: { name: 'bob' } });
-	await world.during(tell);
-	const answer = await world.during(
+	const notify = world.trips().notify({ id, names: ['courier'], data: { name: 'bob' } });
+	await world.during(notify);
+	const result = await world.during(
 		world.trips().book({ id: 'ada' }, { idempotencyKey: 'one' }),
 		10_000,
 	);
-	assert.deepEqual(answer, { text: 'bob undefined' });
+	assert.deepEqual(result, { text: 'bob undefined' });
 	assert.ok(world.clock.wallMs() - startMs >= 1_860_000);
 	assert.deepEqual(world.seats, ['hold 0']);
 });
@@ -358,9 +358,9 @@ test('more sagas than may run at once wait for their turn in the database', asyn
 		return { text: id };
 	});
 	const ids = Array.from({ length: defaultLimits.sagaConcurrency + 200 }, (_, index) => `${index}`);
-	const answers = await world.during(Promise.all(ids.map((id) => world.trips().book({ id }))));
+	const results = await world.during(Promise.all(ids.map((id) => world.trips().book({ id }))));
 	assert.deepEqual(
-		answers.map(({ text }) => text),
+		results.map(({ text }) => text),
 		ids,
 	);
 	assert.ok(most > 1 && most <= defaultLimits.sagaConcurrency, `${most}`);
@@ -400,8 +400,8 @@ test('a saga that a guest has begun answers the same person after signing in', a
 	await assert.rejects(world.during(world.trips().book({ id: 'ada' }, options)));
 	const principal = { subject: 'ada', issuer: 'test', scopes: [] };
 	const member = world.fleet().client(Trips, { principal });
-	const answer = await world.during(member.book({ id: 'ada' }, { idempotencyKey: 'one' }), 1_000);
-	assert.deepEqual(answer, { text: 'seat 0' });
+	const result = await world.during(member.book({ id: 'ada' }, { idempotencyKey: 'one' }), 1_000);
+	assert.deepEqual(result, { text: 'seat 0' });
 	assert.deepEqual(world.seats, ['hold 0']);
 });
 
@@ -411,18 +411,18 @@ test('a saga has a limited number of signals', async () => {
 		id = parts.of.commandId;
 		return { text: await s.wait('end', z.string()) };
 	});
-	const answer = world.trips().book({ id: 'ada' });
+	const result = world.trips().book({ id: 'ada' });
 	await world.during(until(() => id !== ''));
-	const tell = (names: string[]) => world.during(world.trips().tell({ id, names, data: 'done' }));
+	const notify = (names: string[]) => world.during(world.trips().notify({ id, names, data: 'done' }));
 	const others = Array.from({ length: defaultLimits.sagaSteps - 1 }, (_, index) => `${index}`);
-	await tell(others);
-	await tell(['end']);
-	assert.deepEqual(await world.during(answer), { text: 'done' });
+	await notify(others);
+	await notify(['end']);
+	assert.deepEqual(await world.during(result), { text: 'done' });
 	const next = world.trips().book({ id: 'bob' });
 	const first = id;
 	await world.during(until(() => id !== first));
-	await assert.rejects(tell([...others, 'end', 'one more']), { code: 'FLOTILLA_OVERLOADED' });
-	await tell(['end']);
+	await assert.rejects(notify([...others, 'end', 'one more']), { code: 'FLOTILLA_OVERLOADED' });
+	await notify(['end']);
 	await world.during(next);
 });
 
@@ -437,13 +437,13 @@ test('signals of one name queue up, and each wait takes the next one that it can
 		const third = await s.wait('review', z.string(), { timeoutMs: 1_000 });
 		return { text: `${first} ${second} ${third}` };
 	});
-	const answer = world.trips().book({ id: 'ada' }, { timeoutMs: 7_200_000 });
+	const result = world.trips().book({ id: 'ada' }, { timeoutMs: 7_200_000 });
 	await world.during(until(() => id !== ''));
 	const startMs = world.clock.wallMs();
 	for (const data of ['one', 7, 'two']) {
-		await world.during(world.trips().tell({ id, names: ['sleep', 'review'], data }));
+		await world.during(world.trips().notify({ id, names: ['sleep', 'review'], data }));
 	}
-	assert.deepEqual(await world.during(answer, 10_000), { text: 'one two undefined' });
+	assert.deepEqual(await world.during(result, 10_000), { text: 'one two undefined' });
 	assert.ok(world.clock.wallMs() - startMs >= 3_600_000);
 });
 
@@ -459,29 +459,29 @@ test('a signal or a time reaches a saga although another of its steps still runs
 		]);
 		return { text };
 	});
-	const answer = world.trips().book({ id: 'ada' });
+	const result = world.trips().book({ id: 'ada' });
 	await world.during(
 		until(() => world.seats.length > 0),
 		100,
 	);
-	await world.during(world.trips().tell({ id, names: ['end'], data: 'told' }));
-	assert.deepEqual(await world.during(answer, 100), { text: 'told' });
+	await world.during(world.trips().notify({ id, names: ['end'], data: 'told' }));
+	assert.deepEqual(await world.during(result, 100), { text: 'told' });
 });
 
 test('a step that is refused after one of its calls took effect never counts as without effect', async () => {
 	let isRepaired = false;
 	await using world = await openWorld(async (s, _, { call, of }) => {
-		const { refusal } = await s.step(
+		const { rejection } = await s.step(
 			'two calls',
 			async () => {
 				const { seat } = await call.seats.hold({ id: 'ada' });
 				const second = await call.seats.try.hold({ id: 'late' });
 				if (!second.ok && !isRepaired) throw second.error;
-				return { seat, refusal: second.ok ? undefined : second.error.data };
+				return { seat, rejection: second.ok ? undefined : second.error.data };
 			},
 			{ compensate: ({ seat }) => call.seats.release({ seat }) },
 		);
-		if (refusal) throw of.errors.declined(refusal);
+		if (rejection) throw of.errors.declined(rejection);
 		return { text: 'never' };
 	});
 	const book = (timeoutMs: number) =>
@@ -523,8 +523,8 @@ test('a step that goes on after months takes no effect again, and its record end
 	assert.equal(await world.records(), 1);
 	isRepaired = true;
 	await world.operate('retry');
-	const answer = await world.during(world.trips().book({ id: 'ada' }, options), 100);
-	assert.deepEqual([answer.text, world.seats], ['seat 0', ['hold 0']]);
+	const result = await world.during(world.trips().book({ id: 'ada' }, options), 100);
+	assert.deepEqual([result.text, world.seats], ['seat 0', ['hold 0']]);
 	await pass(2);
 	assert.equal(await world.records(), 0);
 });
@@ -537,11 +537,11 @@ test('a compensation while a step runs keeps the parallel steps behind it from t
 		await Promise.all(['second', 'third'].map((id) => hold(s, parts, id)));
 		return { text: 'never' };
 	});
-	const answer = world.trips().book({ id: 'ada' });
+	const result = world.trips().book({ id: 'ada' });
 	await world.during(until(() => world.seats.length > 0));
 	await world.operate('compensate');
 	holding.resolve();
-	await assert.rejects(world.during(answer, 100), {
+	await assert.rejects(world.during(result, 100), {
 		code: 'FLOTILLA_SAGA_COMPENSATED',
 		effect: 'none',
 	});
@@ -550,18 +550,18 @@ test('a compensation while a step runs keeps the parallel steps behind it from t
 
 test('a saga that waits for ever can be shown and compensated', async () => {
 	await using world = await openWorld(async (s) => ({ text: await s.wait('end', z.string()) }));
-	const answer = world.trips().book({ id: 'ada' });
+	const result = world.trips().book({ id: 'ada' });
 	let shown = await world.operate('show');
 	while (!shown?.steps?.length) shown = await world.operate('show');
 	assert.equal(shown.steps[0]?.name, 'wait end');
 	await world.operate('compensate');
-	await assert.rejects(world.during(answer, 100), { code: 'FLOTILLA_SAGA_COMPENSATED' });
+	await assert.rejects(world.during(result, 100), { code: 'FLOTILLA_SAGA_COMPENSATED' });
 });
 
 test('a process that stops does not wait for a saga that waits', async () => {
 	await using world = await openWorld(async (s) => ({ text: await s.wait('end', z.string()) }));
-	const answer = world.trips().book({ id: 'ada' }, { idempotencyKey: 'one' });
-	const refused = assert.rejects(answer, { code: 'FLOTILLA_UNAVAILABLE', effect: 'unknown' });
+	const result = world.trips().book({ id: 'ada' }, { idempotencyKey: 'one' });
+	const rejected = assert.rejects(result, { code: 'FLOTILLA_UNAVAILABLE', effect: 'unknown' });
 	const { metrics } = world.fleet().telemetry;
 	await world.during(
 		(async () => {
@@ -572,7 +572,7 @@ test('a process that stops does not wait for a saga that waits', async () => {
 	);
 	const startMs = world.clock.monotonicMs();
 	await world.during(world.fleet().close(), 10);
-	await refused;
+	await rejected;
 	assert.ok(world.clock.monotonicMs() - startMs < defaultLimits.drainMs);
 });
 
@@ -582,8 +582,8 @@ test('an error that does not match its contract fails the saga instead of runnin
 		attempts++;
 		throw of.errors.declined({ id: 7 as never });
 	});
-	const answer = world.trips().book({ id: 'ada' }, { timeoutMs: 600_000 });
-	await assert.rejects(world.during(answer, 100), { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
+	const result = world.trips().book({ id: 'ada' }, { timeoutMs: 600_000 });
+	await assert.rejects(world.during(result, 100), { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
 	assert.equal(attempts, defaultLimits.sagaStepAttempts);
 });
 
@@ -599,25 +599,25 @@ test('a version without the command leaves its sagas to one that has it', async 
 	}));
 	const options = { idempotencyKey: 'one', timeoutMs: 1_000 };
 	const tour = async (stepMs: number): Promise<unknown> => {
-		const fleet = await meanwhile(clock, run(app('tested', [newer]), { dataDir, host }));
-		const answer = fleet.client(Newer).try.tour(undefined, options);
-		const ended = await meanwhile(
+		const fleet = await advancing(clock, run(app('tested', [newer]), { dataDir, host }));
+		const result = fleet.client(Newer).try.tour(undefined, options);
+		const ended = await advancing(
 			clock,
-			answer.catch(({ code }) => code),
+			result.catch(({ code }) => code),
 			stepMs,
 		);
-		await meanwhile(clock, fleet.close(), 1_000);
+		await advancing(clock, fleet.close(), 1_000);
 		return ended;
 	};
 	assert.equal(await tour(10), 'FLOTILLA_DEADLINE_EXCEEDED');
-	const fleet = await meanwhile(clock, run(app('tested', [older]), { dataDir, host }));
+	const fleet = await advancing(clock, run(app('tested', [older]), { dataDir, host }));
 	const startMs = clock.monotonicMs();
-	await meanwhile(
+	await advancing(
 		clock,
 		until(() => clock.monotonicMs() > startMs + 120_000),
 		100,
 	);
-	await meanwhile(clock, fleet.close(), 1_000);
+	await advancing(clock, fleet.close(), 1_000);
 	assert.deepEqual(await tour(1), { ok: true, value: undefined });
 	await rm(dataDir, { recursive: true, force: true });
 });

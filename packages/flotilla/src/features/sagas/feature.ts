@@ -80,10 +80,10 @@ class SagasFeature implements FeatureInstance {
 		};
 		return {
 			saga: (work: (s: unknown) => unknown) => {
-				const answer = run(work);
+				const result = run(work);
 				// Without this, a handler that forgets to await `saga` would end the process.
-				answer.catch(() => {});
-				return answer;
+				result.catch(() => {});
+				return result;
 			},
 			timelineOf: async (id: string) =>
 				requireDatabase(sagas?.unit, name).database.snapshot((session) =>

@@ -12,7 +12,7 @@ import type { Signal } from './waits.ts';
 
 /** The code of a saga. Names repeat, because branches often share code. */
 type Plan =
-	| { readonly type: 'step' | 'refusal' | 'tx'; readonly name: string }
+	| { readonly type: 'step' | 'rejection' | 'tx'; readonly name: string }
 	| { readonly type: 'sleep'; readonly ms: number }
 	| { readonly type: 'wait'; readonly name: string; readonly ms: number }
 	| { readonly type: 'sequence' | 'all' | 'race'; readonly parts: readonly Plan[] };
@@ -24,7 +24,7 @@ const { plan } = fc.letrec<{ plan: Plan }>((tie) => {
 	return {
 		plan: fc.oneof(
 			{ maxDepth: 4 },
-			fc.record({ type: fc.constantFrom('step', 'step', 'refusal', 'tx'), name }),
+			fc.record({ type: fc.constantFrom('step', 'step', 'rejection', 'tx'), name }),
 			fc.record({ type: fc.constant('sleep'), ms }),
 			fc.record({ type: fc.constant('wait'), name, ms }),
 			fc.record({ type: fc.constantFrom('sequence', 'sequence', 'all', 'race'), parts }),
@@ -165,12 +165,12 @@ async function follow(
 	const effect = async (): Promise<number> => {
 		world.histories.push(before);
 		const result = await world.work();
-		if (plan.type === 'refusal') throw new DeclaredError('x@1/y', 'no', result);
+		if (plan.type === 'rejection') throw new DeclaredError('x@1/y', 'no', result);
 		return result;
 	};
 	const result = await {
 		step: () => s.step((plan as { name: string }).name, effect),
-		refusal: () => s.step((plan as { name: string }).name, effect).catch(({ data }) => data),
+		rejection: () => s.step((plan as { name: string }).name, effect).catch(({ data }) => data),
 		tx: () =>
 			s.transaction((plan as { name: string }).name, (committed) => {
 				(committed as string[][]).push(before);

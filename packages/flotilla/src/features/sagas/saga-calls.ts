@@ -16,7 +16,7 @@ import type { SpanRing } from '../../telemetry/spans.ts';
 import { recordOfError, recordOfResult } from '../../work/command-record.ts';
 import { commandKey } from '../../work/idempotency-key.ts';
 import type { IdempotencyRecord, RecordKey } from '../../work/idempotency-store.ts';
-import { answeredLater, compensated } from '../../work/later-answers.ts';
+import { resultDeferred, compensated } from '../../work/deferred-results.ts';
 import type { Rejection } from './saga.ts';
 import type { BegunSaga } from './saga-store.ts';
 import { stepShape } from './step-span.ts';
@@ -129,7 +129,7 @@ export class SagaCalls {
 	}
 
 	/** @throws {FlotillaError} The answer does not match the contract. */
-	answer(result: unknown): Promise<IdempotencyRecord> {
+	result(result: unknown): Promise<IdempotencyRecord> {
 		return recordOfResult(this.call, this.#inputDigest, result);
 	}
 
@@ -138,7 +138,7 @@ export class SagaCalls {
 		const inputDigest = this.#inputDigest;
 		// A job has succeeded when its saga has begun. Repeated after a crash, it must not fail.
 		if (this.#saga.idempotencyKey.startsWith(madeKeys.job)) {
-			return { inputDigest, outcome: answeredLater, value: undefined };
+			return { inputDigest, outcome: resultDeferred, value: undefined };
 		}
 		if ('reason' in rejection)
 			return { inputDigest, outcome: compensated, value: rejection.reason };

@@ -11,7 +11,7 @@ import type { SagaCount } from './saga-count.ts';
 import type { SagaRunner } from './saga-runner.ts';
 import {
 	findIdleSagas,
-	hasSagasUnderWay,
+	hasSagasInFlight,
 	releaseSagas,
 	retryFailedSagas,
 	takeSagas,
@@ -87,7 +87,7 @@ export class SagaKeeper {
 	/** Takes idle sagas, as far as there is room. Returns the time until the next look. */
 	async #takeIdle(): Promise<number> {
 		const { database, owner, owners, runner, commands, clock, limits } = this.#parts;
-		const hasSagas = await database.snapshot(hasSagasUnderWay, 'read-committed');
+		const hasSagas = await database.snapshot(hasSagasInFlight, 'read-committed');
 		if (!hasSagas) return sagaLimits.countIntervalMs;
 		await owners?.enter();
 		const living = (await owners?.find()) ?? [];

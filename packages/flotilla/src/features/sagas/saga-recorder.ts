@@ -24,7 +24,7 @@ export interface SagaRecorderParts {
 	readonly clock: Clock;
 	readonly telemetry: Telemetry;
 	/** Called when the answer of a command is recorded. */
-	readonly answered: (key: RecordKey) => void;
+	readonly onResult: (key: RecordKey) => void;
 	readonly limits: Limits;
 }
 
@@ -75,7 +75,7 @@ export class SagaRecorder {
 			}
 			case 'complete':
 			case 'reject':
-				return this.#answer(saga, journal, decision, calls);
+				return this.#respond(saga, journal, decision, calls);
 			case 'wait':
 				return this.write(saga, journal.unwritten, {
 					state: 'running',
@@ -114,7 +114,7 @@ export class SagaRecorder {
 	}
 
 	/** Ends a saga and records the answer of its command together. */
-	async #answer(
+	async #respond(
 		saga: OwnedSaga,
 		journal: Journal,
 		decision: Decision & { readonly next: 'complete' | 'reject' },
@@ -122,7 +122,7 @@ export class SagaRecorder {
 	): Promise<void> {
 		const isCompleted = decision.next === 'complete';
 		const record = isCompleted
-			? await calls.answer(decision.result)
+			? await calls.result(decision.result)
 			: calls.rejection(decision.rejection);
 		const outcome = isCompleted ? completedOutcome : JSON.stringify(decision.rejection);
 		const changes = journal.unwritten;
@@ -133,6 +133,6 @@ export class SagaRecorder {
 			await writeSaga(session, saga, { ...changes, next, now: this.now });
 			await replaceRecord(session, recordKey, record, expiresAtMs);
 		}, 'read-committed');
-		this.#parts.answered(recordKey);
+		this.#parts.onResult(recordKey);
 	}
 }

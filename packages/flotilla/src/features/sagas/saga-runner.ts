@@ -1,6 +1,6 @@
 import type { CallContext } from '../../call/call-context.ts';
 import type { Logger } from '../../call/logger.ts';
-import { pause } from '../../call/pause.ts';
+import { sleep } from '../../call/sleep.ts';
 import { originOf } from '../../context/origin.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import type { Membership } from '../../database/membership.ts';
@@ -59,7 +59,7 @@ export class SagaRunner {
 			clock: host.clock,
 			telemetry,
 			limits: unit.limits,
-			answered: (key) => this.#commands?.laterAnswers.recorded(key),
+			onResult: (key) => this.#commands?.deferredResults.recorded(key),
 		});
 	}
 
@@ -148,7 +148,7 @@ export class SagaRunner {
 				this.#log('a saga could not be recorded', saga, error);
 				// The database has no pause for it either, so the keeper would take it again at once.
 				if (!this.#isClosed)
-					await pause(this.#parts.host.clock, databaseLimits.pollIntervalMs, undefined);
+					await sleep(this.#parts.host.clock, databaseLimits.pollIntervalMs, undefined);
 				return false;
 			})
 			.then((hasEnded) => {
@@ -164,7 +164,7 @@ export class SagaRunner {
 	/** Lets the callers of sagas go that do nothing but wait, as soon as no saga runs here. */
 	drain(): void {
 		this.#isDraining = true;
-		if (this.#running.size === 0) this.#commands?.laterAnswers.leave();
+		if (this.#running.size === 0) this.#commands?.deferredResults.leave();
 	}
 
 	/** Runs no more sagas. Those under way go on elsewhere. */

@@ -209,7 +209,7 @@ export async function retryFailedSagas(session: SqlSession): Promise<void> {
 		where state in ('running', 'undoing') and owner = '' and attempts > 0`);
 }
 
-export async function hasSagasUnderWay(session: SqlSession): Promise<boolean> {
+export async function hasSagasInFlight(session: SqlSession): Promise<boolean> {
 	const { rows } = await session.query(sql`
 		select 1 as found from flotilla_sagas where state in ('running', 'undoing') limit 1`);
 	return rows.length > 0;

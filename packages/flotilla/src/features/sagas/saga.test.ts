@@ -16,7 +16,7 @@ const fresh: Progress = {
 	counted: 0,
 };
 const declined = new DeclaredError('trips@1/book', 'declined', 7);
-const away = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'The seats are away.');
+const unavailable = new FlotillaError('FLOTILLA_CONNECTION_LOST', 'The seats are away.');
 
 const entry = (step: string, state: Entry['state'], number: number): Entry => ({
 	step,
@@ -27,11 +27,11 @@ const entry = (step: string, state: Entry['state'], number: number): Entry => ({
 });
 
 /** Decides again and again after the same ending, until there is something else than another try. */
-function decideOften(progress: Progress, ending: Ending): { last: Decision; tries: number } {
+function decideOften(progress: Progress, ending: Ending): { last: Decision; attempts: number } {
 	let now = progress;
-	for (let tries = 1; ; tries++) {
+	for (let attempts = 1; ; attempts++) {
 		const last = decide(now, new Journal(), ending);
-		if (last.next !== 'retry' || tries >= 1_000) return { last, tries };
+		if (last.next !== 'retry' || attempts >= 1_000) return { last, attempts };
 		now = { ...progress, attempts: last.attempts, counted: last.counted };
 	}
 }
@@ -48,9 +48,9 @@ test('a declared error compensates only outcomes that are known, and the others 
 
 test('a bug fails a saga after five attempts, and an unavailable service never does', () => {
 	const bug = decideOften(fresh, { type: 'failed', error: new TypeError('x is undefined') });
-	assert.deepEqual([bug.last.next, bug.tries], ['fail', defaultLimits.sagaStepAttempts]);
-	const { tries } = decideOften(fresh, { type: 'failed', error: away });
-	assert.equal(tries, 1_000);
+	assert.deepEqual([bug.last.next, bug.attempts], ['fail', defaultLimits.sagaStepAttempts]);
+	const { attempts } = decideOften(fresh, { type: 'failed', error: unavailable });
+	assert.equal(attempts, 1_000);
 });
 
 test('a compensation that fails for about an hour fails the saga', () => {
@@ -58,7 +58,7 @@ test('a compensation that fails for about an hour fails the saga', () => {
 	let delaysMs = 0;
 	let now: Progress = compensating;
 	for (;;) {
-		const decision = decide(now, new Journal(), { type: 'failed', error: away });
+		const decision = decide(now, new Journal(), { type: 'failed', error: unavailable });
 		if (decision.next !== 'retry') break;
 		delaysMs += decision.delayMs;
 		now = { ...compensating, attempts: decision.attempts, counted: decision.counted };

@@ -5,7 +5,7 @@ import type { Database } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { tellSaga } from './signals.ts';
+import { notifySaga } from './signals.ts';
 import { storedValue } from './stored-value.ts';
 
 interface Signal {
@@ -51,7 +51,7 @@ export class Signalling implements TransactionPart {
 			write: async (session) => {
 				isClosed = true;
 				const now = sharedNow(this.#database, this.#clock);
-				for (const one of signals) await tellSaga(session, one, now);
+				for (const one of signals) await notifySaga(session, one, now);
 			},
 			committed: () => {
 				if (signals.length === 0) return;

@@ -5,7 +5,7 @@ import { sagaLimits } from './limits.ts';
 import type { WaitInputs } from './waits.ts';
 
 /** Queues a signal for a saga that has not ended, and wakes it. */
-export async function tellSaga(
+export async function notifySaga(
 	session: SqlSession,
 	{ id, name, value }: { readonly id: string; readonly name: string; readonly value: string },
 	now: Sql,

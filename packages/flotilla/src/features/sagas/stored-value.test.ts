@@ -19,7 +19,7 @@ test('a step gets back after a crash exactly what it returned', () => {
 });
 
 test('a result that JSON would change is refused', () => {
-	const refused = [
+	const rejected = [
 		new Date(0),
 		{ at: new Date(0) },
 		[Number.NaN],
@@ -27,7 +27,7 @@ test('a result that JSON would change is refused', () => {
 		new Map(),
 		'a\0b',
 	];
-	for (const value of refused) assert.throws(() => storedValue(value, defaultLimits), TypeError);
+	for (const value of rejected) assert.throws(() => storedValue(value, defaultLimits), TypeError);
 	assert.throws(
 		() => storedValue({ at: new Date(0) }, defaultLimits),
 		/'at' is an instance of Date/,

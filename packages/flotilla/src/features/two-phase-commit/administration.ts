@@ -31,11 +31,11 @@ async function decide(
 	id: string,
 	wanted: Outcome,
 ): Promise<{ readonly outcome: Outcome | 'undecided'; readonly isForced: boolean }> {
-	const answer = await participant.ask(id).catch((error: unknown) => {
+	const reply = await participant.ask(id).catch((error: unknown) => {
 		if (isFlotillaError(error)) return undefined;
 		throw error;
 	});
-	const outcome = answer ?? wanted;
+	const outcome = reply ?? wanted;
 	if (outcome !== 'undecided') await participant.end(id, outcome);
-	return { outcome, isForced: answer === undefined };
+	return { outcome, isForced: reply === undefined };
 }

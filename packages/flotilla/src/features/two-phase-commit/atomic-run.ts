@@ -3,13 +3,13 @@ import { isRetried } from '../../call/retry.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { isDeclaredError } from '../../contract/declared-error.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
-import { mayJoin, toldOf, type Vote, type Votes, verdictOf, withVote } from './protocol.ts';
+import { mayJoin, linesOf, type Vote, type Votes, verdictOf, withVote } from './protocol.ts';
 
 /** The commands of one run of `atomic`, and their votes. */
 export class AtomicRun implements AtomicCalls {
 	readonly branch: Branch;
 	#votes: Votes = {};
-	readonly #underWay = new Set<Promise<void>>();
+	readonly #inFlight = new Set<Promise<void>>();
 	/** The first error after which the transaction must abort. */
 	#failure: unknown;
 
@@ -19,7 +19,7 @@ export class AtomicRun implements AtomicCalls {
 
 	/** The services that may have prepared changes. */
 	get participants(): readonly string[] {
-		return toldOf(this.#votes);
+		return linesOf(this.#votes);
 	}
 
 	async ask(
@@ -27,24 +27,24 @@ export class AtomicRun implements AtomicCalls {
 		idempotencyKey: string | undefined,
 		call: () => Promise<unknown>,
 	): Promise<unknown> {
-		const refusal = refusalOf(this.#votes, operation, idempotencyKey);
+		const rejection = rejectionOf(this.#votes, operation, idempotencyKey);
 		const { service } = operation;
-		if (refusal !== undefined) {
-			this.#doom(service, refusal);
-			throw refusal;
+		if (rejection !== undefined) {
+			this.#doom(service, rejection);
+			throw rejection;
 		}
 		this.#vote(service, 'asked');
-		const answer = call();
-		const voted = answer.then(
+		const outcome = call();
+		const voted = outcome.then(
 			() => this.#vote(service, 'prepared'),
 			(error: unknown) => {
-				if (isDeclaredError(error)) this.#vote(service, 'refused');
+				if (isDeclaredError(error)) this.#vote(service, 'rejected');
 				else this.#doom(service, error);
 			},
 		);
-		this.#underWay.add(voted);
-		void voted.then(() => this.#underWay.delete(voted));
-		return answer;
+		this.#inFlight.add(voted);
+		void voted.then(() => this.#inFlight.delete(voted));
+		return outcome;
 	}
 
 	/** Runs `work`, and waits for all commands that it has called. Rejects if the transaction must abort. */
@@ -62,7 +62,7 @@ export class AtomicRun implements AtomicCalls {
 	}
 
 	async #allVoted(): Promise<void> {
-		while (this.#underWay.size > 0) await Promise.all(this.#underWay);
+		while (this.#inFlight.size > 0) await Promise.all(this.#inFlight);
 	}
 
 	#vote(service: string, vote: Vote): void {
@@ -82,21 +82,21 @@ function abortedBy(error: unknown): unknown {
 	return new FlotillaError('FLOTILLA_ATOMIC_ABORTED', message, { cause: error });
 }
 
-function refusalOf(
+function rejectionOf(
 	votes: Votes,
 	{ address, service, idempotent }: Operation,
 	idempotencyKey: string | undefined,
 ): FlotillaError | undefined {
-	const refuse = (reason: string): FlotillaError =>
+	const reject = (reason: string): FlotillaError =>
 		new FlotillaError(
 			'FLOTILLA_ATOMIC_CALL',
 			`${address} was not called within \`atomic\`: ${reason}.`,
 		);
-	if (idempotent) return refuse('it is `idempotent`, so its changes could not be undone');
+	if (idempotent) return reject('it is `idempotent`, so its changes could not be undone');
 	if (idempotencyKey !== undefined) {
-		return refuse(
+		return reject(
 			'it has an idempotency key of its own, under which it may have taken effect before',
 		);
 	}
-	return mayJoin(votes, service) ? undefined : refuse(`another command of '${service}' takes part`);
+	return mayJoin(votes, service) ? undefined : reject(`another command of '${service}' takes part`);
 }

@@ -1,5 +1,5 @@
 import type { CallContext } from '../../call/call-context.ts';
-import { within } from '../../call/pause.ts';
+import { within } from '../../call/sleep.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
@@ -20,7 +20,7 @@ import {
 } from './decisions.ts';
 import { commitLimits } from './limits.ts';
 import type { OutcomeMessage } from './messages.ts';
-import { answerTo, type Outcome } from './protocol.ts';
+import { outcomeFor, type Outcome } from './protocol.ts';
 
 export interface CoordinatorParts {
 	/** The name of the service. */
@@ -38,7 +38,7 @@ export const outcomeHandler = 'transaction-outcome';
 export class Coordinator {
 	readonly #parts: CoordinatorParts;
 	/** The transactions that this process works on. */
-	readonly #underWay = new Set<string>();
+	readonly #inFlight = new Set<string>();
 	readonly #task: BackgroundTask;
 
 	constructor(parts: CoordinatorParts) {
@@ -46,7 +46,7 @@ export class Coordinator {
 		this.#task = new BackgroundTask({
 			clock: parts.host.clock,
 			intervalMs: commitLimits.recoveryIntervalMs,
-			run: () => this.#tellLeft(),
+			run: () => this.#notifyRemaining(),
 			onError: (error) => {
 				const fields = { service: parts.service, error: String(error) };
 				parts.telemetry.log('warn', 'the decisions about transactions could not be read', fields);
@@ -75,7 +75,7 @@ export class Coordinator {
 		const run = new AtomicRun({ transaction, instance: peers.instance });
 		const effectsBefore = command.externalEffects;
 		command.collect(run);
-		this.#underWay.add(transaction);
+		this.#inFlight.add(transaction);
 		let outcome: Outcome | undefined = 'abort';
 		try {
 			const result = await run.collect(work);
@@ -91,20 +91,20 @@ export class Coordinator {
 			throw error;
 		} finally {
 			command.on('collected');
-			this.#underWay.delete(transaction);
-			if (outcome !== undefined) await this.#tellSoon(transaction, run.participants, outcome);
+			this.#inFlight.delete(transaction);
+			if (outcome !== undefined) await this.#notifySoon(transaction, run.participants, outcome);
 		}
 	}
 
 	/** Answers a participant that asks for the outcome. */
-	async answer(transaction: string): Promise<Outcome | 'undecided'> {
+	async outcomeOf(transaction: string): Promise<Outcome | 'undecided'> {
 		const { database, host } = this.#parts;
 		const stored = await database.snapshot(
 			(session) => findOutcome(session, transaction),
 			'read-committed',
 		);
-		const answer = answerTo({ stored, isUnderWay: this.#underWay.has(transaction) });
-		return answer === 'recover' ? recover(database, transaction, host.clock.wallMs()) : answer;
+		const outcome = outcomeFor({ stored, isInFlight: this.#inFlight.has(transaction) });
+		return outcome === 'recover' ? recover(database, transaction, host.clock.wallMs()) : outcome;
 	}
 
 	/** Commits the decision together with the answer of the command. */
@@ -132,7 +132,7 @@ export class Coordinator {
 	}
 
 	/** Tells the participants. Waits for them, but not for long: the outcome is certain. */
-	async #tellSoon(
+	async #notifySoon(
 		transaction: string,
 		participants: readonly string[],
 		outcome: Outcome,
@@ -142,12 +142,12 @@ export class Coordinator {
 		await within(
 			clock,
 			commitLimits.visibilityWaitMs,
-			this.#tell(transaction, participants, outcome),
+			this.#notify(transaction, participants, outcome),
 		);
 	}
 
 	/** Tells all participants once. A commit is forgotten when all of them know it. Never rejects. */
-	async #tell(
+	async #notify(
 		transaction: string,
 		participants: readonly string[],
 		outcome: Outcome,
@@ -167,10 +167,10 @@ export class Coordinator {
 	}
 
 	/** Tells commits again whose participants have not all confirmed them. */
-	async #tellLeft(): Promise<void> {
+	async #notifyRemaining(): Promise<void> {
 		const left = await this.#parts.database.snapshot(listCommits, 'read-committed');
 		for (const { transaction, participants } of left) {
-			if (!this.#underWay.has(transaction)) await this.#tell(transaction, participants, 'commit');
+			if (!this.#inFlight.has(transaction)) await this.#notify(transaction, participants, 'commit');
 		}
 	}
 }

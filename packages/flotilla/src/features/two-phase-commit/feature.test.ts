@@ -61,14 +61,14 @@ type Work = (
 
 /** Runs the app, with a command of a third service. */
 async function openMarket(work: Work) {
-	const folder = await mkdtemp(join(tmpdir(), 'atomic-'));
+	const directory = await mkdtemp(join(tmpdir(), 'atomic-'));
 	const exchange = service(Exchange, { needs, migrations: [] }, (environment) => ({
 		commands: { change: () => work(environment) },
 	}));
 	const opened = new Map<string, Database>();
 	const host = nodeHost();
 	const fleet = await run(app('market', [accountOf(Euros), accountOf(Dollars), exchange]), {
-		dataDir: join(folder, 'data'),
+		dataDir: join(directory, 'data'),
 		databases: {
 			open: async (name, options) => {
 				const database = await host.databases.open(name, options);
@@ -80,7 +80,7 @@ async function openMarket(work: Work) {
 	});
 	const close = async (): Promise<void> => {
 		await fleet.close();
-		await rm(folder, { recursive: true });
+		await rm(directory, { recursive: true });
 	};
 	return { fleet, opened, [Symbol.asyncDispose]: close };
 }
@@ -94,13 +94,13 @@ async function outcomeOf(work: Work) {
 			.client(Exchange)
 			.change(undefined, { idempotencyKey: 'once' })
 			.catch((error: Error) => error);
-	const answer = await change();
+	const outcome = await change();
 	const again = await change();
-	if (!(answer instanceof Error)) assert.deepEqual(again, answer, 'a retry gets the same answer');
+	if (!(outcome instanceof Error)) assert.deepEqual(again, outcome, 'a retry gets the same answer');
 	const balances = [];
 	for (const one of [Euros, Dollars]) balances.push((await fleet.client(one).balance()).amount);
 	for (const database of opened.values()) assert.deepEqual(await database.prepared(), []);
-	const code = answer instanceof Error ? (answer as unknown as { code: string }).code : 'done';
+	const code = outcome instanceof Error ? (outcome as unknown as { code: string }).code : 'done';
 	return { code, balances };
 }
 
@@ -191,14 +191,14 @@ const wrong: Readonly<Record<string, readonly [Work, RegExp]>> = {
 
 for (const [what, [work, reason]] of Object.entries(wrong)) {
 	test(`\`atomic\` refuses ${what}, and changes nothing`, async () => {
-		let refusal: unknown;
+		let rejection: unknown;
 		const { code, balances } = await outcomeOf((environment) =>
 			work(environment).catch((error) => {
-				refusal = error;
+				rejection = error;
 				throw error;
 			}),
 		);
-		assert.match(String(refusal), reason);
+		assert.match(String(rejection), reason);
 		assert.notEqual(code, 'done');
 		assert.deepEqual(balances, [0, 0]);
 	});
@@ -217,11 +217,11 @@ test('a command that two transactions call under one key takes part in each by i
 	};
 	const [first, second] = [1, 2].map((digit) => `exchange/${String(digit).repeat(36)}`);
 	assert.ok(first && second);
-	const answers = [callFor(first), callFor(second)];
-	await answers[0];
+	const results = [callFor(first), callFor(second)];
+	await results[0];
 	const database = opened.get('euros') as Database;
 	await database.decide(first, 'abort');
-	await answers[1];
+	await results[1];
 	assert.deepEqual(
 		(await database.prepared()).map(({ id }) => id),
 		[second],

@@ -33,7 +33,7 @@ class TwoPhaseCommit implements FeatureInstance {
 		[questionHandler]: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
 			const { transaction } = decodeQuestion(body);
 			checkNeeded(peer, this.#parts.app, coordinatorOf(transaction));
-			return memberOf(this.#coordinators, coordinatorOf(transaction)).answer(transaction);
+			return memberOf(this.#coordinators, coordinatorOf(transaction)).outcomeOf(transaction);
 		}),
 	};
 	readonly #parts: FeatureParts;

@@ -11,12 +11,12 @@ test('a participant asks the coordinating instance after a while, and any other 
 	assert.deepEqual(doubts.due(second - 1), []);
 	assert.deepEqual(doubts.due(second), [{ transaction: 'wallets/1', instance: 'a' }]);
 	assert.deepEqual(doubts.due(9 * second), [], 'it waits for the answer');
-	doubts.unanswered('wallets/1', 9 * second, false);
+	doubts.unresolved('wallets/1', 9 * second, false);
 	assert.deepEqual(doubts.due(10 * second), [{ transaction: 'wallets/1', instance: 'a' }]);
-	doubts.unanswered('wallets/1', 10 * second, true);
+	doubts.unresolved('wallets/1', 10 * second, true);
 	assert.deepEqual(doubts.due(11 * second), [{ transaction: 'wallets/1', instance: undefined }]);
 	doubts.ended('wallets/1');
-	doubts.unanswered('wallets/1', 11 * second, true);
+	doubts.unresolved('wallets/1', 11 * second, true);
 	assert.ok(doubts.isEmpty);
 });
 

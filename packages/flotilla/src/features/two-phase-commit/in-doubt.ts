@@ -64,7 +64,7 @@ export class InDoubt {
 	}
 
 	/** Called when a question has no answer yet. If the instance is gone, any other one may answer next. */
-	unanswered(transaction: string, nowMs: number, isGone: boolean): void {
+	unresolved(transaction: string, nowMs: number, isGone: boolean): void {
 		const doubt = this.#doubts.get(transaction);
 		if (doubt === undefined) return;
 		doubt.askAtMs = nowMs + commitLimits.inDoubtPollIntervalMs;

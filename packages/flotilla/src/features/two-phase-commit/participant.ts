@@ -65,8 +65,8 @@ export class Participant {
 	async ask(transaction: string, instance?: string): Promise<Outcome | 'undecided'> {
 		const to = { service: coordinatorOf(transaction), ...(instance && { instance }) };
 		const question: OutcomeQuestion = { transaction };
-		const answer = await this.#parts.peers.request(to, questionHandler, JSON.stringify(question));
-		return new TextDecoder().decode(answer) as Outcome | 'undecided';
+		const outcome = await this.#parts.peers.request(to, questionHandler, JSON.stringify(question));
+		return new TextDecoder().decode(outcome) as Outcome | 'undecided';
 	}
 
 	#prepared({ transaction, instance }: Branch, committed: () => void): void {
@@ -122,12 +122,12 @@ export class Participant {
 	async #resolve(transaction: string, instance: string | undefined): Promise<void> {
 		let isGone = true;
 		try {
-			const answer = await this.ask(transaction, instance);
+			const outcome = await this.ask(transaction, instance);
 			isGone = false;
-			if (answer !== 'undecided') await this.end(transaction, answer);
+			if (outcome !== 'undecided') await this.end(transaction, outcome);
 		} catch {
 			// The next question comes soon, for as long as it takes.
 		}
-		this.#doubts.unanswered(transaction, this.#nowMs, isGone);
+		this.#doubts.unresolved(transaction, this.#nowMs, isGone);
 	}
 }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-	answerTo,
+	outcomeFor,
 	mayJoin,
 	type Outcome,
-	toldOf,
+	linesOf,
 	type Vote,
 	verdictOf,
 	withVote,
@@ -14,52 +14,52 @@ import {
 interface World {
 	readonly votes: Readonly<Record<string, Vote>>;
 	/** Whether the process of the coordinator still works on the transaction. */
-	readonly isUnderWay: boolean;
+	readonly isInFlight: boolean;
 	/** The deciding row. */
 	readonly row: Outcome | undefined;
-	readonly databases: Readonly<Record<string, 'idle' | 'refused' | 'prepared' | Outcome>>;
+	readonly databases: Readonly<Record<string, 'idle' | 'rejected' | 'prepared' | Outcome>>;
 }
 
 const names = ['euros', 'dollars'] as const;
 
 const start: World = {
 	votes: { euros: 'asked', dollars: 'asked' },
-	isUnderWay: true,
+	isInFlight: true,
 	row: undefined,
 	databases: { euros: 'idle', dollars: 'idle' },
 };
 
 /** Every world that one step can lead to: messages may be late or lost, and the coordinator may crash. */
 function stepsFrom(world: World): readonly World[] {
-	const { votes, isUnderWay, row, databases } = world;
+	const { votes, isInFlight, row, databases } = world;
 	const next: World[] = [];
 	const verdict = verdictOf(votes);
-	if (isUnderWay) next.push({ ...world, isUnderWay: false });
-	if (isUnderWay && verdict === 'commit' && row === undefined)
+	if (isInFlight) next.push({ ...world, isInFlight: false });
+	if (isInFlight && verdict === 'commit' && row === undefined)
 		next.push({ ...world, row: 'commit' });
 	for (const name of names) {
 		const state = databases[name];
-		const become = (to: 'refused' | 'prepared' | Outcome) => ({ ...databases, [name]: to });
+		const become = (to: 'rejected' | 'prepared' | Outcome) => ({ ...databases, [name]: to });
 		const vote = (to: Vote) => ({ ...world, votes: withVote(votes, name, to) });
 		if (state === 'idle') {
 			next.push(
 				{ ...world, databases: become('prepared') },
-				{ ...world, databases: become('refused') },
+				{ ...world, databases: become('rejected') },
 			);
 		}
-		if (isUnderWay && votes[name] === 'asked') {
+		if (isInFlight && votes[name] === 'asked') {
 			next.push(vote('unknown'));
-			if (state === 'prepared' || state === 'refused') next.push(vote(state));
+			if (state === 'prepared' || state === 'rejected') next.push(vote(state));
 		}
 		if (state !== 'prepared') continue;
 		// The coordinator tells its decision: an abort as soon as it is certain, a commit from the row.
 		const decided = row ?? (verdict === 'abort' ? 'abort' : undefined);
-		if (isUnderWay && decided !== undefined && toldOf(votes).includes(name)) {
+		if (isInFlight && decided !== undefined && linesOf(votes).includes(name)) {
 			next.push({ ...world, databases: become(decided) });
 		}
-		const answer = answerTo({ stored: row, isUnderWay });
-		if (answer === 'recover') next.push({ ...world, row: 'abort' });
-		else if (answer !== 'undecided') next.push({ ...world, databases: become(answer) });
+		const outcome = outcomeFor({ stored: row, isInFlight });
+		if (outcome === 'recover') next.push({ ...world, row: 'abort' });
+		else if (outcome !== 'undecided') next.push({ ...world, databases: become(outcome) });
 	}
 	return next;
 }
@@ -73,8 +73,8 @@ test('in every order of steps, crashes and losses, all databases agree, and none
 		assert.ok(!(states.includes('commit') && states.includes('abort')), text);
 		assert.ok(!states.includes('commit') || world.row === 'commit', text);
 		for (const name of world.row === 'commit' ? names : []) {
-			const isMissing = ['idle', 'refused'].includes(world.databases[name] ?? '');
-			assert.ok(!isMissing || world.votes[name] === 'refused', text);
+			const isMissing = ['idle', 'rejected'].includes(world.databases[name] ?? '');
+			assert.ok(!isMissing || world.votes[name] === 'rejected', text);
 		}
 		const next = stepsFrom(world);
 		if (next.length === 0) {
@@ -101,12 +101,12 @@ test('a participant whose vote is unknown dooms the transaction, whatever it ans
 		'euros',
 		'prepared',
 	);
-	assert.deepEqual([verdictOf(votes), toldOf(votes)], ['abort', ['dollars', 'euros']]);
+	assert.deepEqual([verdictOf(votes), linesOf(votes)], ['abort', ['dollars', 'euros']]);
 });
 
 test('a service takes part with one command, and again after it has refused', () => {
 	assert.ok(mayJoin({}, 'euros'));
-	assert.ok(mayJoin({ euros: 'refused' }, 'euros'));
+	assert.ok(mayJoin({ euros: 'rejected' }, 'euros'));
 	for (const vote of ['asked', 'prepared', 'unknown'] as const)
 		assert.ok(!mayJoin({ euros: vote }, 'euros'));
 });

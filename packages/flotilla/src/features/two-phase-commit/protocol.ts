@@ -17,7 +17,7 @@ export type Vote =
 	/** It promises to commit or to abort, as it will be told. */
 	| 'prepared'
 	/** It has changed nothing and never will: it answered with a declared error. */
-	| 'refused'
+	| 'rejected'
 	/** It may have prepared its changes, or may still do so. */
 	| 'unknown';
 
@@ -26,7 +26,7 @@ export type Votes = Readonly<Record<string, Vote>>;
 
 /** Whether a service may be asked to take part: with one command at a time, as it has one transaction. */
 export function mayJoin(votes: Votes, participant: string): boolean {
-	return (votes[participant] ?? 'refused') === 'refused';
+	return (votes[participant] ?? 'rejected') === 'rejected';
 }
 
 /** Adds a vote. An unknown one stays: whatever comes later, its participant may have prepared other changes. */
@@ -42,8 +42,8 @@ export function verdictOf(votes: Votes): Outcome | undefined {
 }
 
 /** The participants that may have prepared changes, so they must learn the outcome. */
-export function toldOf(votes: Votes): readonly string[] {
-	return Object.keys(votes).filter((participant) => votes[participant] !== 'refused');
+export function linesOf(votes: Votes): readonly string[] {
+	return Object.keys(votes).filter((participant) => votes[participant] !== 'rejected');
 }
 
 /**
@@ -51,11 +51,11 @@ export function toldOf(votes: Votes): readonly string[] {
  * more, so insert `abort`, and answer with the row that is there.
  *
  * @param known.stored The deciding row.
- * @param known.isUnderWay Whether the asked instance coordinates the transaction at this moment.
+ * @param known.isInFlight Whether the asked instance coordinates the transaction at this moment.
  */
-export function answerTo(known: {
+export function outcomeFor(known: {
 	readonly stored: Outcome | undefined;
-	readonly isUnderWay: boolean;
+	readonly isInFlight: boolean;
 }): Outcome | 'undecided' | 'recover' {
-	return known.stored ?? (known.isUnderWay ? 'undecided' : 'recover');
+	return known.stored ?? (known.isInFlight ? 'undecided' : 'recover');
 }

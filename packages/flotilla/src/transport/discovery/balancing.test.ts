@@ -21,7 +21,7 @@ function shares(latenciesMs: readonly number[], callers: number, seed: number): 
 		return state / 0x7fff_ffff;
 	};
 	const serves = new Set(['echo@1']);
-	const instances = latenciesMs.map((ms) => ({ ms, serves, underWay: 0, calls: 0, awakeMs: 0 }));
+	const instances = latenciesMs.map((ms) => ({ ms, serves, inFlight: 0, calls: 0, awakeMs: 0 }));
 	const to = (endpoint: Endpoint) => ({
 		endpoint,
 		connection: instances[endpoint.port],
@@ -44,10 +44,10 @@ function shares(latenciesMs: readonly number[], callers: number, seed: number): 
 		const instance = instances[target.link.endpoint.port] ?? assert.fail();
 		const end = target.begin(nowMs);
 		if (instance.calls++ === 0 || next() < 0.004 / callers) instance.awakeMs = nowMs + 200 * next();
-		instance.underWay++;
+		instance.inFlight++;
 		calls++;
 		clock.setTimer(Math.max(0, instance.awakeMs - nowMs) + instance.ms + 2 * next(), () => {
-			instance.underWay--;
+			instance.inFlight--;
 			end('succeeded', clock.monotonicMs());
 			call();
 		});

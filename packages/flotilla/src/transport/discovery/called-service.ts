@@ -26,7 +26,7 @@ export interface LinkState {
 	readonly instance: string | null;
 	/** Whether calls pass: `closed`. See `CircuitBreaker`. */
 	readonly breaker: 'closed' | 'open' | 'half-open';
-	readonly underWay: number;
+	readonly inFlight: number;
 	readonly lastFailure: string | null;
 }
 
@@ -44,7 +44,7 @@ interface Release {
 const FAR_COST = 4;
 
 /** The most instances that an error names, of other versions or out of reach. */
-const OTHERS_TOLD = 3;
+const OTHERS_SHOWN = 3;
 
 /** A service in other processes: chooses the instance for each call, and holds what bounds the calls to it. */
 export class CalledService {
@@ -88,7 +88,7 @@ export class CalledService {
 			endpoint: address,
 			instance: connection?.peer ?? null,
 			breaker: breaker.state,
-			underWay: connection?.underWay ?? 0,
+			inFlight: connection?.inFlight ?? 0,
 			lastFailure: (link.failure ?? failure)?.message ?? null,
 		}));
 	}
@@ -126,8 +126,8 @@ export class CalledService {
 		const unconnected = [...this.#targets.values()].filter(({ link }) => !link.connection);
 		// Paused ones too: they may be back, and no other is left.
 		const connecting = unconnected.map((target) => this.#connected(target));
-		if (connecting.length > 0) return Promise.any(connecting).catch(() => this.#refuse());
-		return this.#refuse();
+		if (connecting.length > 0) return Promise.any(connecting).catch(() => this.#reject());
+		return this.#reject();
 	}
 
 	/** Another instance that may get a call now; `undefined` when there is none. */
@@ -199,7 +199,7 @@ export class CalledService {
 		this.#releases = [...releases.values()];
 	}
 
-	#refuse(): never {
+	#reject(): never {
 		const service = this.#name;
 		const targets = [...this.#targets.values()];
 		const failed = targets.filter(({ connection, failure }) => connection && failure);
@@ -228,13 +228,13 @@ export class CalledService {
 			return other === undefined ? [] : [`${other} does at ${address}`];
 		});
 		if (others.length > 0) {
-			const told = others.slice(0, OTHERS_TOLD).join(', ');
-			return `${service} runs nowhere; ${told}.`;
+			const description = others.slice(0, OTHERS_SHOWN).join(', ');
+			return `${service} runs nowhere; ${description}.`;
 		}
 		const failures = targets.flatMap(({ address, link }) =>
 			link.failure === undefined ? [] : [`${address} with ${codeOf(link.failure)}`],
 		);
-		const why = failures.length === 0 ? '' : `: ${failures.slice(0, OTHERS_TOLD).join(', ')}`;
+		const why = failures.length === 0 ? '' : `: ${failures.slice(0, OTHERS_SHOWN).join(', ')}`;
 		return `None of the ${targets.length} known instances of ${service} can be reached${why}.`;
 	}
 }

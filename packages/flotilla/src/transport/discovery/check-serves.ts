@@ -24,6 +24,6 @@ export function checkServes({ instance, serves }: Peer, service: string, action:
  * @throws {FlotillaError} `FLOTILLA_FORBIDDEN`
  */
 export function checkReads(mesh: Mesh | undefined, reader: string, emitter: string): void {
-	const refusal = mesh?.denial(serviceName(reader), serviceName(emitter), ofEvents);
-	if (refusal !== undefined) throw refusal;
+	const rejection = mesh?.denial(serviceName(reader), serviceName(emitter), ofEvents);
+	if (rejection !== undefined) throw rejection;
 }

@@ -38,7 +38,7 @@ async function openInstances(
 			serves: ['orders@1'],
 			token,
 			tls: undefined,
-			refused: () => {},
+			rejected: () => {},
 			// Its requests stay in progress.
 			handlers: new Map([['wait', () => {}]]),
 		});

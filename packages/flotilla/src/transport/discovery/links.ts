@@ -26,7 +26,7 @@ export interface Link {
 	/** Why there is no connection; `undefined` before the first attempt, and while there is one. */
 	failure: Error | undefined;
 	/** No connection attempts in the background before this time, on the monotonic clock. */
-	pausedUntilMs: number;
+	backoffUntilMs: number;
 }
 
 /** The connections to other instances, one for each endpoint. After a failure an endpoint is paused for a growing, jittered time. */
@@ -57,7 +57,7 @@ export class Links {
 				connectedAtMs: 0,
 				failures: 0,
 				failure: undefined,
-				pausedUntilMs: Number.NEGATIVE_INFINITY,
+				backoffUntilMs: Number.NEGATIVE_INFINITY,
 			};
 			this.#links.set(name, link);
 		}
@@ -70,7 +70,7 @@ export class Links {
 	 */
 	connect(link: Link, isNeeded = false): Promise<ClientConnection> | undefined {
 		if (link.connecting !== undefined) return link.connecting;
-		const isPaused = this.#parts.host.clock.monotonicMs() < link.pausedUntilMs;
+		const isPaused = this.#parts.host.clock.monotonicMs() < link.backoffUntilMs;
 		if (this.#closed || (isPaused && !isNeeded)) return undefined;
 		// The connection outlives the call that needed it first.
 		link.connecting = this.#parts.host.clock.detach(() => this.#open(link));
@@ -86,7 +86,7 @@ export class Links {
 			if (link.connection === connection) link.connection = undefined;
 			const livedMs = host.clock.monotonicMs() - beganMs;
 			link.failures = livedMs > transportLimits.reconnectBackoffMaxMs ? 0 : link.failures + 1;
-			this.#pause(link);
+			this.#backOff(link);
 			if (reason === undefined) return;
 			link.failure = reason;
 			telemetry.log('warn', 'the connection to an instance was closed after an error', {
@@ -123,7 +123,7 @@ export class Links {
 			link.connecting = undefined;
 			link.failure = error as Error;
 			link.failures += 1;
-			this.#pause(link);
+			this.#backOff(link);
 			const reason = isFlotillaError(error) ? error.message : String(error);
 			const level = link.failures === 1 ? 'warn' : 'debug';
 			telemetry.log(level, 'an instance cannot be reached', {
@@ -145,14 +145,14 @@ export class Links {
 		});
 	}
 
-	#pause(link: Link): void {
+	#backOff(link: Link): void {
 		const { clock, random } = this.#parts.host;
 		const longestMs = backoffMs(
 			link.failures + 1,
 			transportLimits.reconnectBackoffMinMs,
 			transportLimits.reconnectBackoffMaxMs,
 		);
-		link.pausedUntilMs = clock.monotonicMs() + longestMs * (0.5 + random.next() / 2);
+		link.backoffUntilMs = clock.monotonicMs() + longestMs * (0.5 + random.next() / 2);
 	}
 
 	/** Retires the connections to all other endpoints. */

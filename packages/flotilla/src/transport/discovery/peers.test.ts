@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
-import { meanwhile } from '../../call/testing-meanwhile.ts';
+import { advancing } from '../../call/testing-advancing.ts';
 import type { FlotillaError } from '../../errors/flotilla-error.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { Host } from '../../host/host.ts';
@@ -56,8 +56,8 @@ function peersOf(
 	return peers;
 }
 
-async function codeOf(answer: Promise<unknown>): Promise<string> {
-	return answer.then(
+async function codeOf(response: Promise<unknown>): Promise<string> {
+	return response.then(
 		() => 'answered',
 		(error: FlotillaError) => error.code,
 	);
@@ -67,17 +67,17 @@ test('a request that exceeds the frame limit is refused and leaves no state behi
 	await using opened = new AsyncDisposableStack();
 	const { peers, clock, listeners } = await openPeers(opened);
 	const long = 'x'.repeat(formatLimits.frameBytes);
-	const answered = codeOf(peers.request({ service: 'mail' }, 'event', long));
-	await meanwhile(clock, (listeners[0] as RawListener).admit('mail'));
-	assert.equal(await meanwhile(clock, answered), 'FLOTILLA_BODY_TOO_LARGE');
+	const responded = codeOf(peers.request({ service: 'mail' }, 'event', long));
+	await advancing(clock, (listeners[0] as RawListener).admit('mail'));
+	assert.equal(await advancing(clock, responded), 'FLOTILLA_BODY_TOO_LARGE');
 	// The timeout for a response passes although there was no request.
 	clock.advance(defaultLimits.peerTimeoutMs);
 });
 
-const refusal = { code: 'FLOTILLA_NOT_LISTENING', message: 'No.', effect: 'none' };
-const answers: readonly (readonly [string, string, (peer: RawPeer, exchange: number) => void])[] = [
+const rejection = { code: 'FLOTILLA_NOT_LISTENING', message: 'No.', effect: 'none' };
+const responses: readonly (readonly [string, string, (peer: RawPeer, exchange: number) => void])[] = [
 	['a reply', 'answered', (peer, exchange) => peer.send([frameKind.reply, exchange, ''])],
-	['an error', refusal.code, (peer, exchange) => peer.send([frameKind.error, exchange, refusal])],
+	['an error', rejection.code, (peer, exchange) => peer.send([frameKind.error, exchange, rejection])],
 	['nothing', 'FLOTILLA_CONNECTION_LOST', () => {}],
 	['a broken connection', 'FLOTILLA_CONNECTION_LOST', (peer) => peer.socket.destroy()],
 	[
@@ -91,17 +91,17 @@ const answers: readonly (readonly [string, string, (peer: RawPeer, exchange: num
 		(peer, exchange) => peer.send([frameKind.end, exchange, '']),
 	],
 ];
-for (const [name, code, answer] of answers) {
+for (const [name, code, response] of responses) {
 	test(`a request that is answered with ${name} ends`, async () => {
 		await using opened = new AsyncDisposableStack();
 		const { peers, clock, listeners } = await openPeers(opened);
-		const answered = codeOf(peers.request({ service: 'mail' }, 'event', '{}'));
-		const peer = await meanwhile(clock, (listeners[0] as RawListener).admit('mail'));
-		const frame = await meanwhile(clock, peer.next());
+		const responded = codeOf(peers.request({ service: 'mail' }, 'event', '{}'));
+		const peer = await advancing(clock, (listeners[0] as RawListener).admit('mail'));
+		const frame = await advancing(clock, peer.next());
 		assert.equal(frame?.kind, frameKind.request);
-		answer(peer, frame?.exchange ?? 0);
+		response(peer, frame?.exchange ?? 0);
 		const isSilent = name === 'nothing';
-		assert.equal(await meanwhile(clock, answered, isSilent ? 1_000 : 0), code);
+		assert.equal(await advancing(clock, responded, isSilent ? 1_000 : 0), code);
 	});
 }
 
@@ -137,13 +137,13 @@ test('a request reaches the instance that it names, and bytes come back as bytes
 	}
 	const caller = peersOf(opened, 'caller', [], registry);
 	for (const instance of ['mail-2', 'mail-3', 'mail-1', 'mail-2']) {
-		const answer = await caller.request(
+		const response = await caller.request(
 			{ service: 'mail@1', instance },
 			'name',
 			Uint8Array.of(0xff),
 		);
-		assert.equal(answer[0], 0xff);
-		assert.equal(new TextDecoder().decode(answer.subarray(1)), `caller>${instance}`);
+		assert.equal(response[0], 0xff);
+		assert.equal(new TextDecoder().decode(response.subarray(1)), `caller>${instance}`);
 	}
 	const absent = codeOf(caller.request({ service: 'mail@1', instance: 'mail-4' }, 'name', ''));
 	assert.equal(await absent, 'FLOTILLA_UNAVAILABLE');
@@ -163,10 +163,10 @@ test('a stopping instance answers the requests that were on their way, and its c
 	const caller = peersOf(opened, 'caller', [], registry);
 	await caller.reach('mail');
 	const draining = mail.drain();
-	const answer = caller.request({ service: 'mail' }, 'event', 'late');
+	const response = caller.request({ service: 'mail' }, 'event', 'late');
 	await draining;
 	await mail.empty();
-	assert.equal(textOf(await answer), 'late');
+	assert.equal(textOf(await response), 'late');
 	assert.equal(caller.instances?.links[0]?.instance, null);
 });
 
@@ -186,8 +186,8 @@ test('an instance gets the same answers from itself as from another one', async 
 	const to = { service: 'mail', instance: 'mail-1' };
 	for (const caller of [mail, peersOf(opened, 'caller', [], registry)]) {
 		log.length = 0;
-		const answer = await caller.request(to, 'kept', '');
-		answer.fill(0);
+		const response = await caller.request(to, 'kept', '');
+		response.fill(0);
 		assert.deepEqual(kept, Uint8Array.of(1, 2), 'the caller has a copy');
 		await assert.rejects(caller.request(to, 'broken', ''), {
 			code: 'FLOTILLA_HANDLER_FAILED',
@@ -211,11 +211,11 @@ test('a handler name that a frame cannot carry is refused where it is given', as
 	mail.handle(longest, () => 'ok');
 	assert.equal((await mail.request({ service: 'mail' }, longest, '')).length, 2);
 	for (const name of ['', `${longest}x`, 'two\nlines', 'naïve']) {
-		const refused = { name: 'TypeError', message: /must have 1 to 100/ };
-		assert.throws(() => mail.handle(name, () => ''), refused);
+		const rejected = { name: 'TypeError', message: /must have 1 to 100/ };
+		assert.throws(() => mail.handle(name, () => ''), rejected);
 		for (const service of ['mail', 'elsewhere']) {
-			await assert.rejects(mail.request({ service }, name, ''), refused);
-			await assert.rejects(mail.send({ service }, name, ''), refused);
+			await assert.rejects(mail.request({ service }, name, ''), rejected);
+			await assert.rejects(mail.send({ service }, name, ''), rejected);
 		}
 	}
 });

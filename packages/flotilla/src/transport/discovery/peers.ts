@@ -9,7 +9,7 @@ import type { ClientConnection } from '../client-connection.ts';
 import { decodeError } from '../error-body.ts';
 import { type Body, frameKind } from '../frame.ts';
 import {
-	answering,
+	responding,
 	checkHandlerName,
 	handleRequest,
 	type PeerHandler,
@@ -147,7 +147,7 @@ export class Peers {
 			const fields = { handler: name, error: String(error), stack };
 			this.#parts.telemetry.log('error', 'a request of another instance failed', fields);
 		};
-		this.handleRequests(name, answering(handler, failed));
+		this.handleRequests(name, responding(handler, failed));
 	}
 
 	/** Starts to accept connections from other processes. */
@@ -165,7 +165,7 @@ export class Peers {
 			handlers: this.#handlers,
 			// Names without a version too, because events go to any version of a subscriber.
 			serves: serves.flatMap((service) => [service, serviceName(service)]),
-			refused: ({ message }, remote) =>
+			rejected: ({ message }, remote) =>
 				telemetry.log('warn', 'a connection was refused', { remote, error: message }),
 		});
 	}
@@ -193,7 +193,7 @@ export class Peers {
 	async send(to: PeerAddress, name: string, body: Body): Promise<void> {
 		checkHandlerName(name);
 		if (this.#isHere(to)) this.#askHere(name, body);
-		else (await this.#connectionTo(to)).tell(name, body);
+		else (await this.#connectionTo(to)).notify(name, body);
 	}
 
 	/**
@@ -210,12 +210,12 @@ export class Peers {
 		checkHandlerName(name);
 		if (this.serves(service)) this.#askHere(name, body);
 		// The registry may list this instance, and another one under several addresses.
-		const told = new Set([this.instance]);
+		const notified = new Set([this.instance]);
 		const sent = (this.instances?.all(service, mayWait) ?? []).map(async (opening) => {
 			const connection = await opening;
 			if (connection?.serves.has(service) !== true) return false;
-			if (!told.has(connection.peer)) connection.tell(name, body);
-			told.add(connection.peer);
+			if (!notified.has(connection.peer)) connection.notify(name, body);
+			notified.add(connection.peer);
 			return true;
 		});
 		const outcomes = await Promise.all(sent.map((one) => one.catch(() => false)));
@@ -250,16 +250,16 @@ export class Peers {
 	#askHere(
 		name: string,
 		body: Body,
-		resolve: (answer: Uint8Array) => void = () => {},
+		resolve: (response: Uint8Array) => void = () => {},
 		reject: (error: FlotillaError) => void = () => {},
 	): void {
 		const { instance, serves } = this.#parts;
 		const caller: ResponseSink = {
 			peer: { instance, serves },
 			isHeld: false,
-			answer: (_, kind, answer) => {
-				if (kind === frameKind.reply) resolve(copyOf(answer));
-				else reject(decodeError(copyOf(answer)));
+			respond: (_, kind, response) => {
+				if (kind === frameKind.reply) resolve(copyOf(response));
+				else reject(decodeError(copyOf(response)));
 			},
 			item: () => {},
 		};

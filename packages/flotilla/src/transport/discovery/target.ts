@@ -17,7 +17,7 @@ export class Target {
 	readonly #service: string;
 	readonly #latency = new RecentLatency();
 	#isMeasured = false;
-	#callsUnderWay = 0;
+	#callsInFlight = 0;
 	/** The time of the last answer, or of the first call since then. */
 	#silentSinceMs = 0;
 
@@ -42,22 +42,22 @@ export class Target {
 	costAt(nowMs: number): number | undefined {
 		const { connection } = this;
 		if (connection === undefined || !this.breaker.allows(nowMs)) return undefined;
-		const { underWay } = connection;
-		if (!this.#isMeasured) return underWay * latencyCost(UNKNOWN_LATENCY_MS);
+		const { inFlight } = connection;
+		if (!this.#isMeasured) return inFlight * latencyCost(UNKNOWN_LATENCY_MS);
 		const ageMs = nowMs - this.link.connectedAtMs;
 		const start = Math.min(1, Math.max(0.1, ageMs / transportLimits.slowStartMs));
 		// A call that waits takes at least that long. So an instance that lost its power gets hardly any others.
-		const silentMs = this.#callsUnderWay === 0 ? 0 : nowMs - this.#silentSinceMs;
+		const silentMs = this.#callsInFlight === 0 ? 0 : nowMs - this.#silentSinceMs;
 		const latencyMs = Math.max(this.#latency.at(nowMs), silentMs);
-		return (latencyCost(latencyMs) * (underWay + 1)) / start;
+		return (latencyCost(latencyMs) * (inFlight + 1)) / start;
 	}
 
 	/** Records a call that begins now. Returns a function for its end. */
 	begin(nowMs: number): (end: CallEnd, endedMs: number, error?: FlotillaError) => void {
 		const period = this.breaker.begin();
-		if (this.#callsUnderWay++ === 0) this.#silentSinceMs = nowMs;
+		if (this.#callsInFlight++ === 0) this.#silentSinceMs = nowMs;
 		return (end, endedMs, error) => {
-			this.#callsUnderWay--;
+			this.#callsInFlight--;
 			if (end === 'failed') this.failure = error;
 			if (end === 'succeeded') this.#silentSinceMs = endedMs;
 			// An error shows only that an answer takes at least that long. A quick one must not attract calls.

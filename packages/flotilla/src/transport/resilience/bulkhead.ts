@@ -8,7 +8,7 @@ import type { Priority } from '../../context/context.ts';
  */
 export class Bulkhead {
 	readonly #concurrency: number;
-	#underWay = 0;
+	#inFlight = 0;
 
 	/** @param concurrency The most calls at once. Background calls may use half of it. */
 	constructor(concurrency: number) {
@@ -17,18 +17,18 @@ export class Bulkhead {
 
 	/** The share of the bound that is in use, 0 to 1. */
 	get utilization(): number {
-		return this.#underWay / this.#concurrency;
+		return this.#inFlight / this.#concurrency;
 	}
 
 	/** Whether a call may begin. If so, call `leave` when it has ended. */
 	enter(priority: Priority): boolean {
 		const most = priority === 'background' ? this.#concurrency / 2 : this.#concurrency;
-		if (this.#underWay >= most) return false;
-		this.#underWay++;
+		if (this.#inFlight >= most) return false;
+		this.#inFlight++;
 		return true;
 	}
 
 	leave(): void {
-		this.#underWay--;
+		this.#inFlight--;
 	}
 }

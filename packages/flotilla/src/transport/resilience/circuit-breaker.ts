@@ -54,7 +54,7 @@ export class CircuitBreaker {
 
 	end(period: number, end: CallEnd, nowMs: number): void {
 		if (period !== this.#period) return;
-		if (this.#state === 'half-open') this.#judgeProbe(end, nowMs);
+		if (this.#state === 'half-open') this.#evaluateProbe(end, nowMs);
 		else if (end !== 'cancelled') this.#count(end === 'failed', nowMs);
 	}
 
@@ -66,7 +66,7 @@ export class CircuitBreaker {
 		this.#open(nowMs);
 	}
 
-	#judgeProbe(end: CallEnd, nowMs: number): void {
+	#evaluateProbe(end: CallEnd, nowMs: number): void {
 		if (end === 'succeeded') {
 			this.#results = new RecentCounts(transportLimits.breakerWindowMs);
 			this.#enter('closed');

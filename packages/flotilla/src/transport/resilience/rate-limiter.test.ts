@@ -20,14 +20,14 @@ test('a key may be used as often as its rate says, then once each interval', () 
 });
 
 test('no window of a period has more than twice the rate, and waiting as told suffices', () => {
-	const pauses = fc.array(fc.integer({ min: 0, max: 400 }), { minLength: 1, maxLength: 200 });
+	const delays = fc.array(fc.integer({ min: 0, max: 400 }), { minLength: 1, maxLength: 200 });
 	fc.assert(
-		fc.property(fc.integer({ min: 1, max: 20 }), pauses, (count, between) => {
+		fc.property(fc.integer({ min: 1, max: 20 }), delays, (count, between) => {
 			const limiter = new RateLimiter({ count, periodMs: 1_000 });
 			const taken: number[] = [];
 			let nowMs = 0;
-			for (const pauseMs of between) {
-				nowMs += pauseMs;
+			for (const delayMs of between) {
+				nowMs += delayMs;
 				const waitMs = limiter.take('a', nowMs);
 				if (waitMs > 0) {
 					nowMs += waitMs;

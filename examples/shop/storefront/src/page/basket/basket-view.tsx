@@ -4,7 +4,7 @@ import { loadProducts } from '../catalogue/load-products.ts';
 import { ProductLine } from '../catalogue/product-line.tsx';
 import type { Failure } from '../connection/failure.ts';
 import { useLoaded } from '../connection/loaded.ts';
-import { isAway, returns } from '../connection/presence.ts';
+import { isUnavailable, returns } from '../connection/presence.ts';
 import { FailureNotice, Notice } from '../design/notice.tsx';
 import { counted, money, stockProblem } from '../design/numbers.ts';
 import { MessagePage, Page } from '../layout/page.tsx';
@@ -14,7 +14,7 @@ import { checkout, placeOrder } from './place-order.ts';
 
 export function BasketView() {
 	const customer = session.value?.email;
-	if (customer !== undefined && checkout.openFor(customer)?.isUnsure) return <UnansweredOrder />;
+	if (customer !== undefined && checkout.openFor(customer)?.isUnsure) return <UnconfirmedOrder />;
 	if (basket.value.length > 0) return <FilledBasket />;
 	return (
 		<MessagePage title="Your basket is empty" href="/" action="See all products">
@@ -26,7 +26,7 @@ export function BasketView() {
 /**
  * Sends an order without a response again: after a reload, when the shop is back, and on request.
  */
-function UnansweredOrder() {
+function UnconfirmedOrder() {
 	const [failure, setFailure] = useState<Failure>();
 	const isPlacing = checkout.isPlacing.value;
 	const ask = async (): Promise<void> => setFailure(await placeOrder());
@@ -101,7 +101,7 @@ function Summary({ lines }: { readonly lines: Basket }) {
 	const [failure, setFailure] = useState<Failure>();
 	const amounts = lines.map(({ product, quantity }) => product.price.amountMinor * quantity);
 	const total = amounts.reduce((sum, amount) => sum + amount, 0);
-	const isBlocked = isAway.value || checkout.isPlacing.value;
+	const isBlocked = isUnavailable.value || checkout.isPlacing.value;
 	const order = async (): Promise<void> => {
 		if (!isBlocked) setFailure(await placeOrder());
 	};
@@ -126,7 +126,7 @@ function Summary({ lines }: { readonly lines: Basket }) {
 				</button>
 			)}
 			<p class="fine">
-				{isAway.value
+				{isUnavailable.value
 					? 'You can order as soon as the shop answers.'
 					: 'This is a demonstration: nothing is charged.'}
 			</p>

@@ -92,8 +92,8 @@ test('a page that is closed before the answer leaves its attempt open', async ()
 
 test('an error that proves that there is no order closes the attempt', async () => {
 	const { opened } = world();
-	const refused = new DeclaredError('orders@1/place', 'unknownProduct', { skus: ['TEA-001'] });
-	for (const error of [busy, signedOut, refused]) {
+	const rejected = new DeclaredError('orders@1/place', 'unknownProduct', { skus: ['TEA-001'] });
+	for (const error of [busy, signedOut, rejected]) {
 		const checkout = opened(() => Promise.reject(error));
 		await assert.rejects(checkout.place(lines, 'ada'), error);
 		assert.equal(checkout.openFor('ada'), undefined);
@@ -103,12 +103,12 @@ test('an error that proves that there is no order closes the attempt', async () 
 
 test('a later refusal leaves an earlier try open whose answer was lost', async () => {
 	const { opened } = world();
-	const answers = [lost, signedOut, busy];
+	const results = [lost, signedOut, busy];
 	const checkout = opened((order) => {
-		const error = answers.shift();
+		const error = results.shift();
 		return error === undefined ? order : Promise.reject(error);
 	});
-	for (const error of [...answers]) {
+	for (const error of [...results]) {
 		await assert.rejects(checkout.place(lines, 'ada'), error);
 		assert.equal(checkout.openFor('ada')?.isUnsure, true);
 	}

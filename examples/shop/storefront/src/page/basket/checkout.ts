@@ -80,10 +80,10 @@ export class Checkout {
 			return order;
 		} catch (error) {
 			// The shop has recorded this response under the key, and would repeat it.
-			const isAnswer =
+			const isResponse =
 				isDeclaredError(error) || isFlotillaError(error, 'FLOTILLA_IDEMPOTENCY_KEY_REUSED');
 			const hadNoEffect = isFlotillaError(error) && error.effect === 'none' && !attempt.isUnsure;
-			this.#store(isAnswer || hadNoEffect ? undefined : { ...attempt, isUnsure: true });
+			this.#store(isResponse || hadNoEffect ? undefined : { ...attempt, isUnsure: true });
 			throw error;
 		} finally {
 			this.isPlacing.value = false;

@@ -15,7 +15,7 @@ export function ProductView({ sku }: { readonly sku: string }) {
 		sku,
 	);
 	if (value !== undefined) return <Details product={value} />;
-	if (failure?.kind === 'refused') {
+	if (failure?.kind === 'rejected') {
 		return (
 			<MessagePage title="Product not found" href="/" action="See all products">
 				The shop does not sell {sku}.

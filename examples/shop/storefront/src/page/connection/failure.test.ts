@@ -14,7 +14,7 @@ test('invalid fields are named, each with its first problem', () => {
 		details: { issues, requestId: 'r-1' },
 	});
 	const { kind, fields, requestId } = failureOf(error);
-	assert.equal(kind, 'refused');
+	assert.equal(kind, 'rejected');
 	assert.equal(requestId, 'r-1');
 	assert.deepEqual(fields, { email: 'must be an address', lines: 'is odd' });
 });
@@ -22,10 +22,10 @@ test('invalid fields are named, each with its first problem', () => {
 test('every error becomes words for customers, with its request if there was one', () => {
 	const kindOf = (error: unknown): string => failureOf(error).kind;
 	const details = { requestId: 'r-2' };
-	assert.equal(kindOf(new FlotillaError('FLOTILLA_CONNECTION_LOST', 'Gone.')), 'away');
-	assert.equal(kindOf(new FlotillaError('FLOTILLA_UNAUTHENTICATED', 'No.')), 'refused');
-	assert.equal(kindOf(new DeclaredError('orders@1/get', 'notFound', { id: '7' })), 'refused');
-	assert.equal(kindOf(new DeclaredError('orders@1/cancel', 'notCancellable', {})), 'refused');
+	assert.equal(kindOf(new FlotillaError('FLOTILLA_CONNECTION_LOST', 'Gone.')), 'unavailable');
+	assert.equal(kindOf(new FlotillaError('FLOTILLA_UNAUTHENTICATED', 'No.')), 'rejected');
+	assert.equal(kindOf(new DeclaredError('orders@1/get', 'notFound', { id: '7' })), 'rejected');
+	assert.equal(kindOf(new DeclaredError('orders@1/cancel', 'notCancellable', {})), 'rejected');
 	assert.equal(kindOf(new TypeError('a bug of this page')), 'broken');
 	const bug = failureOf(new FlotillaError('FLOTILLA_HANDLER_FAILED', 'Oh.', { details }));
 	assert.equal(bug.kind, 'broken');

@@ -6,7 +6,7 @@ export interface Failure {
 	 * `away`: no response arrived. `refused`: the shop refused. `broken`: the shop or this page
 	 * failed.
 	 */
-	readonly kind: 'away' | 'refused' | 'broken';
+	readonly kind: 'unavailable' | 'rejected' | 'broken';
 	readonly text: string;
 	/** Finds the request in the shop's logs. */
 	readonly requestId?: string;
@@ -19,28 +19,28 @@ const busy = { kind: 'broken', text: 'The shop is busy. Try again in a moment.' 
 /** By error code of the contracts or the platform. */
 const failures: Readonly<Record<string, Failure>> = {
 	emailTaken: {
-		kind: 'refused',
+		kind: 'rejected',
 		text: 'Email is taken.',
 		fields: { email: 'belongs to an account already' },
 	},
-	wrongCredentials: { kind: 'refused', text: 'Email or password is wrong.' },
-	notCancellable: { kind: 'refused', text: 'The order can no longer be cancelled.' },
-	unknownProduct: { kind: 'refused', text: 'A product in your basket is no longer sold.' },
-	invalidCard: { kind: 'refused', text: 'This gift card does not exist, or was redeemed.' },
-	walletFull: { kind: 'refused', text: 'Your wallet is full. The gift card keeps its value.' },
-	FLOTILLA_CONNECTION_LOST: { kind: 'away', text: 'The shop did not answer.' },
+	wrongCredentials: { kind: 'rejected', text: 'Email or password is wrong.' },
+	notCancellable: { kind: 'rejected', text: 'The order can no longer be cancelled.' },
+	unknownProduct: { kind: 'rejected', text: 'A product in your basket is no longer sold.' },
+	invalidCard: { kind: 'rejected', text: 'This gift card does not exist, or was redeemed.' },
+	walletFull: { kind: 'rejected', text: 'Your wallet is full. The gift card keeps its value.' },
+	FLOTILLA_CONNECTION_LOST: { kind: 'unavailable', text: 'The shop did not answer.' },
 	FLOTILLA_DEADLINE_EXCEEDED: busy,
 	FLOTILLA_OVERLOADED: busy,
 	FLOTILLA_UNAVAILABLE: busy,
-	FLOTILLA_RATE_LIMITED: { kind: 'refused', text: 'That was too fast. Wait a minute.' },
-	FLOTILLA_UNAUTHENTICATED: { kind: 'refused', text: 'Your session has ended.' },
-	FLOTILLA_INPUT_INVALID: { kind: 'refused', text: 'The shop refused the input.' },
+	FLOTILLA_RATE_LIMITED: { kind: 'rejected', text: 'That was too fast. Wait a minute.' },
+	FLOTILLA_UNAUTHENTICATED: { kind: 'rejected', text: 'Your session has ended.' },
+	FLOTILLA_INPUT_INVALID: { kind: 'rejected', text: 'The shop refused the input.' },
 	FLOTILLA_OUTPUT_INVALID: { kind: 'broken', text: 'This page is out of date. Reload it.' },
 };
 
 export function failureOf(error: unknown): Failure {
 	const broken = { kind: 'broken', text: 'Something went wrong in the shop.' } as const;
-	if (isDeclaredError(error)) return failures[error.code] ?? { ...broken, kind: 'refused' };
+	if (isDeclaredError(error)) return failures[error.code] ?? { ...broken, kind: 'rejected' };
 	if (!isFlotillaError(error)) return broken;
 	const { requestId, issues } = error.details;
 	return {

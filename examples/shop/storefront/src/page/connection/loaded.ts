@@ -12,17 +12,17 @@ export function useLoaded<T>(
 	load: (signal: AbortSignal) => Promise<T>,
 	key: string,
 ): { readonly value?: T; readonly failure?: Failure; readonly retry: () => void } {
-	const [answer, setAnswer] = useState<{ readonly value?: T; readonly failure?: Failure }>({});
-	const [tries, setTries] = useState(0);
+	const [response, setResult] = useState<{ readonly value?: T; readonly failure?: Failure }>({});
+	const [attempts, setAttempts] = useState(0);
 	useEffect(() => {
 		const request = new AbortController();
 		load(request.signal).then(
-			(value) => setAnswer({ value }),
+			(value) => setResult({ value }),
 			(error: unknown) => {
-				if (!request.signal.aborted) setAnswer({ failure: failureOf(error) });
+				if (!request.signal.aborted) setResult({ failure: failureOf(error) });
 			},
 		);
 		return () => request.abort();
-	}, [key, tries, returns.value]);
-	return { ...answer, retry: () => setTries(tries + 1) };
+	}, [key, attempts, returns.value]);
+	return { ...response, retry: () => setAttempts(attempts + 1) };
 }

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import type { Failure } from '../connection/failure.ts';
-import { isAway } from '../connection/presence.ts';
+import { isUnavailable } from '../connection/presence.ts';
 
 interface NoticeProps {
 	readonly tone: 'plain' | 'good' | 'warn' | 'bad';
@@ -24,7 +24,7 @@ interface FailureNoticeProps {
 
 /** Shows a failure, unless the banner at the top already says that the shop is unreachable. */
 export function FailureNotice({ failure, onRetry }: FailureNoticeProps) {
-	if (failure === undefined || (failure.kind === 'away' && isAway.value)) return null;
+	if (failure === undefined || (failure.kind === 'unavailable' && isUnavailable.value)) return null;
 	const { text, requestId, fields = {} } = failure;
 	const problems = Object.entries(fields).map(([field, problem]) => `${field}: ${problem}`);
 	return (

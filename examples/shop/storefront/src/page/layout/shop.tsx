@@ -7,7 +7,7 @@ import { BasketView } from '../basket/basket-view.tsx';
 import { announcement, basket } from '../basket/kept-basket.ts';
 import { CatalogueView } from '../catalogue/catalogue-view.tsx';
 import { ProductView } from '../catalogue/product-view.tsx';
-import { isAway } from '../connection/presence.ts';
+import { isUnavailable } from '../connection/presence.ts';
 import { OrderView } from '../orders/order-view.tsx';
 import { OrdersView } from '../orders/orders-view.tsx';
 import { OperatorView } from '../sales/operator-view.tsx';
@@ -37,8 +37,8 @@ export function Shop() {
 				Skip to content
 			</a>
 			<Header />
-			<div class="away" role="status">
-				{isAway.value && (
+			<div class="unavailable" role="status">
+				{isUnavailable.value && (
 					<p>
 						<strong>The shop cannot be reached.</strong> Your basket is safe. This page continues as
 						soon as the shop answers.

@@ -3,7 +3,7 @@ import type { Order } from '@shop/contracts';
 import { useEffect, useState } from 'preact/hooks';
 import { orders } from '../connection/clients.ts';
 import { type Failure, failureOf } from '../connection/failure.ts';
-import { pause, returns } from '../connection/presence.ts';
+import { sleep, returns } from '../connection/presence.ts';
 
 interface FollowedOrder {
 	/** The last known state of the order. */
@@ -40,10 +40,10 @@ export function useFollowedOrder(id: string): FollowedOrder {
 				}
 			} catch (error) {
 				const failure = failureOf(error);
-				if (failure.kind === 'refused') return show({ isLive: false, failure });
+				if (failure.kind === 'rejected') return show({ isLive: false, failure });
 			}
 			if (!signal.aborted) show({ isLive: false });
-			await pause();
+			await sleep();
 		}
 	};
 	useEffect(() => {

@@ -20,7 +20,7 @@ export function OperatorView() {
 		} catch (error) {
 			const failed = failureOf(error);
 			setFailure(
-				failed.kind === 'refused' ? { ...failed, text: 'The shop refused this token.' } : failed,
+				failed.kind === 'rejected' ? { ...failed, text: 'The shop refused this token.' } : failed,
 			);
 		}
 	};

@@ -6,7 +6,7 @@ export function unauthenticated(message: string): never {
 }
 
 /** Refuses the options of a gateway. */
-export function refuseOptions(reason: string, cause?: unknown): never {
+export function throwInvalidOptions(reason: string, cause?: unknown): never {
 	const message = `The gateway refuses its options: ${reason}.`;
 	throw new FlotillaError('FLOTILLA_CONFIGURATION', message, cause === undefined ? {} : { cause });
 }

@@ -11,20 +11,20 @@ import { BaseExceptionFilter } from '@nestjs/core';
 import { RpcException } from '@nestjs/microservices';
 import type { FastifyReply } from 'fastify';
 import { type Observable, throwError } from 'rxjs';
-import { Refusal } from '../peer-shop/refusal.ts';
+import { Rejection } from '../peer-shop/rejection.ts';
 
 /** Returns a refusal to the calling service. */
-@Catch(Refusal)
-export class RefusalToRpc implements ExceptionFilter {
-	catch({ status, code, data }: Refusal): Observable<never> {
+@Catch(Rejection)
+export class RejectionToRpc implements ExceptionFilter {
+	catch({ status, code, data }: Rejection): Observable<never> {
 		return throwError(() => new RpcException({ status, code, data }).getError());
 	}
 }
 
 /** Returns a refusal of any service to the client. */
-@Catch(Refusal)
-export class RefusalToHttp extends BaseExceptionFilter {
-	override catch({ status, code, data }: Refusal, host: ArgumentsHost): void {
+@Catch(Rejection)
+export class RejectionToHttp extends BaseExceptionFilter {
+	override catch({ status, code, data }: Rejection, host: ArgumentsHost): void {
 		const reply = host.switchToHttp().getResponse<FastifyReply>();
 		void reply.status(status).type('application/problem+json').send({ status, code, data });
 	}
@@ -37,7 +37,7 @@ export class RpcValidation extends StandardSchemaValidationPipe implements PipeT
 		super({
 			exceptionFactory: (issues) => {
 				const messages = issues.map(({ message }) => message);
-				return new Refusal(400, 'inputInvalid', { messages });
+				return new Rejection(400, 'inputInvalid', { messages });
 			},
 		});
 	}

@@ -12,7 +12,7 @@ import type { HttpRequest } from './request-context.ts';
  *
  * @param error The error of node:http.
  */
-export function refuseConnection(fleet: Fleet, error: NodeJS.ErrnoException, socket: Socket): void {
+export function rejectConnection(fleet: Fleet, error: NodeJS.ErrnoException, socket: Socket): void {
 	const response = (socket as { _httpMessage?: ServerResponse })._httpMessage;
 	if (!socket.writable || error.code === 'ECONNRESET' || response?.headersSent === true) {
 		socket.destroy();
@@ -22,7 +22,7 @@ export function refuseConnection(fleet: Fleet, error: NodeJS.ErrnoException, soc
 	if (request?.complete === true) {
 		// An earlier request is in progress, and the client expects its response next. It would mistake this
 		// one for it, although that request may be changing something.
-		response?.once('close', () => refuseConnection(fleet, error, socket));
+		response?.once('close', () => rejectConnection(fleet, error, socket));
 		return;
 	}
 	const { clock, random } = fleet.host;

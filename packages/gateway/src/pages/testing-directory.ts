@@ -2,12 +2,12 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-export interface TestFolder extends AsyncDisposable {
+export interface TestDirectory extends AsyncDisposable {
 	readonly path: string;
 }
 
 /** Creates a temporary folder with these files. */
-export async function testFolder(files: Readonly<Record<string, string>>): Promise<TestFolder> {
+export async function testDirectory(files: Readonly<Record<string, string>>): Promise<TestDirectory> {
 	const path = await mkdtemp(join(tmpdir(), 'pages-'));
 	for (const [name, text] of Object.entries(files)) {
 		await mkdir(dirname(join(path, name)), { recursive: true });

@@ -6,13 +6,13 @@ import type { IdempotencyRecord, RecordKey } from './idempotency-store.ts';
 import { workLimits } from './limits.ts';
 
 /** The outcome of a command that a saga answers: its record gets another one when the saga has ended. */
-export const answeredLater = 'answered-later';
+export const resultDeferred = 'answered-later';
 
 /** The outcome of a command whose saga was compensated without a declared error. Its value is the reason. */
 export const compensated = 'saga-undone';
 
 /** Lets commands wait for answers that sagas give, in this process or in another one. */
-export class LaterAnswers {
+export class DeferredResults {
 	readonly #clock: Clock;
 	readonly #everyMs: number;
 	readonly #find: (key: RecordKey) => Promise<IdempotencyRecord | undefined>;
@@ -46,13 +46,13 @@ export class LaterAnswers {
 			const why = await this.#next(key.key, call);
 			const { reason } = call.cancellation;
 			const record = reason === undefined ? await this.#find(key) : undefined;
-			const isLate = why === 'leave' && record?.outcome === answeredLater;
+			const isLate = why === 'leave' && record?.outcome === resultDeferred;
 			if (record === undefined || isLate) {
 				const message = `${call.operation.address} goes on, but its caller has stopped waiting.`;
 				const code = reason?.code ?? 'FLOTILLA_UNAVAILABLE';
 				throw new FlotillaError(code, message, { effect: 'unknown', cause: reason });
 			}
-			if (record.outcome !== answeredLater) return record;
+			if (record.outcome !== resultDeferred) return record;
 		}
 	}
 

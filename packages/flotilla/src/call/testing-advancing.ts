@@ -1,7 +1,7 @@
 import type { ManualClock } from './testing-manual-clock.ts';
 
 /** Advances I/O and the manual clock until a promise settles. */
-export async function meanwhile<T>(
+export async function advancing<T>(
 	clock: ManualClock,
 	something: Promise<T>,
 	stepMs = 0,

@@ -22,7 +22,7 @@ export interface Usage {
 }
 
 /** A command of `flotilla` that keeps running, and starts again with the same data folder and ports. */
-export class Program {
+export class SoakProcess {
 	readonly name: string;
 	readonly data: string;
 	readonly variables: Record<string, string>;

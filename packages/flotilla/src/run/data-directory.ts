@@ -10,7 +10,7 @@ import {
 } from './data-description.ts';
 
 /** A data folder, locked by this process. */
-export interface DataFolder {
+export interface DataDirectory {
 	readonly path: string;
 	/** The name of the instance to which the folder belongs: the same after each restart. */
 	readonly instance: string;
@@ -27,16 +27,16 @@ export interface DataFolder {
  * @throws {FlotillaError} `FLOTILLA_LOCKED`, `FLOTILLA_DATA_NEWER`, `FLOTILLA_DATA_MISMATCH`, or an error of
  *   the disk. The data is unchanged.
  */
-export async function openDataFolder(
+export async function openDataDirectory(
 	{ disk, random }: Pick<Host, 'disk' | 'random'>,
 	path: string,
 	fresh: Pick<Description, 'app' | 'appDir'>,
-): Promise<DataFolder> {
+): Promise<DataDirectory> {
 	await makeDataDirectory(disk, path);
-	const lock = await lockFolder(disk, path);
+	const lock = await lockDirectory(disk, path);
 	try {
 		const known = await readDescription(disk, path);
-		if (known === undefined) refuseUnknownDatabases(path, (await disk.list(path)) ?? []);
+		if (known === undefined) rejectUnknownDatabases(path, (await disk.list(path)) ?? []);
 		checkOwner(known, path, fresh.app);
 		const instance = known?.instance ?? `${fresh.app}-${random.uint32().toString(36)}`;
 		const description = { ...(known ?? { format: 1, ...fresh, databases: [] }), instance };
@@ -54,7 +54,7 @@ export async function makeDataDirectory(disk: Disk, path: string): Promise<void>
 	await disk.protectDirectory(path, DESCRIPTION_FILE);
 }
 
-async function lockFolder(disk: Disk, path: string): Promise<DiskLock> {
+async function lockDirectory(disk: Disk, path: string): Promise<DiskLock> {
 	try {
 		return await disk.lock(`${path}/lock`);
 	} catch (cause) {
@@ -70,7 +70,7 @@ export async function describe(disk: Disk, path: string, description: Descriptio
 }
 
 /** Refuses databases without a description, because they may belong to another app or a newer version. */
-export function refuseUnknownDatabases(path: string, names: readonly string[]): void {
+export function rejectUnknownDatabases(path: string, names: readonly string[]): void {
 	const found = names.find((name) => name.endsWith('.sqlite'));
 	if (found === undefined) return;
 	throw new FlotillaError(

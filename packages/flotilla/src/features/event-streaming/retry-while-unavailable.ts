@@ -1,11 +1,11 @@
-import { pause } from '../../call/pause.ts';
+import { sleep } from '../../call/sleep.ts';
 import { type Cancellation, unlessCancelled } from '../../context/cancellation.ts';
 import type { Clock } from '../../host/clock.ts';
 import { isTransient } from './followed-log.ts';
 import { streamingLimits } from './limits.ts';
 
 /** Repeats a request while its service is away, until the caller cancels. */
-export async function retryWhileAway<T>(
+export async function retryWhileUnavailable<T>(
 	{ clock, cancellation }: { readonly clock: Clock; readonly cancellation: Cancellation },
 	request: () => Promise<T>,
 ): Promise<T> {
@@ -15,7 +15,7 @@ export async function retryWhileAway<T>(
 		} catch (error) {
 			if (!isTransient(error)) throw error;
 		}
-		await pause(clock, streamingLimits.backoffMaxMs, cancellation);
+		await sleep(clock, streamingLimits.backoffMaxMs, cancellation);
 	}
 	throw cancellation.reason;
 }

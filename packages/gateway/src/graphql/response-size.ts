@@ -18,10 +18,10 @@ const CALL_VALUES = 5;
 const ERROR_VALUES = 100;
 
 /** Counts the values of one answer. Lists, aliases and links multiply, so the size of a document does not bound them. */
-export class AnswerSize {
+export class ResponseSize {
 	readonly #max: number;
 	#values = 0;
-	#refusal: GraphQLError | undefined;
+	#rejection: GraphQLError | undefined;
 
 	constructor(max: number) {
 		this.#max = max;
@@ -36,12 +36,12 @@ export class AnswerSize {
 	add(values: number, { fieldNodes, path, operation }: GraphQLResolveInfo): void {
 		this.#values += values;
 		if (this.#values <= this.#max) return;
-		if (this.#refusal !== undefined) throw this.#refusal;
+		if (this.#rejection !== undefined) throw this.#rejection;
 		const message = `The answer has more than ${this.#max} values, so the rest of it is missing.`;
 		const effect = operation.operation === OperationTypeNode.MUTATION ? 'unknown' : 'none';
 		const cause = new FlotillaError('FLOTILLA_QUERY_TOO_LARGE', message, { effect });
-		this.#refusal = locatedError(cause, fieldNodes, responsePathAsArray(path));
-		throw this.#refusal;
+		this.#rejection = locatedError(cause, fieldNodes, responsePathAsArray(path));
+		throw this.#rejection;
 	}
 }
 
@@ -61,7 +61,7 @@ export function countFields(schema: GraphQLSchema): void {
 function countingResolver({
 	type,
 	resolve = defaultFieldResolver,
-}: GraphQLField): GraphQLFieldResolver<unknown, { readonly size: AnswerSize }> {
+}: GraphQLField): GraphQLFieldResolver<unknown, { readonly size: ResponseSize }> {
 	const isLeaf = isLeafType(getNamedType(type));
 	const valuesOf = (value: unknown): number => {
 		const text = isLeaf && typeof value === 'object' ? JSON.stringify(value) : value;

@@ -75,15 +75,15 @@ test('two runs in the same step have their own figures', async () => {
 	kept.nowMs += 1_000;
 	kept.write([{ trace: 2, durationMs: 70, failed: true }], from('one', 'second'));
 	kept.nowMs += 2 * limits.keepFineMs;
-	const figures = async (run: string) =>
+	const stats = async (run: string) =>
 		(await kept.ask('operations', { run, operation: 'place' })).rows;
 	assert.deepEqual(
 		(await kept.ask('runs')).rows.map(({ id }) => id),
 		['second', 'first'],
 	);
-	assert.partialDeepStrictEqual(await figures('first'), [{ calls: 1, failed: 0, meanMs: 10 }]);
-	assert.partialDeepStrictEqual(await figures('second'), [{ calls: 1, failed: 1, meanMs: 70 }]);
-	assert.deepEqual(await figures('none'), []);
+	assert.partialDeepStrictEqual(await stats('first'), [{ calls: 1, failed: 0, meanMs: 10 }]);
+	assert.partialDeepStrictEqual(await stats('second'), [{ calls: 1, failed: 1, meanMs: 70 }]);
+	assert.deepEqual(await stats('none'), []);
 });
 
 test('calls that waited for the collector count at their own time', async () => {

@@ -7,7 +7,7 @@ import { messageOf } from '../kernel/assertions.ts';
 import { type LoadOptions, loadIncarnation } from '../modules/incarnation.ts';
 
 /** The app of a process, and the options to run it. */
-export interface Program {
+export interface MachineApp {
 	/** The URL of the module whose default export is the app. */
 	readonly appUrl: string;
 	readonly serve: readonly string[] | undefined;
@@ -27,7 +27,7 @@ export interface Program {
 }
 
 /** The path of the data folder on every machine. */
-const DATA_FOLDER = '/data';
+const DATA_DIRECTORY = '/data';
 
 /** The share of transactions that run twice on purpose. */
 const RERUN_SHARE = 0.05;
@@ -36,23 +36,23 @@ const RERUN_SHARE = 0.05;
 let lastIncarnation = 0;
 
 /** Starts a process: loads its own copies of the modules, and runs the app with them. */
-export async function start(program: Program): Promise<Fleet> {
+export async function start(app: MachineApp): Promise<Fleet> {
 	const { appUrl, serve, settings, limits, hostWith, isStateless, transport, load, watched } =
-		program;
+		app;
 	const incarnation = ++lastIncarnation;
 	const own = (url: string) => loadIncarnation(url, incarnation, load);
 	const { run } = (await own(runUrl)) as typeof import('flotilla/run');
 	const databases =
-		program.group &&
+		app.group &&
 		((await own(replicationUrl)) as typeof import('flotilla/replication')).replicated(
-			program.group,
+			app.group,
 		);
 	const host = hostWith((await own(engineUrl)) as unknown as OwnEngine);
 	return run(watched(appOf(appUrl, await own(appUrl))), {
-		dataDir: DATA_FOLDER,
+		dataDir: DATA_DIRECTORY,
 		host,
 		transport,
-		broker: program.brokerWith(host),
+		broker: app.brokerWith(host),
 		logLevel: 'warn',
 		rerunTransactions: RERUN_SHARE,
 		...(isStateless && { databases: host.databases }),

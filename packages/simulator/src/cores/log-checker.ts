@@ -2,7 +2,7 @@ import type { Decided, Position, Proposal } from '@flotilla/protocols';
 import type { CoreWorld } from './world.ts';
 
 /** Checks the invariants of a replicated log. It sees all members, but only their interface. */
-export class LogJudge {
+export class LogChecker {
 	/** The last position that any member has decided. */
 	latest: Position;
 	readonly #world: CoreWorld;

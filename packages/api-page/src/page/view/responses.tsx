@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { PossibleAnswer } from '../../document/api.ts';
+import type { PossibleResponse } from '../../document/api.ts';
 import type { JsonObject } from '../../document/json.ts';
 import { Branch } from './branch.tsx';
 import { SchemaTree } from './schema-tree.tsx';
@@ -7,22 +7,22 @@ import type { OperationProps } from './try-it.tsx';
 import { Words } from './words.tsx';
 
 /** The possible responses of an operation. Successful ones are open at first. */
-export function Answers({
-	operation: { answers },
+export function Responses({
+	operation: { responses },
 	api: { document },
 }: OperationProps): JSX.Element {
 	return (
-		<section aria-labelledby="answers">
-			<h2 id="answers">Answers</h2>
-			<div class="answers">
-				{answers.map((answer) => (
+		<section aria-labelledby="responses">
+			<h2 id="responses">Answers</h2>
+			<div class="responses">
+				{responses.map((response) => (
 					<Branch
-						key={answer.status}
-						kind="answer"
-						isOpen={answer.status.startsWith('2')}
-						head={<AnswerHead answer={answer} />}
+						key={response.status}
+						kind="response"
+						isOpen={response.status.startsWith('2')}
+						head={<ResponseHead response={response} />}
 					>
-						{() => <AnswerBody answer={answer} document={document} />}
+						{() => <ResponseBody response={response} document={document} />}
 					</Branch>
 				))}
 			</div>
@@ -30,29 +30,29 @@ export function Answers({
 	);
 }
 
-function AnswerHead({ answer }: { readonly answer: PossibleAnswer }): JSX.Element {
-	const { status, description } = answer;
+function ResponseHead({ response }: { readonly response: PossibleResponse }): JSX.Element {
+	const { status, description } = response;
 	const kind = /^[23]/.test(status) ? 'good' : 'bad';
 	return (
 		<>
 			<span class={`status ${kind}`}>{status}</span>{' '}
-			<span class="answer-description">
+			<span class="response-description">
 				<Words text={description.replaceAll('`, `', '` `')} />
 			</span>
 		</>
 	);
 }
 
-function AnswerBody({
-	answer,
+function ResponseBody({
+	response,
 	document,
 }: {
-	readonly answer: PossibleAnswer;
+	readonly response: PossibleResponse;
 	readonly document: JsonObject;
 }): JSX.Element {
-	const { mediaType, schema, headers } = answer;
+	const { mediaType, schema, headers } = response;
 	return (
-		<div class="answer-body">
+		<div class="response-body">
 			{mediaType === undefined ? (
 				<p class="note">Without a body.</p>
 			) : (
@@ -61,7 +61,7 @@ function AnswerBody({
 					{mediaType === 'text/event-stream' && ', each event with one value:'}
 				</p>
 			)}
-			{schema !== undefined && <SchemaTree schema={schema} document={document} use="answer" />}
+			{schema !== undefined && <SchemaTree schema={schema} document={document} use="response" />}
 			{headers.length > 0 && (
 				<dl class="headers">
 					{headers.map(({ name, description }) => (

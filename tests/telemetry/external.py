@@ -1,4 +1,4 @@
-"""Calls a URL under OpenTelemetry's SDK: foreign.py http|grpc URL. Variables name the service and its collector."""
+"""Calls a URL under OpenTelemetry's SDK: external.py http|grpc URL. Variables name the service and its collector."""
 
 import sys
 from importlib import import_module

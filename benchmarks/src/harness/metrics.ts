@@ -74,13 +74,13 @@ export function measuredOf(
  * @returns `undefined` if one of the subjects did not take part.
  */
 export function ratioOf(measured: readonly Measured[], ratio: Ratio): number | undefined {
-	const figure = ratio.figure ?? 'value';
+	const metric = ratio.metric ?? 'value';
 	const find = (wanted: string | number): number | undefined => {
 		if (typeof wanted === 'number') return wanted;
 		return measured.find(({ id, row }) => id === wanted && row.concurrency === ratio.concurrency)
-			?.row[figure];
+			?.row[metric];
 	};
 	const [of, against] = [find(ratio.of), find(ratio.against)];
 	if (of === undefined || against === undefined) return undefined;
-	return roundTo(figure === 'value' ? of / against : against / of, 2);
+	return roundTo(metric === 'value' ? of / against : against / of, 2);
 }

@@ -10,7 +10,7 @@ import { UsageError } from '../usage-error.ts';
 type Explain = (error: unknown) => Promise<string | undefined>;
 
 /** Creates the command `flotilla`, without subcommands. */
-export function createProgram(): Command {
+export function createCli(): Command {
 	return (
 		new Command('flotilla')
 			.description('Build services once. Run them in one process, as a fleet, or in a simulator.')
@@ -43,7 +43,7 @@ export function createProgram(): Command {
  */
 export async function runCommand(
 	args: readonly string[],
-	commands: (programArguments: readonly string[]) => Command,
+	commands: (appArguments: readonly string[]) => Command,
 	explain?: Explain,
 ): Promise<void> {
 	// A reader such as `head` may close the pipe early.

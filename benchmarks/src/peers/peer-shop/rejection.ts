@@ -1,5 +1,5 @@
 /** An error for clients: an HTTP status, a code, and further data. */
-export class Refusal extends Error {
+export class Rejection extends Error {
 	readonly status: number;
 	readonly code: string;
 	readonly data: object;

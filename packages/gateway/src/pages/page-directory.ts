@@ -2,7 +2,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { fixedLimits } from '../limits.ts';
-import { refuseOptions } from '../refusals.ts';
+import { throwInvalidOptions } from '../rejections.ts';
 import { PageFile } from './page-file.ts';
 
 /** Files for browsers, and their path. */
@@ -37,7 +37,7 @@ export interface LoadedPages {
  */
 export async function loadPages({ at, directory, fallback }: Pages): Promise<LoadedPages> {
 	if (!/^\/(?:[\w~-][\w.~-]*(?:\/|$))*$/.test(at)) {
-		refuseOptions(`'${at}' is not a path for pages, such as /docs`);
+		throwInvalidOptions(`'${at}' is not a path for pages, such as /docs`);
 	}
 	const root = resolve(directory instanceof URL ? fileURLToPath(directory) : directory);
 	const prefix = at.endsWith('/') ? at : `${at}/`;
@@ -45,18 +45,18 @@ export async function loadPages({ at, directory, fallback }: Pages): Promise<Loa
 	let sizeBytes = 0;
 	for (const path of await list(root, at)) {
 		if (files.length === fixedLimits.pageFiles) {
-			refuseOptions(`the folder ${root} has more than ${fixedLimits.pageFiles} files`);
+			throwInvalidOptions(`the folder ${root} has more than ${fixedLimits.pageFiles} files`);
 		}
 		sizeBytes += (await stat(join(root, path))).size;
 		if (sizeBytes > fixedLimits.pageBytes) {
-			refuseOptions(`the files in ${root} have more than ${fixedLimits.pageBytes} bytes in total`);
+			throwInvalidOptions(`the files in ${root} have more than ${fixedLimits.pageBytes} bytes in total`);
 		}
 		const body = await readFile(join(root, path));
 		files.push(new PageFile(path, path === fallback ? withAbsoluteReferences(body, prefix) : body));
 	}
 	const found = files.find(({ path }) => path === fallback);
 	if (fallback !== undefined && !found?.isHtml) {
-		refuseOptions(`the fallback ${fallback} is not an HTML file in ${root}`);
+		throwInvalidOptions(`the fallback ${fallback} is not an HTML file in ${root}`);
 	}
 	return { at: prefix, files, fallback: found };
 }
@@ -69,7 +69,7 @@ async function list(root: string, at: string): Promise<string[]> {
 			code === 'ENOENT'
 				? `the folder ${root} does not exist; run the build that creates it (in the platform's own repository: npm run pages)`
 				: `the folder ${root} cannot be read (${code})`;
-		return refuseOptions(`the pages at ${at} are missing: ${reason}`, cause);
+		return throwInvalidOptions(`the pages at ${at} are missing: ${reason}`, cause);
 	});
 	const paths = entries
 		.filter((entry) => entry.isFile())
@@ -77,10 +77,10 @@ async function list(root: string, at: string): Promise<string[]> {
 		.filter((path) => !/(?:^|\/)\./.test(path))
 		.sort();
 	if (paths.length === 0)
-		refuseOptions(`the pages at ${at} are missing: the folder ${root} is empty`);
+		throwInvalidOptions(`the pages at ${at} are missing: the folder ${root} is empty`);
 	const odd = paths.find((path) => !/^[\w.~/-]+$/.test(path));
 	if (odd !== undefined) {
-		refuseOptions(`the file name '${odd}' in ${root} may only have letters, digits, . _ ~ and -`);
+		throwInvalidOptions(`the file name '${odd}' in ${root} may only have letters, digits, . _ ~ and -`);
 	}
 	return paths;
 }

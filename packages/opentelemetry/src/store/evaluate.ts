@@ -25,7 +25,7 @@ export type Verdict =
  * @param slots Those of the long window, oldest first.
  * @see Beyer et al., "The Site Reliability Workbook", 2018, chapter 5; Page, "Continuous Inspection Schemes", 1954.
  */
-export function judge(slots: readonly Slot[], target: number, nowMs: number): Verdict {
+export function evaluate(slots: readonly Slot[], target: number, nowMs: number): Verdict {
 	const since = (fromMs: number) => totalOf(slots.filter(({ atMs }) => atMs >= fromMs));
 	if (since(nowMs - shortWindowMs).reached >= target) return { is: 'met' };
 	const long = totalOf(slots);

@@ -5,17 +5,17 @@ import { dirname, resolve } from 'node:path';
  * Creates a folder and its parents durably, accessible only to this user. Creates each level
  * separately: where nothing can be created, as below /proc, Node's own recursion never ends.
  */
-export async function makeFolderDurably(path: string): Promise<void> {
+export async function makeDirectoryDurably(path: string): Promise<void> {
 	const missing: string[] = [];
-	for (let folder = resolve(path); !(await isFolder(folder)); folder = dirname(folder)) {
-		missing.unshift(folder);
+	for (let directory = resolve(path); !(await isDirectory(directory)); directory = dirname(directory)) {
+		missing.unshift(directory);
 	}
-	for (const folder of missing) {
-		await mkdir(folder, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
+	for (const directory of missing) {
+		await mkdir(directory, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
 			// Another process created it first.
 			if (error.code !== 'EEXIST') throw error;
 		});
-		await syncDirectory(dirname(folder));
+		await syncDirectory(dirname(directory));
 	}
 }
 
@@ -23,16 +23,16 @@ export async function makeFolderDurably(path: string): Promise<void> {
 export async function syncDirectory(path: string): Promise<void> {
 	// Windows cannot open a folder, but its journal keeps names consistent.
 	if (process.platform === 'win32') return;
-	const folder = await open(path, 'r');
+	const directory = await open(path, 'r');
 	try {
-		await folder.sync();
+		await directory.sync();
 	} finally {
-		await folder.close();
+		await directory.close();
 	}
 }
 
 /** Rejects with `ENOTDIR` if the path is a file or below one. */
-async function isFolder(path: string): Promise<boolean> {
+async function isDirectory(path: string): Promise<boolean> {
 	const found = await stat(path).catch((error: NodeJS.ErrnoException) => {
 		if (error.code === 'ENOENT') return undefined;
 		throw error;

@@ -2,7 +2,7 @@ import type { Cancellation } from '../context/cancellation.ts';
 import type { Clock } from '../host/clock.ts';
 
 /** Resolves after a time, or as soon as the caller stops waiting. */
-export function pause(
+export function sleep(
 	clock: Clock,
 	waitMs: number,
 	caller: Cancellation | undefined,

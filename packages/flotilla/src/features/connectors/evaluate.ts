@@ -29,18 +29,18 @@ export type Verdict =
 	  };
 
 /** Decodes and validates a message of another system. Never throws. */
-export function judge(
+export function evaluate(
 	{ types, decode = fromCloudEvent }: Inbound,
 	message: BrokerMessage,
 	limits: Limits,
 ): Verdict {
 	try {
-		const foreign = decode(message);
-		if (typeof foreign.type !== 'string') throw new Error("'decode' returned no type.");
-		const type = types.get(foreign.type);
+		const external = decode(message);
+		if (typeof external.type !== 'string') throw new Error("'decode' returned no type.");
+		const type = types.get(external.type);
 		if (type === undefined) return { kind: 'skipped' };
-		const { id, traceparent } = foreign;
-		const current = upcastForeign(type, foreign);
+		const { id, traceparent } = external;
+		const current = upcastExternal(type, external);
 		if ('problem' in current) {
 			const error = printable(`The message for ${type.address} ${current.problem}.`);
 			return { kind: 'failed', error, isNewer: current.cause === 'newer' };
@@ -57,7 +57,7 @@ export function judge(
 	}
 }
 
-function upcastForeign(type: EventType, { data, schemaVersion }: ExternalEvent): Upcast {
+function upcastExternal(type: EventType, { data, schemaVersion }: ExternalEvent): Upcast {
 	if (isSchemaVersion(schemaVersion)) return upcast(type, data, schemaVersion);
 	if (schemaVersion !== undefined) throw new Error('Its schema version is not a positive integer.');
 	if (type.upcasters.length === 0) return { value: data };

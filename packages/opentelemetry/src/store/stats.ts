@@ -51,16 +51,16 @@ export async function map(search: Search, input: Input<'map'>): Promise<Output<'
 			name,
 			kind,
 			instances: instances.get(name)?.size ?? 0,
-			...nodes.of(name).figures(period.lengthMs),
+			...nodes.of(name).stats(period.lengthMs),
 		}))
 		.sort(busiestFirst)
-		.slice(0, limits.answerRows);
+		.slice(0, limits.resultRows);
 	const names = new Set(shown.map(({ name }) => name));
 	return {
 		nodes: shown,
 		edges: [...edges.all]
 			.filter(([{ from, to }]) => names.has(from) && names.has(to))
-			.map(([edge, tally]) => ({ ...edge, ...tally.figures(period.lengthMs) }))
+			.map(([edge, tally]) => ({ ...edge, ...tally.stats(period.lengthMs) }))
 			.sort(busiestFirst),
 	};
 }
@@ -76,7 +76,7 @@ export async function operations(
 	});
 	const rows = [...found.all].map(([operation, tally]) => ({
 		...operation,
-		...tally.figures(period.lengthMs),
+		...tally.stats(period.lengthMs),
 	}));
 	return pageOf(input, rows.sort(busiestFirst));
 }
@@ -89,7 +89,7 @@ export async function history(search: Search, input: Input<'history'>): Promise<
 	});
 	const points = [...steps.all].map(([timeMs, tally]) => ({
 		timeMs,
-		...tally.figures(period.coveredMs(timeMs)),
+		...tally.stats(period.coveredMs(timeMs)),
 	}));
 	return { stepMs: period.chartStepMs, points };
 }

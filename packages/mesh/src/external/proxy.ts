@@ -84,8 +84,8 @@ function inbound(plane: DataPlane, { service, origin, forwarder }: LocalServer):
 				service,
 				'*',
 			);
-			const refusal = plane.denial(from, service, '*');
-			if (refusal !== undefined) throw refusal;
+			const rejection = plane.denial(from, service, '*');
+			if (rejection !== undefined) throw rejection;
 			// As in calls, only the gateway and a caller that vouches can name a user.
 			const mayClaim =
 				from === gatewayName ||
@@ -132,8 +132,8 @@ function outbound(plane: DataPlane, forwarder: Forwarder): http.Server {
 	});
 	return http.createServer(
 		relay(async (request, response) => {
-			const refusal = refusalOfPages(request) ?? plane.self.lapse();
-			if (refusal !== undefined) throw refusal;
+			const rejection = rejectionOfPages(request) ?? plane.self.lapse();
+			if (rejection !== undefined) throw rejection;
 			const { method = '', url = '' } = request;
 			const [, service = '', rest = ''] = /^\/([^/?]*)\/?(.*)$/.exec(url) ?? [];
 			const { policy } = plane.snapshot;
@@ -183,7 +183,7 @@ function originOf(scheme: 'http' | 'https', { host, port }: Address): string {
 }
 
 /** A page in a browser on this machine must not call in the name of the program. */
-function refusalOfPages({ headers }: http.IncomingMessage): FlotillaError | undefined {
+function rejectionOfPages({ headers }: http.IncomingMessage): FlotillaError | undefined {
 	const isLocal = /^(?:127\.0\.0\.1|localhost)(?::\d+)?$/.test(headers.host ?? '');
 	if (isLocal && (headers.origin ?? headers['sec-fetch-site']) === undefined) return undefined;
 	return new FlotillaError(

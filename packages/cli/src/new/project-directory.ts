@@ -4,7 +4,7 @@ import { UsageError } from '@flotilla/server/cli';
 import { dependencyNames } from './manifest.ts';
 
 /** The folder of a new project, and its name. */
-export interface ProjectFolder {
+export interface ProjectDirectory {
 	/** Absolute. */
 	readonly directory: string;
 	readonly name: string;
@@ -21,7 +21,7 @@ const MAY_BE_THERE = new Set(['.git']);
  *
  * @throws {UsageError} The folder is not empty, or its name is not valid for an app.
  */
-export function findProjectFolder(path: string): ProjectFolder {
+export function findProjectDirectory(path: string): ProjectDirectory {
 	if (path.trim() === '')
 		throw new UsageError('The name of the folder is missing. Example: flotilla new my-app');
 	const directory = resolve(path);

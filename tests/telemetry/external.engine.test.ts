@@ -15,12 +15,12 @@ import { runStock, Stock, scratch, until } from './testing-telemetry.ts';
 const { FLOTILLA_OTEL_JS: javascript = '', FLOTILLA_OTEL_PYTHON: python = '' } = process.env;
 const noPython = python === '' && 'needs npm run engines -- opentelemetry-python';
 const noJavascript = javascript === '' && 'needs npm run engines -- opentelemetry-peers';
-const program = join(import.meta.dirname, 'foreign.py');
+const script = join(import.meta.dirname, 'external.py');
 
 for (const [name, skip, command, ...args] of [
-	['JavaScript with JSON', noJavascript, process.execPath, join(javascript, 'foreign.mjs')],
-	['Python with protobuf', noPython, python, program, 'http'],
-	['Python with gRPC', noPython, python, program, 'grpc'],
+	['JavaScript with JSON', noJavascript, process.execPath, join(javascript, 'external.mjs')],
+	['Python with protobuf', noPython, python, script, 'http'],
+	['Python with gRPC', noPython, python, script, 'grpc'],
 ] as const) {
 	test(`OpenTelemetry's SDK in ${name} appears on the map, with its trace, line and metrics`, {
 		skip,
